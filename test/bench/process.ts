@@ -1,7 +1,6 @@
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync, readlinkSync, writeFileSync } from 'node:fs'
-import { cleanEnvironment } from '../fixture/environment.ts'
 
 /** The core that the measured server has to itself. */
 export const SERVER_CORE = 0
@@ -36,7 +35,7 @@ export class PinnedProcess {
     const [program = '', ...args] = pinned
     this.child = spawn(program, args, {
       stdio: ['ignore', options.stdout ?? 'ignore', options.stderr ?? 'ignore'],
-      env: { ...cleanEnvironment(), ...options.env },
+      env: { ...process.env, ...options.env },
     })
     if (this.child.pid === undefined) throw new Error(`${command[0]} cannot be started`)
     this.pid = this.child.pid

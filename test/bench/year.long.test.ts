@@ -6,7 +6,8 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { test } from 'vitest'
+import { beforeAll, test, vi } from 'vitest'
+import { cleanEnvironment } from '../fixture/environment.ts'
 import { type Month, Year } from './year-run.ts'
 
 const SIZE = { modules: 3, builds: 20, releases: 6, libraries: 10 }
@@ -14,6 +15,12 @@ const MONTHS = 3
 
 /** LevelDB keeps up to two logs of 8 MiB, whatever the content. */
 const DISK_BYTES_FIXED = 16 * 2 ** 20
+
+// The benchmark's nodes inherit the environment, and would reject the test run's variables.
+beforeAll(() => {
+  const clean = cleanEnvironment()
+  for (const name of Object.keys({ ...process.env, ...clean })) vi.stubEnv(name, clean[name])
+})
 
 test.concurrent.for([
   ['default settings', false],
