@@ -170,7 +170,8 @@ async function hasPomOfBuild(
   if (stored.value.record.sizeBytes > GENERATED_POM_BYTES_MAX) return ok(true)
   const source = await store.sourceOf(place, stored.value)
   const bytes = source.ok ? await bytesOf(store.blobs, source.value) : source
-  return bytes.ok ? ok(SIGN_OF_A_BUILD.test(text(bytes.value))) : bytes
+  // An unreadable POM must neither fail the 404 nor lead to the advice to share.
+  return ok(!bytes.ok || SIGN_OF_A_BUILD.test(text(bytes.value)))
 }
 
 async function deployedVersions(

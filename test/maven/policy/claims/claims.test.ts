@@ -31,7 +31,8 @@ function fetched(path: string) {
 /** Writes a record as 0.4.0 does, past claims and admission. */
 async function storeAsOld(repository: string, path: string, fields = {}) {
   const layout = parseLayout(path)
-  const record = { sizeBytes: 1, timeMs: 5, sums: {}, mismatched: [], packaging: 'pom', ...fields }
+  const sums = { sha256: '0'.repeat(64) }
+  const record = { sizeBytes: 1, timeMs: 5, sums, mismatched: [], packaging: 'pom', ...fields }
   await proxy.tree.add(repository, layout.artifactDirectory)
   await proxy.store.write(proxy.store.artifacts, recordKeyOf(repository, layout).partitionKey, [
     { kind: 'put', sortKey: path, value: encodeRecord(record) },
