@@ -14,6 +14,7 @@ declare class TextDecoder {
 }
 interface AbortSignal {
   readonly aborted: boolean
+  throwIfAborted(): void
 }
 declare class AbortController {
   readonly signal: AbortSignal

@@ -38,7 +38,8 @@ describe('the chart under a kubelet', { shuffle: false, timeout: 30 * MINUTE }, 
     ['settings.idle_seconds=soon', 'idle_seconds: must be'],
     ['existingSecret=absent', '/run/aether/secrets/admin-token'],
   ])('an upgrade with %s fails with the reason, and changes nothing', async (values, reason) => {
-    const versions = 'statefulset/aether configmap/aether --output jsonpath={.items[*].metadata.generation}{.items[*].data}'
+    const versions =
+      'statefulset/aether configmap/aether --output jsonpath={.items[*].metadata.generation}{.items[*].data}'
     const before = await cluster.run(`kubectl get ${versions}`)
     await expect(upgrade(values)).rejects.toThrow(reason)
     expect(await cluster.run(`kubectl get ${versions}`)).toBe(before)

@@ -68,7 +68,7 @@ export class CatalogParser {
     if (this.#hasFailed) return []
     this.#complete = []
     try {
-      this.#decoder ??= xmlDecoder(piece) ?? new TextDecoder()
+      this.#decoder ??= xmlDecoder(piece) ?? new TextDecoder('utf-8')
       this.#parser.write(this.#decoder.decode(piece, { stream: true }))
     } catch {
       this.#hasFailed = true
