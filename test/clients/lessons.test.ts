@@ -21,6 +21,8 @@ function scriptOf(lesson: string): string {
   const page = readFileSync(join(ROOT, 'docs/start', lesson), 'utf8')
     // This test runs in an installed checkout, which other tests use at the same time.
     .replace(/^npm ci && npm start.*\nnpm ci && npm test.*/m, 'aether start # leave it running')
+    // This command needs a Docker daemon. `test/containers/clone.test.ts` builds and runs the image.
+    .replace(/^docker build .*\n/m, '')
   const blocks = [...page.matchAll(/^```sh\n(.*?)^```/gms)].map(([, text]) => text)
   const wait = 'until curl -fso /dev/null http://127.0.0.1:8080/health/ready; do sleep 0.2; done'
   return blocks.join('').replace(/ +# leave it running.*/, ` 2>node.log &\n${wait}`)
