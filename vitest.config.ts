@@ -17,7 +17,7 @@ process.env['NODE_COMPILE_CACHE'] ??= join(import.meta.dirname, 'node_modules/.c
 const SLOW = 'test/**/*.slow.test.ts'
 
 /** The checks of the source, which parse all of it. */
-const HOUSE = 'test/house'
+const HOUSE = 'test/system/house'
 
 /** Proofs that take many seconds: simulations, exhaustive models, and nodes as processes. */
 const LONG = 'test/**/*.long.test.ts'
@@ -26,10 +26,10 @@ const LONG = 'test/**/*.long.test.ts'
 const ISOLATED = 'test/**/*.isolated.test.ts'
 
 /** The folders of the suites that need real clients, several nodes or containers. */
-const CLIENTS = 'test/clients'
-const CLUSTER = 'test/nemesis/scenario'
+const CLIENTS = 'test/system/clients'
+const CLUSTER = 'test/system/nemesis/scenario'
 const PLATFORM = 'test/platform/cluster'
-const CONTAINERS = 'test/containers'
+const CONTAINERS = 'test/system/containers'
 
 /** Runs alone: its deploys succeed only if a node restarts before the client's retries end. */
 const CLUSTER_SERIAL = [`${CLUSTER}/rolling-restart.test.ts`]
@@ -53,7 +53,7 @@ export default defineConfig({
   test: {
     // Node runs the source as it is, which takes a third less time than through Vite.
     experimental: { viteModuleRunner: false, nodeLoader: false },
-    setupFiles: ['test/fixture/setup.ts'],
+    setupFiles: ['test/support/fixture/setup.ts'],
     maxWorkers: '100%',
     // Time limits only end tests that hang: they are far above what a busy machine needs.
     expect: { poll: { timeout: 20_000 } },

@@ -8,14 +8,18 @@
 import { availableParallelism } from 'node:os'
 import { parseArgs } from 'node:util'
 import { isMainThread, parentPort, Worker } from 'node:worker_threads'
-import { simulatePlatform } from '../test/sim/node/platform-simulation.ts'
-import { PlatformSummary } from '../test/sim/node/platform-summary.ts'
-import { type PlatformTrial, tryPlatformTwice } from '../test/sim/node/platform-trial.ts'
-import { simulate } from '../test/sim/simulation.ts'
-import { simulateStack } from '../test/sim/stack/simulation.ts'
-import { describeStackTrials, type StackTrial, tryStackTwice } from '../test/sim/stack/trial.ts'
-import { Summary } from '../test/sim/summary.ts'
-import { type Trial, tryTwice } from '../test/sim/trial.ts'
+import { simulatePlatform } from '../test/system/sim/node/platform-simulation.ts'
+import { PlatformSummary } from '../test/system/sim/node/platform-summary.ts'
+import { type PlatformTrial, tryPlatformTwice } from '../test/system/sim/node/platform-trial.ts'
+import { simulate } from '../test/system/sim/simulation.ts'
+import { simulateStack } from '../test/system/sim/stack/simulation.ts'
+import {
+  describeStackTrials,
+  type StackTrial,
+  tryStackTwice,
+} from '../test/system/sim/stack/trial.ts'
+import { Summary } from '../test/system/sim/summary.ts'
+import { type Trial, tryTwice } from '../test/system/sim/trial.ts'
 
 const SEEDS = 1_000
 

@@ -35,7 +35,7 @@ jobs:
           path: |
             /tmp/aether-test-maven-*
             /root/.m2/repository
-          key: maven-${{ github.event_name }}-${{ hashFiles('test/clients/**', 'examples/**/pom.xml') }}
+          key: maven-${{ github.event_name }}-${{ hashFiles('test/system/clients/**', 'examples/**/pom.xml') }}
           restore-keys: |
             maven-${{ github.event_name }}-
             maven-

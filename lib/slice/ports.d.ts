@@ -1,6 +1,6 @@
 /**
  * The storage ports: what the cluster provides and services are written on. They do not reveal how
- * many nodes there are. `test/conformance` holds every implementation to this text.
+ * many nodes there are. `test/support/conformance` holds every implementation to this text.
  */
 
 /** An expected outcome: a value or a refusal. Mistakes of the caller throw instead. */

@@ -1,5 +1,5 @@
 /**
- * The operations of the messaging service in memory, for unit tests. `test/conformance` holds it to
+ * The operations of the messaging service in memory, for unit tests. `test/support/conformance` holds it to
  * what the service does. A stream has one partition here, and no back-off is waited for in `idle`.
  */
 import { setImmediate as turn } from 'node:timers/promises'

@@ -1,5 +1,5 @@
 /**
- * A platform in memory for unit tests. `test/conformance` holds it to
+ * A platform in memory for unit tests. `test/support/conformance` holds it to
  * what nodes do.
  */
 import { AsyncLocalStorage } from 'node:async_hooks'

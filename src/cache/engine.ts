@@ -34,7 +34,7 @@ export type Counts = {
 }
 
 /**
- * The entries of one cache. `test/conformance/cache-engine.ts` holds every implementation to this
+ * The entries of one cache. `test/support/conformance/cache-engine.ts` holds every implementation to this
  * text. Times are milliseconds of the engine's clock; an entry that has expired is never found.
  */
 export interface Engine {

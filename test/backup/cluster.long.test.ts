@@ -2,10 +2,10 @@
 import { dirname } from 'node:path/posix'
 import { fileURLToPath } from 'node:url'
 import { expect, onTestFinished, test } from 'vitest'
-import { ClusterFixture } from '../fixture/cluster.ts'
-import { unpackReleased020Program } from '../fixture/released.ts'
-import { rounds } from '../fixture/seed.ts'
-import { temporaryDirectory } from '../fixture/server.ts'
+import { ClusterFixture } from '../support/fixture/cluster.ts'
+import { unpackReleased020Program } from '../support/fixture/released.ts'
+import { rounds } from '../support/fixture/seed.ts'
+import { temporaryDirectory } from '../support/fixture/server.ts'
 import { Admin, bytesOf, jarPath, MiB, sha256, startNode, through } from './fixture.ts'
 
 const LAUNCHER = fileURLToPath(new URL('../../bin/aether.mjs', import.meta.url))

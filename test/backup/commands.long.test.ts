@@ -20,8 +20,8 @@ import { encodeContents } from '../../src/backup/contents.ts'
 import { concurrently } from '../../src/base/concurrently.ts'
 import { partitionOf } from '../../src/cluster/map/index.ts'
 import { aether } from '../cli/fixture.ts'
-import { cleanEnvironment } from '../fixture/environment.ts'
-import { temporaryDirectory } from '../fixture/server.ts'
+import { cleanEnvironment } from '../support/fixture/environment.ts'
+import { temporaryDirectory } from '../support/fixture/server.ts'
 import {
   Admin,
   bytesOf,
@@ -468,7 +468,7 @@ test('copies a partition of many pages over TLS', async () => {
   files.set(jarPath('large'), bytesOf('large', 5 * MiB))
   await concurrently(files, 16, ([path, bytes]) => plain.deploy(path, bytes))
   await plain.server.stop()
-  const tls = fileURLToPath(new URL('../fixture/tls/', import.meta.url))
+  const tls = fileURLToPath(new URL('../support/fixture/tls/', import.meta.url))
   const { server } = await startNode(home, {
     data: plain.server.data,
     env: { AETHER_TLS_CERTIFICATE: `${tls}localhost.pem`, AETHER_TLS_KEY: `${tls}localhost.key` },

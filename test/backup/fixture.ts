@@ -8,8 +8,8 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, onTestFinished } from 'vitest'
 import { aether } from '../cli/fixture.ts'
-import { SEED } from '../fixture/seed.ts'
-import { type ServerOptions, startServer, temporaryDirectory } from '../fixture/server.ts'
+import { SEED } from '../support/fixture/seed.ts'
+import { type ServerOptions, startServer, temporaryDirectory } from '../support/fixture/server.ts'
 
 export const MiB = 1_024 * 1_024
 

@@ -3,8 +3,8 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { expect, test } from 'vitest'
-import { unpackReleased060Program } from '../fixture/released.ts'
-import { temporaryDirectory } from '../fixture/server.ts'
+import { unpackReleased060Program } from '../support/fixture/released.ts'
+import { temporaryDirectory } from '../support/fixture/server.ts'
 import { type Admin, bytesOf, filesIn, jarPath, sha256, startNode } from './fixture.ts'
 
 /** Small enough to be stored in pages. */

@@ -7,9 +7,9 @@ import { byPartitionKey, deletionOf, type Entry, encodePage } from '../../src/ba
 import { SectionWriter } from '../../src/backup/section-writer.driver.ts'
 import { DiskStorage } from '../../src/backup/storage.disk.ts'
 import { crc32 } from '../../src/base/hash.ts'
-import { rounds, seeds } from '../fixture/seed.ts'
-import { temporaryDirectory } from '../fixture/server.ts'
-import { seededBytes, seededRandom } from '../twin/random.ts'
+import { rounds, seeds } from '../support/fixture/seed.ts'
+import { temporaryDirectory } from '../support/fixture/server.ts'
+import { seededBytes, seededRandom } from '../support/twin/random.ts'
 
 /** A partition, and its section in the latest backup. */
 class Partition {

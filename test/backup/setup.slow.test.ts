@@ -2,8 +2,8 @@ import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'no
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { aether } from '../cli/fixture.ts'
-import { freePort } from '../fixture/port.ts'
-import { temporaryDirectory } from '../fixture/server.ts'
+import { freePort } from '../support/fixture/port.ts'
+import { temporaryDirectory } from '../support/fixture/server.ts'
 import { type Admin, startNode } from './fixture.ts'
 
 const OWN_SETTINGS = '# Our server\nrequest_log = false\n\n[mirror]\ntrusted_keys = []\n'

@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { BinaryReader, encodeBinary } from '../../src/base/binary.ts'
 import { hex, utf8 } from '../../src/base/bytes.ts'
-import { codePoint } from '../fixture/unicode.ts'
+import { codePoint } from '../support/fixture/unicode.ts'
 
 test('numbers have their most significant byte first', () => {
   const bytes = encodeBinary((writer) =>

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { compareBytes, concat, hex, text, utf8 } from '../../src/base/bytes.ts'
-import { codePoint } from '../fixture/unicode.ts'
+import { codePoint } from '../support/fixture/unicode.ts'
 
 test('utf8 and text are inverse', () => {
   fc.assert(

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { writeDurably, writeDurablySync } from '../../src/base/durable-file.disk.ts'
-import { temporaryDirectory } from '../fixture/server.ts'
+import { temporaryDirectory } from '../support/fixture/server.ts'
 
 describe.each([
   ['writeDurably', writeDurably],

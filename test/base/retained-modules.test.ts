@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { packModules, RETAINED_MODULES } from '../../src/base/retained-modules.disk.ts'
-import { temporaryDirectory } from '../fixture/server.ts'
+import { temporaryDirectory } from '../support/fixture/server.ts'
 
 const MODULES = {
   'part-AAAA.js': "export { word } from './chunk-BBBB.js'",

@@ -1,8 +1,8 @@
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { readMavenCommand } from '../../src/build-tools/maven-command.ts'
-import { Maven } from '../clients/maven.ts'
-import { temporaryDirectory } from '../fixture/server.ts'
+import { temporaryDirectory } from '../support/fixture/server.ts'
+import { Maven } from '../system/clients/maven.ts'
 
 const settingsOf = (name) => `<settings><localRepository>${name}</localRepository></settings>`
 

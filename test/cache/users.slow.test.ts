@@ -3,7 +3,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest'
 import { Users } from '../../src/cache/users.ts'
 import { TokenCheck } from '../../src/slice/service/index.ts'
 import { ContextNode } from '../slice/context/fixture.ts'
-import { VirtualClock } from '../twin/clock.ts'
+import { VirtualClock } from '../support/twin/clock.ts'
 import { Place } from './redis/place.ts'
 
 const tokenOf = (name, rest = {}) => ({ name, sha256: hash('sha256', `of ${name}`), ...rest })

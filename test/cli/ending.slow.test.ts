@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { cpSync, existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { expect, test } from 'vitest'
-import { cleanEnvironment } from '../fixture/environment.ts'
+import { cleanEnvironment } from '../support/fixture/environment.ts'
 import { temporaryDirectory } from './fixture.ts'
 
 const LAUNCHER = join(import.meta.dirname, '../../bin/aether.mjs')

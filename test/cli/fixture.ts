@@ -11,7 +11,7 @@ import { ZipFile } from 'yazl'
 import { runCli } from '../../src/cli/program.ts'
 import type { CliEnvironment } from '../../src/cli/session/session.ts'
 import { renderListing } from '../../src/maven/read/listing.ts'
-import { afterEveryTest } from '../fixture/cleanup.ts'
+import { afterEveryTest } from '../support/fixture/cleanup.ts'
 
 /** One request as it arrived. `bodyBytes` counts what came over the wire, refused or not. */
 type Recorded = {

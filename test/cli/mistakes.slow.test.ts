@@ -1,7 +1,7 @@
 /** What new users get wrong, and what a real node and the command then tell them. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import type { Server } from '../fixture/server.ts'
 import { type Actor, startCompany } from '../node/access/fixture.ts'
+import type { Server } from '../support/fixture/server.ts'
 import { appJar, writeJar } from './fixture.ts'
 
 let server: Server

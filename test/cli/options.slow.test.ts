@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { asksServer, repositoriesOf } from '../../src/cli/input/global-options.ts'
 import { pathOf } from '../../src/cli/input/unused-options.ts'
 import { defineProgram } from '../../src/cli/program.ts'
-import { readSources } from '../house/source.ts'
+import { readSources } from '../system/house/source.ts'
 import { aether, problem, startServer, temporaryDirectory, writeJar } from './fixture.ts'
 
 const PROGRAM = defineProgram({}, () => {})

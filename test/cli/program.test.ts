@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { freePort } from '../fixture/port.ts'
+import { freePort } from '../support/fixture/port.ts'
 import { aether, startServer } from './fixture.ts'
 
 test.each([

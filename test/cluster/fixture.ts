@@ -5,9 +5,9 @@ import { localDisk } from '../../src/storage/disk.ts'
 import type { Disk } from '../../src/storage/index.ts'
 import { openLevelStore } from '../../src/storage/level.disk.ts'
 import { openStorage, type Storage } from '../../src/storage/storage.disk.ts'
-import type { CrashHarness, Harness } from '../conformance/harness.ts'
-import { DiskTwin, type DiskTwinOptions } from '../twin/disk.ts'
-import { openLevelTwin } from '../twin/level.ts'
+import type { CrashHarness, Harness } from '../support/conformance/harness.ts'
+import { DiskTwin, type DiskTwinOptions } from '../support/twin/disk.ts'
+import { openLevelTwin } from '../support/twin/level.ts'
 
 /** The storage of a node on a disk twin. */
 export function openTwinStorage(disk: DiskTwin): Promise<Storage> {

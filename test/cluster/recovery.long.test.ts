@@ -9,8 +9,8 @@ import { openLevelStore } from '../../src/storage/level.disk.ts'
 import { openStorage } from '../../src/storage/storage.disk.ts'
 import { Admin, bytesOf, jarPath, sha256 } from '../backup/fixture.ts'
 import { aether } from '../cli/fixture.ts'
-import { ClusterFixture, type ClusterNode } from '../fixture/cluster.ts'
-import { temporaryDirectory } from '../fixture/server.ts'
+import { ClusterFixture, type ClusterNode } from '../support/fixture/cluster.ts'
+import { temporaryDirectory } from '../support/fixture/server.ts'
 
 const SLOW = { timeout: 200_000 }
 

@@ -7,9 +7,9 @@ import { expect, onTestFinished, test, vi } from 'vitest'
 import { killRunner } from '../../src/platform/runner/start.process.ts'
 import { Admin, bytesOf, jarPath, sha256 } from '../backup/fixture.ts'
 import { aether } from '../cli/fixture.ts'
-import { ClusterFixture } from '../fixture/cluster.ts'
-import { moduleJarOf } from '../fixture/jar.ts'
-import { temporaryDirectory } from '../fixture/server.ts'
+import { ClusterFixture } from '../support/fixture/cluster.ts'
+import { moduleJarOf } from '../support/fixture/jar.ts'
+import { temporaryDirectory } from '../support/fixture/server.ts'
 
 const PATIENCE = { timeout: 200_000, interval: 500 }
 

@@ -1,10 +1,10 @@
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { unpackReleased030Program } from '../fixture/released.ts'
-import { temporaryDirectory } from '../fixture/server.ts'
 import { Actor, startCompany } from '../node/access/fixture.ts'
 import { login } from '../node/access/openid-provider.ts'
 import { startStandIn } from '../node/access/provider-stand-in.ts'
+import { unpackReleased030Program } from '../support/fixture/released.ts'
+import { temporaryDirectory } from '../support/fixture/server.ts'
 import { rows, submit } from './admin-fixture.ts'
 import { checkPage, openConsole, see } from './fixture.ts'
 

@@ -1,8 +1,8 @@
 /** Three real nodes in a browser: their figures, a lost node, and a node that joins and leaves. */
 import { randomBytes } from 'node:crypto'
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
-import { Arena } from '../nemesis/arena.ts'
 import { Actor } from '../node/access/fixture.ts'
+import { Arena } from '../system/nemesis/arena.ts'
 import { rows, submit } from './admin-fixture.ts'
 import { checkPage, openConsole, see } from './fixture.ts'
 

@@ -1,5 +1,4 @@
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
-import { type Server, startServer } from '../fixture/server.ts'
 import { packZip } from '../maven/advisories/archive/fixture.ts'
 import {
   blueprintOf,
@@ -9,6 +8,7 @@ import {
   indexed,
 } from '../maven/advisories/osv/fixture.ts'
 import { affected, LOG4J, LOG4SHELL, record } from '../maven/advisories/osv/osv.ts'
+import { type Server, startServer } from '../support/fixture/server.ts'
 import { follow, rows, submit } from './admin-fixture.ts'
 import { checkPage, openConsole, see } from './fixture.ts'
 

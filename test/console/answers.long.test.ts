@@ -1,7 +1,7 @@
 /** The console explains failed builds and wrong input, and guards against slips. */
 import { beforeAll, describe, expect, test } from 'vitest'
-import { Upstream } from '../fixture/upstream.ts'
 import { type Actor, addLocalUser, pomPath, startCompany } from '../node/access/fixture.ts'
+import { Upstream } from '../support/fixture/upstream.ts'
 import { fill, follow, press, signIn, submit } from './admin-fixture.ts'
 import { checkPage, openConsole, see } from './fixture.ts'
 import { deploy, pomOf } from './sample.ts'

@@ -1,8 +1,8 @@
 /** The common jobs of developers, in a browser behind nginx. See also `admin-jobs`. */
 import { createHash } from 'node:crypto'
 import { beforeAll, expect, test } from 'vitest'
-import { jarOf } from '../fixture/jar.ts'
 import { Actor, pomPath } from '../node/access/fixture.ts'
+import { jarOf } from '../support/fixture/jar.ts'
 import { chooseFiles, fill, follow, press, rows, signIn, submit } from './admin-fixture.ts'
 import { checkPage, see } from './fixture.ts'
 import { downloadBy, shownSecret, startProxiedCompany } from './proxied-company.ts'

@@ -2,9 +2,9 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { temporaryDirectory } from '../fixture/server.ts'
-import { Upstream } from '../fixture/upstream.ts'
 import { startCompany } from '../node/access/fixture.ts'
+import { temporaryDirectory } from '../support/fixture/server.ts'
+import { Upstream } from '../support/fixture/upstream.ts'
 import { follow, submit } from './admin-fixture.ts'
 import { openConsole, see } from './fixture.ts'
 

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import axe from 'axe-core'
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core'
 import { expect, onTestFinished } from 'vitest'
-import { afterEveryFile } from '../fixture/cleanup.ts'
+import { afterEveryFile } from '../support/fixture/cleanup.ts'
 import { launchChromium } from './chromium.ts'
 
 let browser: Promise<Browser> | undefined

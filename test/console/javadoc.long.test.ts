@@ -1,9 +1,9 @@
 /** Javadoc jars of real libraries in Chromium, inside their sandbox. */
 import { readFileSync } from 'node:fs'
 import { beforeAll, expect, onTestFinished, test } from 'vitest'
-import { Maven } from '../clients/maven.ts'
-import { temporaryDirectory } from '../fixture/server.ts'
 import { type Actor, startCompany } from '../node/access/fixture.ts'
+import { temporaryDirectory } from '../support/fixture/server.ts'
+import { Maven } from '../system/clients/maven.ts'
 import { launchChromium } from './chromium.ts'
 import { deploy, pomOf } from './sample.ts'
 

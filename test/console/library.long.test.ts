@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { type Server, startServer } from '../fixture/server.ts'
-import type { Upstream } from '../fixture/upstream.ts'
 import { proxyLibraries } from '../maven/advisories/library/fixture.ts'
 import { clientOf } from '../maven/advisories/osv/fixture.ts'
+import { type Server, startServer } from '../support/fixture/server.ts'
+import type { Upstream } from '../support/fixture/upstream.ts'
 import { follow, rows } from './admin-fixture.ts'
 import { checkPage, openConsole, see } from './fixture.ts'
 

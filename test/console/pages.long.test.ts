@@ -1,8 +1,8 @@
 /** Every page of developers with no data and with much: accessible, and no wider than the screen. */
 import { expect, test } from 'vitest'
-import { startServer } from '../fixture/server.ts'
-import { Upstream } from '../fixture/upstream.ts'
 import { Actor } from '../node/access/fixture.ts'
+import { startServer } from '../support/fixture/server.ts'
+import { Upstream } from '../support/fixture/upstream.ts'
 import { checkPage, openConsole, see } from './fixture.ts'
 import { deploy, deploySample, pomOf, stemOf } from './sample.ts'
 

@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs'
 import type { Page } from 'playwright-core'
-import { startNginx } from '../fixture/nginx.ts'
-import { freePort } from '../fixture/port.ts'
-import { temporaryDirectory } from '../fixture/server.ts'
 import { Actor, startCompany } from '../node/access/fixture.ts'
+import { startNginx } from '../support/fixture/nginx.ts'
+import { freePort } from '../support/fixture/port.ts'
+import { temporaryDirectory } from '../support/fixture/server.ts'
 import { openConsole } from './fixture.ts'
 import { deploySample } from './sample.ts'
 

@@ -1,5 +1,5 @@
 /** Artifacts as a company has them, for the tests of the console and for its screenshots. */
-import { jarOf } from '../fixture/jar.ts'
+import { jarOf } from '../support/fixture/jar.ts'
 
 export const LEDGER = 'com.acme.payments:ledger-client'
 export const LEDGER_VERSIONS = ['1.2.0', '1.9.3', '1.10.0', '2.0.0-rc1', '2.0.0', '2.1.0']

@@ -7,7 +7,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { ClusterFixture } from '../fixture/cluster.ts'
+import { ClusterFixture } from '../support/fixture/cluster.ts'
 import { launchChromium } from './chromium.ts'
 import { deploySample, LEDGER, LEDGER_VERSIONS, stemOf } from './sample.ts'
 

@@ -2,10 +2,10 @@
 import { once } from 'node:events'
 import { createServer, request } from 'node:http'
 import { expect, onTestFinished, test } from 'vitest'
-import { freePort } from '../fixture/port.ts'
 import { Directory, isSlapdMissing } from '../node/access/directory.ts'
 import { Actor, startCompany } from '../node/access/fixture.ts'
 import { startProvider } from '../node/access/openid-provider.ts'
+import { freePort } from '../support/fixture/port.ts'
 import { rows } from './admin-fixture.ts'
 import { checkPage, openConsole, see } from './fixture.ts'
 

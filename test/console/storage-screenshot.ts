@@ -2,8 +2,8 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { startServer } from '../fixture/server.ts'
-import { SmallDisk } from '../nemesis/small-disk.ts'
+import { startServer } from '../support/fixture/server.ts'
+import { SmallDisk } from '../system/nemesis/small-disk.ts'
 import { launchChromium } from './chromium.ts'
 import { FillingNode } from './filling-node.ts'
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { startServer, temporaryDirectory } from '../fixture/server.ts'
+import { startServer, temporaryDirectory } from '../support/fixture/server.ts'
 import { follow, rows } from './admin-fixture.ts'
 import { FillingNode } from './filling-node.ts'
 import { checkPage, openConsole, see } from './fixture.ts'

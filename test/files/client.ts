@@ -1,7 +1,7 @@
 /** The AWS SDK for JavaScript, and short forms of what most tests do with it. */
 import { createHash } from 'node:crypto'
 import { S3 } from '@aws-sdk/client-s3'
-import { SEED } from '../fixture/seed.ts'
+import { SEED } from '../support/fixture/seed.ts'
 
 process.env['AWS_EC2_METADATA_DISABLED'] = 'true'
 

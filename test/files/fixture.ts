@@ -3,8 +3,8 @@ import { randomUUID } from 'node:crypto'
 import { FileService } from '../../src/files/file-service.ts'
 import { hostOf } from '../../src/files/host.driver.ts'
 import { S3Server } from '../../src/files/server.http.ts'
-import { freePort } from '../fixture/port.ts'
 import { ContextNode } from '../slice/context/fixture.ts'
+import { freePort } from '../support/fixture/port.ts'
 import { s3Client } from './client.ts'
 
 const DAY_MS = 86_400_000

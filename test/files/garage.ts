@@ -4,8 +4,8 @@ import { once } from 'node:events'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { freePort } from '../fixture/port.ts'
 import { until } from '../platform/cluster/site.ts'
+import { freePort } from '../support/fixture/port.ts'
 
 export const hasGarage = spawnSync('garage', ['--version']).status === 0
 

@@ -22,7 +22,8 @@ afterEach(() => expect(files.logged.splice(0)).toEqual([]))
 afterAll(() => files.close())
 
 test('serves TLS and plain HTTP on one port', async () => {
-  const pem = (name) => readFileSync(join(import.meta.dirname, '../fixture/tls', name), 'utf8')
+  const pem = (name) =>
+    readFileSync(join(import.meta.dirname, '../support/fixture/tls', name), 'utf8')
   files.server.listener.use({
     tls: { http: { certificate: pem('localhost.pem'), key: pem('localhost.key') } },
   })

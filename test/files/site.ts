@@ -1,6 +1,7 @@
 /** Real nodes on which the blueprint `shop` requires `files`. */
-import { freePort } from '../fixture/port.ts'
+
 import { NODES, Site, until } from '../platform/cluster/site.ts'
+import { freePort } from '../support/fixture/port.ts'
 import { outcomeOf, s3Client } from './client.ts'
 
 export class FilesSite extends Site {

@@ -1,7 +1,7 @@
 /** Spring Cloud AWS in a blueprint that requires `files`. Nothing else is configured. */
 import { expect, onTestFinished, test } from 'vitest'
-import { missingMaven } from '../clients/maven.ts'
-import { build } from '../clients/spring.ts'
+import { missingMaven } from '../system/clients/maven.ts'
+import { build } from '../system/clients/spring.ts'
 import { bytesOf, md5 } from './client.ts'
 import { FilesSite } from './site.ts'
 

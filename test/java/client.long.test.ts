@@ -3,8 +3,8 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeAll, describe, expect, test } from 'vitest'
 import { VERSION } from '../../src/node/program-version.ts'
-import { missingMaven, run } from '../clients/maven.ts'
-import { startServer, temporaryDirectory } from '../fixture/server.ts'
+import { startServer, temporaryDirectory } from '../support/fixture/server.ts'
+import { missingMaven, run } from '../system/clients/maven.ts'
 import { compile, LIBRARY_JAR, SHORT_LIVED } from './fixture.ts'
 
 const isMissing = missingMaven() !== undefined && process.env['AETHER_REQUIRE_CLIENTS'] !== '1'
@@ -44,7 +44,7 @@ describe.skipIf(isMissing)('a plain client', () => {
   })
 
   test('takes any certificate from its own node, and from no other', async () => {
-    const file = (name: string) => join(import.meta.dirname, '../fixture/tls', name)
+    const file = (name: string) => join(import.meta.dirname, '../support/fixture/tls', name)
     const tls = {
       AETHER_TLS_CERTIFICATE: file('localhost.pem'),
       AETHER_TLS_KEY: file('localhost.key'),

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { libraryFileNames } from '../../src/base/java-library.ts'
 import { VERSION } from '../../src/node/program-version.ts'
-import { jarOf } from '../fixture/jar.ts'
+import { jarOf } from '../support/fixture/jar.ts'
 
 export const LIBRARY_JAR = join(
   import.meta.dirname,

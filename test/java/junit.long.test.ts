@@ -2,9 +2,9 @@
 import { cpSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { missingMaven, run } from '../clients/maven.ts'
-import { SEED } from '../fixture/seed.ts'
-import { temporaryDirectory } from '../fixture/server.ts'
+import { SEED } from '../support/fixture/seed.ts'
+import { temporaryDirectory } from '../support/fixture/server.ts'
+import { missingMaven, run } from '../system/clients/maven.ts'
 import { localRepository, SHORT_LIVED } from './fixture.ts'
 
 const isMissing = missingMaven() !== undefined && process.env['AETHER_REQUIRE_CLIENTS'] !== '1'

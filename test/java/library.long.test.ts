@@ -5,15 +5,15 @@ import { CallError } from 'aether/slice'
 import fc from 'fast-check'
 import { beforeAll, describe, expect, test } from 'vitest'
 import { aether } from '../cli/fixture.ts'
-import { missingMaven, run } from '../clients/maven.ts'
-import { describeRoutes, sendTo } from '../conformance/routes.ts'
-import { describeSliceContext, describeSliceLibrary } from '../conformance/slice-context.ts'
-import { jarOf } from '../fixture/jar.ts'
-import { freePort } from '../fixture/port.ts'
-import { rounds } from '../fixture/seed.ts'
-import { type Server, startServer, temporaryDirectory } from '../fixture/server.ts'
-import { bundledSlice } from '../fixture/slice.ts'
 import { until } from '../platform/cluster/site.ts'
+import { describeRoutes, sendTo } from '../support/conformance/routes.ts'
+import { describeSliceContext, describeSliceLibrary } from '../support/conformance/slice-context.ts'
+import { jarOf } from '../support/fixture/jar.ts'
+import { freePort } from '../support/fixture/port.ts'
+import { rounds } from '../support/fixture/seed.ts'
+import { type Server, startServer, temporaryDirectory } from '../support/fixture/server.ts'
+import { bundledSlice } from '../support/fixture/slice.ts'
+import { missingMaven, run } from '../system/clients/maven.ts'
 import { compile, LIBRARY_JAR, SHORT_LIVED, sliceFiles } from './fixture.ts'
 
 const isMissing = missingMaven() !== undefined && process.env['AETHER_REQUIRE_CLIENTS'] !== '1'
@@ -77,7 +77,7 @@ function askOf(service) {
   }
 }
 
-const PROBES = './test/conformance/probe-slice.ts'
+const PROBES = './test/support/conformance/probe-slice.ts'
 const BLUE = 'colour = "blue"'
 
 describe.skipIf(isMissing)('the Java library', () => {

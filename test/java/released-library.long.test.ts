@@ -4,9 +4,9 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { VERSION } from '../../src/node/program-version.ts'
 import { aether } from '../cli/fixture.ts'
-import { missingMaven } from '../clients/maven.ts'
-import { unpackReleased030Program } from '../fixture/released.ts'
-import { startServer, temporaryDirectory } from '../fixture/server.ts'
+import { unpackReleased030Program } from '../support/fixture/released.ts'
+import { startServer, temporaryDirectory } from '../support/fixture/server.ts'
+import { missingMaven } from '../system/clients/maven.ts'
 import { compile, sliceFiles } from './fixture.ts'
 
 const SOURCE = `

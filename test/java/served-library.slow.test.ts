@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { libraryFileNames } from '../../src/base/java-library.ts'
 import { VERSION } from '../../src/node/program-version.ts'
 import { startNode } from '../backup/fixture.ts'
-import { startServer } from '../fixture/server.ts'
+import { startServer } from '../support/fixture/server.ts'
 import { LIBRARY_JAR } from './fixture.ts'
 
 test('a node serves the Java library once it is asked for, or says why it has none', async () => {

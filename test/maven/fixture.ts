@@ -18,7 +18,7 @@ import { createPrincipal } from '../../src/slice/index.ts'
 import { BlobCache } from '../../src/storage/index.ts'
 import { hostReplicated } from '../cluster/control/replicated-host.ts'
 import { openTwinStorage } from '../cluster/fixture.ts'
-import { DiskTwin } from '../twin/disk.ts'
+import { DiskTwin } from '../support/twin/disk.ts'
 
 /** May deploy everywhere. */
 export const DEPLOYER = createPrincipal({

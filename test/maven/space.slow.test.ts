@@ -3,7 +3,7 @@ import { hash } from 'node:crypto'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import type { Digest } from '../../src/base/ids.ts'
 import { ComponentUpload } from '../../src/maven/write/deploy/component-upload.ts'
-import { seededRandom } from '../twin/random.ts'
+import { seededRandom } from '../support/twin/random.ts'
 import { DEPLOYER, openRepository } from './fixture.ts'
 
 let opened: Awaited<ReturnType<typeof openRepository>>

@@ -9,7 +9,7 @@ import { decodeRecords, encodeBatch, splitBatches } from '../../src/messaging/re
 import { sharesOf } from '../../src/messaging/shares.ts'
 import { Warnings } from '../../src/messaging/warnings.ts'
 import { ContextNode } from '../slice/context/fixture.ts'
-import { VirtualClock } from '../twin/clock.ts'
+import { VirtualClock } from '../support/twin/clock.ts'
 
 export const DEFAULTS = {
   quota: 2 ** 30,

@@ -13,12 +13,12 @@ import { Ownership } from '../../src/messaging/ownership.ts'
 import { Peers } from '../../src/messaging/peers.http.ts'
 import { Router } from '../../src/messaging/router.driver.ts'
 import { TokenCheck } from '../../src/slice/service/index.ts'
-import { postMessaging } from '../fixture/messaging.ts'
-import { freePort } from '../fixture/port.ts'
+import { postMessaging } from '../support/fixture/messaging.ts'
+import { freePort } from '../support/fixture/port.ts'
 import { DEFAULTS, got, World } from './fixture.ts'
 
 const pem = (name: string) =>
-  readFileSync(join(import.meta.dirname, '../fixture/tls', name), 'utf8')
+  readFileSync(join(import.meta.dirname, '../support/fixture/tls', name), 'utf8')
 const pairOf = (name: string) => ({ certificate: pem(`${name}.pem`), key: pem(`${name}.key`) })
 const TLS = {
   cluster: { ...pairOf('node'), authority: pem('authority.pem') },

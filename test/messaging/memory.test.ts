@@ -2,7 +2,7 @@ import { beforeAll, describe, expect, test, vi } from 'vitest'
 import { defineSlice } from '../../lib/slice/index.js'
 import { queue, topic } from '../../lib/slice/messaging.js'
 import { startSlices } from '../../lib/slice/test.js'
-import { messagingConformance } from '../conformance/messaging.ts'
+import { messagingConformance } from '../support/conformance/messaging.ts'
 
 describe('in a unit test', () => {
   beforeAll(async () => (await startSlices({})).stop)

@@ -5,15 +5,15 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { slice as current } from '../../src/messaging/driver.ts'
-import { postMessaging } from '../fixture/messaging.ts'
-import { freePort } from '../fixture/port.ts'
-import { unpackReleased030Program } from '../fixture/released.ts'
-import { temporaryDirectory } from '../fixture/server.ts'
+import { postMessaging } from '../support/fixture/messaging.ts'
+import { freePort } from '../support/fixture/port.ts'
+import { unpackReleased030Program } from '../support/fixture/released.ts'
+import { temporaryDirectory } from '../support/fixture/server.ts'
 import { DEFAULTS, World } from './fixture.ts'
 import { WireClient } from './kafka/wire-client.ts'
 
 const pem = (name: string) =>
-  readFileSync(join(import.meta.dirname, '../fixture/tls', name), 'utf8')
+  readFileSync(join(import.meta.dirname, '../support/fixture/tls', name), 'utf8')
 const cluster = {
   certificate: pem('node.pem'),
   key: pem('node.key'),

@@ -2,8 +2,8 @@
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
-import { messagingConformance } from '../conformance/messaging.ts'
-import { MessagingNode, postMessaging } from '../fixture/messaging.ts'
+import { messagingConformance } from '../support/conformance/messaging.ts'
+import { MessagingNode, postMessaging } from '../support/fixture/messaging.ts'
 
 let node: MessagingNode
 

@@ -3,8 +3,8 @@ import { chmodSync, existsSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { aether } from '../cli/fixture.ts'
-import { ClusterFixture, type HttpAnswer, sendRequest } from '../fixture/cluster.ts'
-import { temporaryDirectory } from '../fixture/server.ts'
+import { ClusterFixture, type HttpAnswer, sendRequest } from '../support/fixture/cluster.ts'
+import { temporaryDirectory } from '../support/fixture/server.ts'
 
 const clusters: ClusterFixture[] = []
 afterEach(() => Promise.all(clusters.splice(0).map((cluster) => cluster.close())))

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { readConfig } from '../../src/node/config/config.ts'
 import { diagnosticsOf } from '../../src/node/diagnostics.ts'
-import { temporaryDirectory } from '../fixture/server.ts'
+import { temporaryDirectory } from '../support/fixture/server.ts'
 
 test('names the files of the first token and of both secrets if others may read them', async () => {
   const directory = temporaryDirectory()

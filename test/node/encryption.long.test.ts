@@ -4,14 +4,14 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { Admin, startNode } from '../backup/fixture.ts'
 import { aether } from '../cli/fixture.ts'
-import { searchFiles } from '../fixture/disk-search.ts'
-import { freePort } from '../fixture/port.ts'
+import { searchFiles } from '../support/fixture/disk-search.ts'
+import { freePort } from '../support/fixture/port.ts'
 import {
   released030,
   unpackReleased030Data,
   unpackReleased030Program,
-} from '../fixture/released.ts'
-import { startServer, temporaryDirectory } from '../fixture/server.ts'
+} from '../support/fixture/released.ts'
+import { startServer, temporaryDirectory } from '../support/fixture/server.ts'
 
 const [FIRST, SECOND] = ['a1', 'b2'].map((digits) => digits.repeat(32))
 

@@ -9,8 +9,8 @@ import { localDisk } from '../../src/storage/disk.ts'
 import { FailStop } from '../../src/storage/fail-stop.ts'
 import { SnapshotFile } from '../../src/storage/snapshot.disk.ts'
 import { aether } from '../cli/fixture.ts'
-import { ClusterFixture, sendRequest } from '../fixture/cluster.ts'
-import { temporaryDirectory } from '../fixture/server.ts'
+import { ClusterFixture, sendRequest } from '../support/fixture/cluster.ts'
+import { temporaryDirectory } from '../support/fixture/server.ts'
 
 const IDS = ['n1', 'n2', 'n3']
 const PATIENCE = { timeout: 90_000, interval: 500 }

@@ -3,10 +3,10 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, test } from 'vitest'
 import { concurrently } from '../../src/base/concurrently.ts'
 import { Admin, bytesOf, sha256 } from '../backup/fixture.ts'
-import { rounds, SEED } from '../fixture/seed.ts'
-import { NODES, sharedCluster } from '../fixture/shared-cluster.ts'
 import { metadataNaming } from '../maven/protocol/client.ts'
-import { seededRandom } from '../twin/random.ts'
+import { rounds, SEED } from '../support/fixture/seed.ts'
+import { NODES, sharedCluster } from '../support/fixture/shared-cluster.ts'
+import { seededRandom } from '../support/twin/random.ts'
 
 const cluster = await sharedCluster()
 const random = seededRandom(SEED)

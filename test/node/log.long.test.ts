@@ -4,9 +4,9 @@ import { closeSync, openSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { expect, test } from 'vitest'
-import { cleanEnvironment } from '../fixture/environment.ts'
-import { freePort } from '../fixture/port.ts'
-import { temporaryDirectory } from '../fixture/server.ts'
+import { cleanEnvironment } from '../support/fixture/environment.ts'
+import { freePort } from '../support/fixture/port.ts'
+import { temporaryDirectory } from '../support/fixture/server.ts'
 
 const LAUNCHER = fileURLToPath(new URL('../../bin/aether.mjs', import.meta.url))
 

@@ -3,9 +3,9 @@ import { chmodSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { Admin, sha256 } from '../backup/fixture.ts'
-import { freePort } from '../fixture/port.ts'
-import { released020, unpackReleased020Data } from '../fixture/released.ts'
-import { startServer, temporaryDirectory } from '../fixture/server.ts'
+import { freePort } from '../support/fixture/port.ts'
+import { released020, unpackReleased020Data } from '../support/fixture/released.ts'
+import { startServer, temporaryDirectory } from '../support/fixture/server.ts'
 
 const { tokens, libSha256 } = released020
 const NOTES = { map: 'written by 0.2.0', cache: 'written by 0.2.0', secret: 'open sesame' }

@@ -5,10 +5,14 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { Admin, jarPath, sha256 } from '../backup/fixture.ts'
 import { download, s3Client } from '../files/client.ts'
-import { freePort } from '../fixture/port.ts'
-import { released030, unpackReleased030Backup, unpackReleased030Data } from '../fixture/released.ts'
-import { startServer, temporaryDirectory } from '../fixture/server.ts'
 import { useEndpoint } from '../storage/s3-client/fixture.ts'
+import { freePort } from '../support/fixture/port.ts'
+import {
+  released030,
+  unpackReleased030Backup,
+  unpackReleased030Data,
+} from '../support/fixture/released.ts'
+import { startServer, temporaryDirectory } from '../support/fixture/server.ts'
 
 const { tokens, filesSecret } = released030
 

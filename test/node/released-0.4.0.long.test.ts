@@ -4,10 +4,14 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { Admin } from '../backup/fixture.ts'
 import { aether } from '../cli/fixture.ts'
-import { run } from '../clients/maven.ts'
-import { freePort } from '../fixture/port.ts'
-import { released040, unpackReleased040, unpackReleased040Program } from '../fixture/released.ts'
-import { temporaryDirectory } from '../fixture/server.ts'
+import { freePort } from '../support/fixture/port.ts'
+import {
+  released040,
+  unpackReleased040,
+  unpackReleased040Program,
+} from '../support/fixture/released.ts'
+import { temporaryDirectory } from '../support/fixture/server.ts'
+import { run } from '../system/clients/maven.ts'
 import { Actor, pomPath, startCompany } from './access/fixture.ts'
 
 const CACHE_ENTRY = 'bc/0123456789abcdef0123456789abcdef'

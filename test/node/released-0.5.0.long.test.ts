@@ -3,9 +3,9 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { Admin } from '../backup/fixture.ts'
-import { freePort } from '../fixture/port.ts'
-import { released050, unpackReleased050 } from '../fixture/released.ts'
-import { temporaryDirectory } from '../fixture/server.ts'
+import { freePort } from '../support/fixture/port.ts'
+import { released050, unpackReleased050 } from '../support/fixture/released.ts'
+import { temporaryDirectory } from '../support/fixture/server.ts'
 import { Actor, pomPath, startCompany } from './access/fixture.ts'
 
 /** The node runs on the day after the data was written, so that the stage has not expired. */

@@ -6,8 +6,8 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { expect, test } from 'vitest'
 import { startNode } from '../backup/fixture.ts'
-import { released, unpackReleasedData } from '../fixture/released.ts'
-import { type Server, startServer, temporaryDirectory } from '../fixture/server.ts'
+import { released, unpackReleasedData } from '../support/fixture/released.ts'
+import { type Server, startServer, temporaryDirectory } from '../support/fixture/server.ts'
 
 const { tokens, answers, deleted } = released
 
@@ -28,7 +28,7 @@ test('a data directory of the released version opens whole, and is written to an
 
 test('a backup in format 1 of the same data restores whole', async () => {
   const home = temporaryDirectory()
-  const fixture = fileURLToPath(new URL('../fixture/backup-format-1', import.meta.url))
+  const fixture = fileURLToPath(new URL('../support/fixture/backup-format-1', import.meta.url))
   execFileSync('tar', ['-xzf', join(fixture, 'backup.tar.gz'), '-C', home])
   const admin = await startNode(home)
   await admin.json('backup', 'restore', 'backup', '--key', join(fixture, 'backup.key'))

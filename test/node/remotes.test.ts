@@ -7,10 +7,10 @@ import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { HttpRemotes } from '../../src/node/remotes.ts'
 import type { Remote } from '../../src/slice/index.ts'
-import { describeRemotes } from '../conformance/remotes.ts'
-import { behindProxy, startHttpProxy } from '../fixture/http-proxy.ts'
-import { temporaryDirectory } from '../fixture/server.ts'
-import { Upstream } from '../fixture/upstream.ts'
+import { describeRemotes } from '../support/conformance/remotes.ts'
+import { behindProxy, startHttpProxy } from '../support/fixture/http-proxy.ts'
+import { temporaryDirectory } from '../support/fixture/server.ts'
+import { Upstream } from '../support/fixture/upstream.ts'
 
 describeRemotes('HttpRemotes', async () => {
   const upstream = await Upstream.start()
@@ -68,7 +68,9 @@ test('asks nobody when there is no password', async () => {
 })
 
 describe('over HTTPS', () => {
-  const certificate = fileURLToPath(new URL('../fixture/tls/localhost.pem', import.meta.url))
+  const certificate = fileURLToPath(
+    new URL('../support/fixture/tls/localhost.pem', import.meta.url),
+  )
   let secure: Upstream
   beforeAll(async () => {
     const cert = readFileSync(certificate)

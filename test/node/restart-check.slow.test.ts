@@ -4,9 +4,9 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { changeProblem } from '../../src/node/restart-check.ts'
 import { aether } from '../cli/fixture.ts'
-import { ClusterNode } from '../fixture/cluster.ts'
-import { freePort } from '../fixture/port.ts'
-import { temporaryDirectory } from '../fixture/server.ts'
+import { ClusterNode } from '../support/fixture/cluster.ts'
+import { freePort } from '../support/fixture/port.ts'
+import { temporaryDirectory } from '../support/fixture/server.ts'
 
 const LAUNCHER = join(import.meta.dirname, '../../bin/aether.mjs')
 

@@ -4,8 +4,8 @@ import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, onTestFinished, test } from 'vitest'
-import { ClusterFixture, sendRequest } from '../fixture/cluster.ts'
-import { temporaryDirectory } from '../fixture/server.ts'
+import { ClusterFixture, sendRequest } from '../support/fixture/cluster.ts'
+import { temporaryDirectory } from '../support/fixture/server.ts'
 
 const IDS = ['n1', 'n2', 'n3']
 const SYNCS = 'fsync,fdatasync'

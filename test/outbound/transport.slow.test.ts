@@ -13,9 +13,9 @@ import { OidcClient } from '../../src/node/access/users/oidc-client.ts'
 import { deliver } from '../../src/node/audit/webhook-request.ts'
 import { HttpRemotes } from '../../src/node/remotes.ts'
 import { openS3 } from '../../src/storage/s3-client/s3.http.ts'
-import { type Certificate, issueCertificate } from '../fixture/certificate.ts'
-import { type HttpProxy, startHttpProxy } from '../fixture/http-proxy.ts'
-import { temporaryDirectory } from '../fixture/server.ts'
+import { type Certificate, issueCertificate } from '../support/fixture/certificate.ts'
+import { type HttpProxy, startHttpProxy } from '../support/fixture/http-proxy.ts'
+import { temporaryDirectory } from '../support/fixture/server.ts'
 
 const DEFAULT_CAS = getCACertificates('default')
 let root: Certificate

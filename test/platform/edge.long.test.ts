@@ -4,10 +4,10 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { beforeAll, expect, test } from 'vitest'
 import { aether, type Ran, writeJar } from '../cli/fixture.ts'
-import { freePort } from '../fixture/port.ts'
-import { type Server, startServer, temporaryDirectory } from '../fixture/server.ts'
+import { freePort } from '../support/fixture/port.ts'
+import { type Server, startServer, temporaryDirectory } from '../support/fixture/server.ts'
 
-const FIXTURES = join(import.meta.dirname, '../fixture/tls')
+const FIXTURES = join(import.meta.dirname, '../support/fixture/tls')
 const directory = temporaryDirectory()
 const certificates = join(directory, 'certificates')
 let server: Server

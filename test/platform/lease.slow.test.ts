@@ -7,9 +7,9 @@ import type { InstanceSpec } from '../../src/platform/runner/index.ts'
 import { LeaseRenewal } from '../../src/platform/runner/lease-renewal.ts'
 import { type RunnerInput, Supervisor } from '../../src/platform/runner/supervisor.ts'
 import { TAKEOVER_MS } from '../../src/platform/scheduler/scheduler.ts'
-import { rounds, SEED } from '../fixture/seed.ts'
-import { Random } from '../sim/random.ts'
-import { VirtualClock } from '../twin/clock.ts'
+import { rounds, SEED } from '../support/fixture/seed.ts'
+import { VirtualClock } from '../support/twin/clock.ts'
+import { Random } from '../system/sim/random.ts'
 import { slice } from './world.ts'
 
 const [self, ...others] = ['n1', 'n2', 'n3'] as readonly string[] as [NodeId, NodeId, NodeId]

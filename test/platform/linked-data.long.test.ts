@@ -2,8 +2,8 @@ import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { aether, writeJar } from '../cli/fixture.ts'
-import { freePort } from '../fixture/port.ts'
-import { startServer, temporaryDirectory } from '../fixture/server.ts'
+import { freePort } from '../support/fixture/port.ts'
+import { startServer, temporaryDirectory } from '../support/fixture/server.ts'
 
 /** Writes by each path that it knows, and imports a module beside itself. */
 const MAIN = `

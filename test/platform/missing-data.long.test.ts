@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { isSliceUser } from '../../src/platform/agent/users.disk.ts'
 import { killRunner } from '../../src/platform/runner/start.process.ts'
-import { startServer } from '../fixture/server.ts'
+import { startServer } from '../support/fixture/server.ts'
 import { TeamNode } from './team-node.ts'
 
 const PATIENCE = { timeout: 120_000, interval: 500 }

@@ -4,8 +4,8 @@ import { basename, join } from 'node:path'
 import { expect, test } from 'vitest'
 import { writeDurably, writeDurablySync } from '../../src/base/durable-file.disk.ts'
 import { killRunner } from '../../src/platform/runner/start.process.ts'
-import { startServer, temporaryDirectory } from '../fixture/server.ts'
-import { canMountImages, VolatileDisk } from '../fixture/volatile-disk.ts'
+import { startServer, temporaryDirectory } from '../support/fixture/server.ts'
+import { canMountImages, VolatileDisk } from '../support/fixture/volatile-disk.ts'
 import { TeamNode } from './team-node.ts'
 
 const IN_CI = { tags: ['ci'], skip: !canMountImages }

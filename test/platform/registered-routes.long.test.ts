@@ -2,8 +2,8 @@ import { chmodSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeAll, expect, test } from 'vitest'
 import { aether, type Ran, writeJar } from '../cli/fixture.ts'
-import { freePort } from '../fixture/port.ts'
-import { type Server, startServer, temporaryDirectory } from '../fixture/server.ts'
+import { freePort } from '../support/fixture/port.ts'
+import { type Server, startServer, temporaryDirectory } from '../support/fixture/server.ts'
 
 const directory = temporaryDirectory()
 // Slices have users of their own where those can reach the data directory.

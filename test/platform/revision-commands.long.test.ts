@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { Redis } from 'ioredis'
 import { parse } from 'smol-toml'
 import { beforeAll, expect, test } from 'vitest'
-import { moduleJarOf } from '../fixture/jar.ts'
+import { moduleJarOf } from '../support/fixture/jar.ts'
 import { TeamNode } from './team-node.ts'
 
 const COUNTER = `

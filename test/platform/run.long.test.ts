@@ -4,8 +4,8 @@ import { beforeAll, expect, onTestFinished, test } from 'vitest'
 import { reasonForNoUsers } from '../../src/platform/agent/host.process.ts'
 import { readRecord } from '../../src/platform/runner/record.disk.ts'
 import { aether, type Ran, writeJar } from '../cli/fixture.ts'
-import { freePort } from '../fixture/port.ts'
-import { type Server, startServer, temporaryDirectory } from '../fixture/server.ts'
+import { freePort } from '../support/fixture/port.ts'
+import { type Server, startServer, temporaryDirectory } from '../support/fixture/server.ts'
 import { until } from './cluster/site.ts'
 
 const directory = temporaryDirectory()

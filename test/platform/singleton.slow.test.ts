@@ -1,7 +1,7 @@
 /** A singleton on three nodes in virtual time: two never run at once, and in the end one does. */
 import { expect, test } from 'vitest'
-import { rounds, SEED } from '../fixture/seed.ts'
-import { Random } from '../sim/random.ts'
+import { rounds, SEED } from '../support/fixture/seed.ts'
+import { Random } from '../system/sim/random.ts'
 import { NODES, othersThan, VirtualCluster } from './virtual/cluster.ts'
 
 const JOB = { name: 'job', instances: 1, isSingleton: true }

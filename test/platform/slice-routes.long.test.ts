@@ -3,10 +3,10 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeAll, describe, expect, test } from 'vitest'
 import { aether, type Ran, writeJar } from '../cli/fixture.ts'
-import { describeRoutes, sendTo } from '../conformance/routes.ts'
-import { freePort } from '../fixture/port.ts'
-import { type Server, startServer, temporaryDirectory } from '../fixture/server.ts'
-import { bundledSlice } from '../fixture/slice.ts'
+import { describeRoutes, sendTo } from '../support/conformance/routes.ts'
+import { freePort } from '../support/fixture/port.ts'
+import { type Server, startServer, temporaryDirectory } from '../support/fixture/server.ts'
+import { bundledSlice } from '../support/fixture/slice.ts'
 import { until } from './cluster/site.ts'
 
 const directory = temporaryDirectory()
@@ -17,7 +17,7 @@ let server: Server
 beforeAll(async () => {
   writeFileSync(join(directory, 'aether.toml'), `[routing]\nport = ${port}\n`)
   server = await startServer({ data: join(directory, 'data'), cwd: directory })
-  await store('routes', `export { slice } from './test/conformance/routes-slice.ts'`)
+  await store('routes', `export { slice } from './test/support/conformance/routes-slice.ts'`)
   const shown = expect.stringContaining(`${router}/items/{id}\n`)
   expect(await apply('routes')).toMatchObject({ exitCode: 0, stdout: shown })
   await until(async () => (await sendTo(router, `${router}/nothing`)).status === 204)

@@ -3,11 +3,11 @@ import { chmodSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'vitest'
 import { aether } from '../cli/fixture.ts'
-import { sendRequest } from '../fixture/cluster.ts'
-import { jarOf } from '../fixture/jar.ts'
-import { freePort } from '../fixture/port.ts'
-import { startServer, temporaryDirectory } from '../fixture/server.ts'
-import { bundledSlice } from '../fixture/slice.ts'
+import { sendRequest } from '../support/fixture/cluster.ts'
+import { jarOf } from '../support/fixture/jar.ts'
+import { freePort } from '../support/fixture/port.ts'
+import { startServer, temporaryDirectory } from '../support/fixture/server.ts'
+import { bundledSlice } from '../support/fixture/slice.ts'
 
 export class TeamNode {
   directory = temporaryDirectory()

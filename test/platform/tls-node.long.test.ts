@@ -7,11 +7,11 @@ import { promisify } from 'node:util'
 import { beforeAll, expect, test } from 'vitest'
 import { RawClient } from '../cache/redis/place.ts'
 import { writeJar } from '../cli/fixture.ts'
-import { cleanEnvironment } from '../fixture/environment.ts'
-import { freePort } from '../fixture/port.ts'
-import { type Server, startServer, temporaryDirectory } from '../fixture/server.ts'
+import { cleanEnvironment } from '../support/fixture/environment.ts'
+import { freePort } from '../support/fixture/port.ts'
+import { type Server, startServer, temporaryDirectory } from '../support/fixture/server.ts'
 
-const FIXTURES = join(import.meta.dirname, '../fixture/tls')
+const FIXTURES = join(import.meta.dirname, '../support/fixture/tls')
 const directory = temporaryDirectory()
 let server: Server
 let routerPort: number

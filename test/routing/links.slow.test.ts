@@ -1,6 +1,6 @@
 import { afterEach, expect, test } from 'vitest'
 import { derivePreSharedKey } from '#pre-shared-key'
-import { relayTo } from '../fixture/link-relay.ts'
+import { relayTo } from '../support/fixture/link-relay.ts'
 import { ask, Place } from './place.ts'
 
 const place = new Place()

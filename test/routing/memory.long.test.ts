@@ -4,9 +4,9 @@ import type { Readable } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { PinnedProcess } from '../bench/process.ts'
-import { untilReady } from '../bench/server.ts'
-import { freePort } from '../fixture/port.ts'
+import { freePort } from '../support/fixture/port.ts'
+import { PinnedProcess } from '../system/bench/process.ts'
+import { untilReady } from '../system/bench/server.ts'
 import { Place } from './place.ts'
 
 const MIB = 1_024 * 1_024
@@ -31,7 +31,7 @@ beforeAll(async () => {
     },
   )
   port = await freePort()
-  const file = fileURLToPath(new URL('../bench/router-process.ts', import.meta.url))
+  const file = fileURLToPath(new URL('../system/bench/router-process.ts', import.meta.url))
   router = new PinnedProcess([process.execPath, file, `${program}`, `${port}`], {})
   await untilReady(`http://127.0.0.1:${port}/shop/`, router)
 })

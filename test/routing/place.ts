@@ -9,8 +9,8 @@ import {
 import { text as textOf } from 'node:stream/consumers'
 import { HttpRouter } from '../../src/routing/proxy/router.http.ts'
 import type { Route } from '../../src/slice/route-table/index.ts'
-import { SEED } from '../fixture/seed.ts'
-import { seededRandom } from '../twin/random.ts'
+import { SEED } from '../support/fixture/seed.ts'
+import { seededRandom } from '../support/twin/random.ts'
 
 type RunningRouter = {
   readonly router: HttpRouter

@@ -8,8 +8,8 @@ import { buffer } from 'node:stream/consumers'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
 import { afterAll, expect, test } from 'vitest'
-import { rounds, SEED } from '../fixture/seed.ts'
-import { seededRandom } from '../twin/random.ts'
+import { rounds, SEED } from '../support/fixture/seed.ts'
+import { seededRandom } from '../support/twin/random.ts'
 import { Place } from './place.ts'
 
 const place = new Place()

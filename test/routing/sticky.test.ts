@@ -1,5 +1,5 @@
 import { afterAll, expect, test } from 'vitest'
-import { freePort } from '../fixture/port.ts'
+import { freePort } from '../support/fixture/port.ts'
 import { ask, Place } from './place.ts'
 
 const place = new Place()

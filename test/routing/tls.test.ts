@@ -6,10 +6,10 @@ import { type ConnectionOptions, connect, type TLSSocket } from 'node:tls'
 import { afterAll, beforeEach, expect, test } from 'vitest'
 import type { HttpRouter } from '../../src/routing/proxy/router.http.ts'
 import type { Certificate, Edge } from '../../src/slice/route-table/index.ts'
-import { freePort } from '../fixture/port.ts'
+import { freePort } from '../support/fixture/port.ts'
 import { Place } from './place.ts'
 
-const FIXTURES = join(import.meta.dirname, '../fixture/tls')
+const FIXTURES = join(import.meta.dirname, '../support/fixture/tls')
 
 function certificate(file: string, kind: string, ...names: string[]): Certificate {
   const [chain, key] = ['pem', 'key'].map((end) =>

@@ -1,11 +1,11 @@
 import { startSlices } from 'aether/slice/test'
 import { describe } from 'vitest'
-import { peer, probe } from '../conformance/probe-slice.ts'
+import { peer, probe } from '../support/conformance/probe-slice.ts'
 import {
   type Ask,
   describeSliceContext,
   describeSliceLibrary,
-} from '../conformance/slice-context.ts'
+} from '../support/conformance/slice-context.ts'
 
 describe('the platform of unit tests', async () => {
   const configuration = { probe: { colour: 'blue' } }

@@ -5,7 +5,8 @@ import { connect, createServer } from 'node:tls'
 import { expect, onTestFinished, test } from 'vitest'
 import { derivePreSharedKey, preSharedClientOptions, preSharedServerOptions } from '#pre-shared-key'
 
-const pem = (name: string) => readFileSync(join(import.meta.dirname, '../fixture/tls', name))
+const pem = (name: string) =>
+  readFileSync(join(import.meta.dirname, '../support/fixture/tls', name))
 const keyOf = (secret: string, purpose = 'nodes') =>
   derivePreSharedKey(Buffer.from(secret), purpose)
 const host = '127.0.0.1'

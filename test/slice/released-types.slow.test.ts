@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { unpackReleased050Program } from '../fixture/released.ts'
+import { unpackReleased050Program } from '../support/fixture/released.ts'
 
 const ROOT = join(import.meta.dirname, '../..')
 const MODULES = ['index', 'messaging', 'placement', 'service']

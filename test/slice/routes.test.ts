@@ -2,8 +2,8 @@ import { defineSlice, type Route, route } from 'aether/slice'
 import { startSlices } from 'aether/slice/test'
 import { describe, expect, expectTypeOf, it, vi } from 'vitest'
 import * as z from 'zod'
-import { describeRoutes } from '../conformance/routes.ts'
-import { slice } from '../conformance/routes-slice.ts'
+import { describeRoutes } from '../support/conformance/routes.ts'
+import { slice } from '../support/conformance/routes-slice.ts'
 
 describe('routes in a unit test', async () => {
   // They are for whoever runs the test.

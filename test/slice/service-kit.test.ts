@@ -9,7 +9,7 @@ import { connectToPeer, ServiceListener } from 'aether/slice/service'
 import { expect, onTestFinished, test, vi } from 'vitest'
 
 const pem = (name: string) =>
-  readFileSync(join(import.meta.dirname, '../fixture/tls', name), 'utf8')
+  readFileSync(join(import.meta.dirname, '../support/fixture/tls', name), 'utf8')
 const pairOf = (name: string) => ({ certificate: pem(`${name}.pem`), key: pem(`${name}.key`) })
 const cluster = { ...pairOf('node'), authority: pem('authority.pem') }
 const PLAIN = { peerSecret: 'mellon' }

@@ -5,10 +5,10 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { connectToPeer, PeerLinks, ServiceListener } from 'aether/slice/service'
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { derivePreSharedKey } from '#pre-shared-key'
-import { relayTo } from '../fixture/link-relay.ts'
+import { relayTo } from '../support/fixture/link-relay.ts'
 
 const pem = (name: string) =>
-  readFileSync(join(import.meta.dirname, '../fixture/tls', name), 'utf8')
+  readFileSync(join(import.meta.dirname, '../support/fixture/tls', name), 'utf8')
 const pairOf = (name: string) => ({ certificate: pem(`${name}.pem`), key: pem(`${name}.key`) })
 const cluster = { ...pairOf('node'), authority: pem('authority.pem') }
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { utf8 } from '../../src/base/bytes.ts'
 import { BEFORE_IMAGE_BYTES_MAX } from '../../src/storage/before-images.ts'
-import { temporaryDirectory } from '../fixture/server.ts'
+import { temporaryDirectory } from '../support/fixture/server.ts'
 import { openRealStorage } from './level-fixture.ts'
 
 test('a snapshot expires when its before-images exceed their memory, and others stay', async () => {

@@ -8,8 +8,13 @@ import { localDisk } from '../../src/storage/disk.ts'
 import { FailStop } from '../../src/storage/fail-stop.ts'
 import type { Disk } from '../../src/storage/file-system.ts'
 import { SpaceGuard } from '../../src/storage/free-space.ts'
-import { chunkOf, chunkStoreConformance, digests, upload } from '../conformance/chunk-files.ts'
-import { DiskTwin, failure } from '../twin/disk.ts'
+import {
+  chunkOf,
+  chunkStoreConformance,
+  digests,
+  upload,
+} from '../support/conformance/chunk-files.ts'
+import { DiskTwin, failure } from '../support/twin/disk.ts'
 
 async function openOn(disk: Disk, directory: string): Promise<ChunkStore> {
   return openChunkFiles({

@@ -5,10 +5,10 @@ import type { BlobStore } from '../../src/base/port.ts'
 import { createBlobStore } from '../../src/cluster/blob/blob-store.driver.ts'
 import { BlobCache } from '../../src/storage/blob-cache.ts'
 import { openStorage, type Storage } from '../../src/storage/storage.disk.ts'
-import { blobOf, inPieces, readAll, type TestBlob } from '../conformance/blob-store.ts'
-import type { DiskTwin } from '../twin/disk.ts'
-import { openLevelTwin } from '../twin/level.ts'
-import { EngineMapSpace } from '../twin/map-space.ts'
+import { blobOf, inPieces, readAll, type TestBlob } from '../support/conformance/blob-store.ts'
+import type { DiskTwin } from '../support/twin/disk.ts'
+import { openLevelTwin } from '../support/twin/level.ts'
+import { EngineMapSpace } from '../support/twin/map-space.ts'
 
 /** What was tried, and what of it was acknowledged, over all lives. */
 export class Ledger {

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
-import { DiskTwin, type DiskTwinOptions } from '../twin/disk.ts'
-import { seededRandom } from '../twin/random.ts'
+import { DiskTwin, type DiskTwinOptions } from '../support/twin/disk.ts'
+import { seededRandom } from '../support/twin/random.ts'
 import { firstLife, firstLifeOfLargeBlob, Ledger, lastLife, laterLife } from './crash-lives.ts'
 
 /** Every line of the source that makes something durable, and what is lost without it. A new one must be listed. */

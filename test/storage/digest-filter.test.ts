@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { DigestFilter } from '../../src/storage/digest-filter.ts'
-import { chunkOf } from '../conformance/chunk-files.ts'
+import { chunkOf } from '../support/conformance/chunk-files.ts'
 
 test('has every digest that was added and hardly another', () => {
   const filter = new DigestFilter()

@@ -6,9 +6,9 @@ import { join } from 'node:path'
 import { afterEach, describe, expect, test, vi } from 'vitest'
 import { utf8 } from '../../src/base/bytes.ts'
 import { localDisk } from '../../src/storage/disk.ts'
-import { diskConformance } from '../conformance/disk.ts'
-import { DiskTwin, failure } from '../twin/disk.ts'
-import { seededBytes } from '../twin/random.ts'
+import { diskConformance } from '../support/conformance/disk.ts'
+import { DiskTwin, failure } from '../support/twin/disk.ts'
+import { seededBytes } from '../support/twin/random.ts'
 
 describe('the local disk', () => {
   const directories: string[] = []

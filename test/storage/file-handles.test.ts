@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { FileHandles } from '../../src/storage/file-handles.ts'
 import type { DiskFile } from '../../src/storage/file-system.ts'
-import { failure } from '../twin/disk.ts'
+import { failure } from '../support/twin/disk.ts'
 
 class CountingFiles {
   readonly opened: string[] = []

@@ -3,7 +3,7 @@ import type { PartitionId } from '../../src/base/ids.ts'
 import { FailStop } from '../../src/storage/fail-stop.ts'
 import { openHighWater } from '../../src/storage/high-water.disk.ts'
 import type { HighWater, Marks } from '../../src/storage/high-water.ts'
-import { DiskTwin, failure } from '../twin/disk.ts'
+import { DiskTwin, failure } from '../support/twin/disk.ts'
 
 const path = '/high-water'
 

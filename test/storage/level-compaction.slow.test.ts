@@ -5,9 +5,9 @@ import { expect, test } from 'vitest'
 import { concat, text, utf8, viewOf } from '../../src/base/bytes.ts'
 import type { EngineOperation, EngineSnapshot } from '../../src/storage/engine.ts'
 import { openLevelStore } from '../../src/storage/level.disk.ts'
-import { rounds, seeds } from '../fixture/seed.ts'
-import { temporaryDirectory } from '../fixture/server.ts'
-import { seededBytes, seededRandom } from '../twin/random.ts'
+import { rounds, seeds } from '../support/fixture/seed.ts'
+import { temporaryDirectory } from '../support/fixture/server.ts'
+import { seededBytes, seededRandom } from '../support/twin/random.ts'
 import { openRealStorage, versionsInOneTable } from './level-fixture.ts'
 
 /** Enough for several tables in a level, with values that stay inside LevelDB. */

@@ -12,9 +12,9 @@ import { SpaceGuard } from '../../src/storage/free-space.ts'
 import { openLevelStore } from '../../src/storage/level.disk.ts'
 import { openLevelEngine } from '../../src/storage/level-engine.ts'
 import { sealValue } from '../../src/storage/sealed-value.ts'
-import { engineConformance } from '../conformance/engine.ts'
-import { DiskTwin, failure } from '../twin/disk.ts'
-import { openEngineTwin } from '../twin/engine.ts'
+import { engineConformance } from '../support/conformance/engine.ts'
+import { DiskTwin, failure } from '../support/twin/disk.ts'
+import { openEngineTwin } from '../support/twin/engine.ts'
 
 describe('the level engine', () => {
   const directories: string[] = []

@@ -4,8 +4,8 @@ import { Level } from 'level'
 import { describe, expect, test } from 'vitest'
 import { text, utf8 } from '../../src/base/bytes.ts'
 import { openLevelStore } from '../../src/storage/level.disk.ts'
-import { temporaryDirectory } from '../fixture/server.ts'
-import { seededBytes } from '../twin/random.ts'
+import { temporaryDirectory } from '../support/fixture/server.ts'
+import { seededBytes } from '../support/twin/random.ts'
 
 const TABLE_BYTES = 1_024 * 1_024
 

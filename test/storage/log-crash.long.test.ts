@@ -6,9 +6,9 @@ import { expect, test } from 'vitest'
 import { assert } from '../../src/base/assert.ts'
 import type { ConsensusLog } from '../../src/storage/log.disk.ts'
 import type { LogEntry } from '../../src/storage/log-frame.ts'
-import { entry, openLog } from '../conformance/consensus-log.ts'
-import { seeds } from '../fixture/seed.ts'
-import { type DiskCall, DiskTwin, type DiskTwinOptions, failure } from '../twin/disk.ts'
+import { entry, openLog } from '../support/conformance/consensus-log.ts'
+import { seeds } from '../support/fixture/seed.ts'
+import { type DiskCall, DiskTwin, type DiskTwinOptions, failure } from '../support/twin/disk.ts'
 
 const directory = '/log'
 const SEEDS = seeds(4)

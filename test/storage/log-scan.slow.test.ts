@@ -11,7 +11,7 @@ import {
 } from '../../src/storage/log-frame.ts'
 import { LogScan, type LogTail } from '../../src/storage/log-scan.ts'
 import { type LogEffect, LogWriter } from '../../src/storage/log-writer.ts'
-import { entry, IDENTITY } from '../conformance/consensus-log.ts'
+import { entry, IDENTITY } from '../support/conformance/consensus-log.ts'
 
 type Files = Map<number, Uint8Array>
 type Run = Extract<LogEffect, { kind: 'run' }>

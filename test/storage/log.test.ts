@@ -8,8 +8,13 @@ import { ConsensusLog } from '../../src/storage/log.disk.ts'
 import { SECTOR_BYTES } from '../../src/storage/log-frame.ts'
 import { LogScan } from '../../src/storage/log-scan.ts'
 import { type LogInput, LogWriter } from '../../src/storage/log-writer.ts'
-import { consensusLogConformance, entry, IDENTITY, openLog } from '../conformance/consensus-log.ts'
-import { DiskTwin, failure } from '../twin/disk.ts'
+import {
+  consensusLogConformance,
+  entry,
+  IDENTITY,
+  openLog,
+} from '../support/conformance/consensus-log.ts'
+import { DiskTwin, failure } from '../support/twin/disk.ts'
 
 const directory = '/log'
 

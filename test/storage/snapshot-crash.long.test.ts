@@ -7,7 +7,7 @@ import { assert } from '../../src/base/assert.ts'
 import { text, utf8 } from '../../src/base/bytes.ts'
 import { FailStop } from '../../src/storage/fail-stop.ts'
 import { SnapshotFile } from '../../src/storage/snapshot.disk.ts'
-import { DiskTwin } from '../twin/disk.ts'
+import { DiskTwin } from '../support/twin/disk.ts'
 
 const NEVER = Number.POSITIVE_INFINITY
 

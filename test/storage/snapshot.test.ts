@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { text, utf8 } from '../../src/base/bytes.ts'
 import { FailStop } from '../../src/storage/fail-stop.ts'
 import { SnapshotFile } from '../../src/storage/snapshot.disk.ts'
-import { DiskTwin, failure } from '../twin/disk.ts'
+import { DiskTwin, failure } from '../support/twin/disk.ts'
 
 const path = '/snapshot'
 

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
 import { utf8 } from '../../src/base/bytes.ts'
 import { IDLE_CHECK_MS } from '../../src/storage/value-collector.ts'
-import { VirtualClock } from '../twin/clock.ts'
-import { DiskTwin } from '../twin/disk.ts'
-import { openEngineTwin } from '../twin/engine.ts'
+import { VirtualClock } from '../support/twin/clock.ts'
+import { DiskTwin } from '../support/twin/disk.ts'
+import { openEngineTwin } from '../support/twin/engine.ts'
 
 const VALUE_BYTES = 20_000
 const keyOf = (number: number) => utf8(`key ${number}`)

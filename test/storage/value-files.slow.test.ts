@@ -2,10 +2,10 @@ import { describe, expect, test } from 'vitest'
 import { utf8 } from '../../src/base/bytes.ts'
 import type { Engine, EngineOperation } from '../../src/storage/engine.ts'
 import { openValueFiles } from '../../src/storage/value-files.ts'
-import { SEED } from '../fixture/seed.ts'
-import { DiskTwin, failure } from '../twin/disk.ts'
-import { openEngineTwin } from '../twin/engine.ts'
-import { seededRandom } from '../twin/random.ts'
+import { SEED } from '../support/fixture/seed.ts'
+import { DiskTwin, failure } from '../support/twin/disk.ts'
+import { openEngineTwin } from '../support/twin/engine.ts'
+import { seededRandom } from '../support/twin/random.ts'
 
 const FILE_BYTES = 10_000
 

@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { SliceCache } from '../../../src/cache/client/slice-cache.driver.ts'
 import { contextOf } from '../../../src/platform/launch/slice-context.driver.ts'
 import { Place } from '../../cache/redis/place.ts'
-import { sliceCacheConformance } from '../../conformance/slice-cache.ts'
+import { sliceCacheConformance } from '../../support/conformance/slice-cache.ts'
 
 const place = new Place({ isOpen: false, isTimeReal: true })
 beforeAll(() => place.start())

@@ -3,9 +3,9 @@ import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import { expect, test } from 'vitest'
 import { Memory, MemoryCache } from '../../../src/cache/memory/index.ts'
-import { span } from '../../conformance/cache-engine.ts'
+import { span } from '../../support/conformance/cache-engine.ts'
 
-const TRACES = join(import.meta.dirname, '../../fixture/cache-traces')
+const TRACES = join(import.meta.dirname, '../../support/fixture/cache-traces')
 
 const CASES = readFileSync(join(TRACES, 'hit-ratios.tsv'), 'utf8')
   .trim()

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { Memory, MemoryCache } from '../../../src/cache/memory/index.ts'
-import { cacheEngineConformance, span } from '../../conformance/cache-engine.ts'
+import { cacheEngineConformance, span } from '../../support/conformance/cache-engine.ts'
 
 function memoryOf(bytesMax: number): Memory {
   return new Memory({ bytesMax, nowMs: 1_000, seed: [1, 2] })

@@ -12,9 +12,9 @@ import { FrameFile } from '../../../src/cache/persistent/frame-file.disk.ts'
 import type { CacheJournal } from '../../../src/cache/persistent/journal.disk.ts'
 import { replay } from '../../../src/cache/persistent/saved-cache.ts'
 import type { CacheSettings } from '../../../src/cache/settings.ts'
-import { cacheEngineConformance, span } from '../../conformance/cache-engine.ts'
-import { rounds, SEED } from '../../fixture/seed.ts'
-import { seededRandom } from '../../twin/random.ts'
+import { cacheEngineConformance, span } from '../../support/conformance/cache-engine.ts'
+import { rounds, SEED } from '../../support/fixture/seed.ts'
+import { seededRandom } from '../../support/twin/random.ts'
 
 const SETTINGS: CacheSettings = { eviction: 'lru', engine: 'persistent' }
 const NAME = 'shop/prices'

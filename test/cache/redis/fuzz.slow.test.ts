@@ -6,7 +6,7 @@ import { Reply } from '../../../src/cache/redis/protocol/reply.ts'
 import { ReplyCounter } from '../../../src/cache/redis/protocol/reply-counter.ts'
 import { RequestReader } from '../../../src/cache/redis/protocol/request-reader.ts'
 import { Service } from '../../../src/cache/redis/server/service.ts'
-import { span } from '../../conformance/cache-engine.ts'
+import { span } from '../../support/conformance/cache-engine.ts'
 import { requestOf } from './place.ts'
 
 const START = [

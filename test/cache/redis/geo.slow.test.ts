@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
 import { distanceM } from '../../../src/cache/redis/sorted-sets/geo-position.ts'
-import { SEED } from '../../fixture/seed.ts'
-import { seededRandom } from '../../twin/random.ts'
+import { SEED } from '../../support/fixture/seed.ts'
+import { seededRandom } from '../../support/twin/random.ts'
 import { Place, type RawClient, requestOf } from './place.ts'
 
 const place = new Place()

@@ -4,7 +4,7 @@ import { Queue } from 'bullmq'
 import fc from 'fast-check'
 import { afterEach, expect, test } from 'vitest'
 import { collectGarbage, SCRIPT_LIMITS } from '../../../src/cache/script-guard.driver.ts'
-import { rounds } from '../../fixture/seed.ts'
+import { rounds } from '../../support/fixture/seed.ts'
 import { Place, type PlaceOptions, type RawClient } from './place.ts'
 
 let place: Place

@@ -4,8 +4,8 @@ import { RedisServer } from '../../../src/cache/redis/server/server.tcp.ts'
 import { Service } from '../../../src/cache/redis/server/service.ts'
 import type { User } from '../../../src/cache/redis/server/user.ts'
 import { type ScriptLimits, scriptGuards } from '../../../src/cache/script-guard.driver.ts'
-import { SEED } from '../../fixture/seed.ts'
-import { seededRandom } from '../../twin/random.ts'
+import { SEED } from '../../support/fixture/seed.ts'
+import { seededRandom } from '../../support/twin/random.ts'
 
 export type PlaceOptions = {
   readonly userOf?: Service['userOf']

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
-import { SEED } from '../../fixture/seed.ts'
-import { seededRandom } from '../../twin/random.ts'
+import { SEED } from '../../support/fixture/seed.ts'
+import { seededRandom } from '../../support/twin/random.ts'
 import { Place, type RawClient, requestOf } from './place.ts'
 
 const place = new Place({ bytesMax: 256 * 1_024 ** 2 })

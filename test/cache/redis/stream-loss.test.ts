@@ -10,8 +10,8 @@ import {
 import type { NamedCache } from '../../../src/cache/named-cache.ts'
 import { Reply } from '../../../src/cache/redis/protocol/reply.ts'
 import { Service } from '../../../src/cache/redis/server/service.ts'
-import { SEED } from '../../fixture/seed.ts'
-import { seededRandom } from '../../twin/random.ts'
+import { SEED } from '../../support/fixture/seed.ts'
+import { seededRandom } from '../../support/twin/random.ts'
 
 /** One process with a cache, without connections. */
 class Half {

@@ -18,8 +18,8 @@ import { Group } from '../../../src/cache/replication/group.driver.ts'
 import { copyCommands } from '../../../src/cache/replication/index.ts'
 import { scriptGuards } from '../../../src/cache/script-guard.driver.ts'
 import { isReturning, nextPlacement } from '../../../src/platform/services/placement.ts'
-import { SEED } from '../../fixture/seed.ts'
-import { seededRandom } from '../../twin/random.ts'
+import { SEED } from '../../support/fixture/seed.ts'
+import { seededRandom } from '../../support/twin/random.ts'
 import { QUICK_LIMITS, RawClient } from '../redis/place.ts'
 
 /** Known to all members. */

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { connectToPeer } from 'aether/slice/service'
 import { afterEach, expect, test } from 'vitest'
-import { span } from '../../conformance/cache-engine.ts'
+import { span } from '../../support/conformance/cache-engine.ts'
 import { RawClient } from '../redis/place.ts'
 import { Circle, SECRET } from './circle.ts'
 

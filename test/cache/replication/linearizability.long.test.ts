@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, test } from 'vitest'
-import { checkLinearizability, type Operation } from '../../sim/linearizability.ts'
-import { Random } from '../../sim/random.ts'
-import { type RegisterInput, registerModel, UNWRITTEN } from '../../sim/register.ts'
+import { checkLinearizability, type Operation } from '../../system/sim/linearizability.ts'
+import { Random } from '../../system/sim/random.ts'
+import { type RegisterInput, registerModel, UNWRITTEN } from '../../system/sim/register.ts'
 import type { RawClient } from '../redis/place.ts'
 import { Circle } from './circle.ts'
 

@@ -4,13 +4,13 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { connectToPeer, ServiceListener } from 'aether/slice/service'
 import { expect, onTestFinished, test } from 'vitest'
-import { freePort } from '../../fixture/port.ts'
-import { unpackReleased030Program } from '../../fixture/released.ts'
-import { temporaryDirectory } from '../../fixture/server.ts'
+import { freePort } from '../../support/fixture/port.ts'
+import { unpackReleased030Program } from '../../support/fixture/released.ts'
+import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { RawClient } from '../redis/place.ts'
 
 const pem = (name: string) =>
-  readFileSync(join(import.meta.dirname, '../../fixture/tls', name), 'utf8')
+  readFileSync(join(import.meta.dirname, '../../support/fixture/tls', name), 'utf8')
 const cluster = {
   certificate: pem('node.pem'),
   key: pem('node.key'),

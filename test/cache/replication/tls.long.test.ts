@@ -12,7 +12,7 @@ import { RawClient } from '../redis/place.ts'
 import { Circle, SECRET } from './circle.ts'
 
 const pem = (name: string) =>
-  readFileSync(join(import.meta.dirname, '../../fixture/tls', name), 'utf8')
+  readFileSync(join(import.meta.dirname, '../../support/fixture/tls', name), 'utf8')
 const pairOf = (name: string) => ({ certificate: pem(`${name}.pem`), key: pem(`${name}.key`) })
 const cluster = { ...pairOf('node'), authority: pem('authority.pem') }
 const http = pairOf('localhost')

@@ -4,7 +4,7 @@ import { ChunkReader } from '../../../src/cluster/blob/blob-reader.driver.ts'
 import { DownloadMemory } from '../../../src/cluster/blob/download-memory.ts'
 import { ChunkList } from '../../../src/cluster/blob/manifest.ts'
 import type { ChunkStore } from '../../../src/storage/chunk-store.ts'
-import { blobOf } from '../../conformance/blob-store.ts'
+import { blobOf } from '../../support/conformance/blob-store.ts'
 
 test('gives its memory back only when no read writes into it any more', async () => {
   const { bytes, digest, sha1 } = blobOf(1, 100_000)

@@ -1,7 +1,7 @@
 import { afterEach, expect, test } from 'vitest'
 import type { BlobReference, Digest } from '../../../src/base/ids.ts'
-import { blobOf, inPieces } from '../../conformance/blob-store.ts'
-import { seededRandom } from '../../twin/random.ts'
+import { blobOf, inPieces } from '../../support/conformance/blob-store.ts'
+import { seededRandom } from '../../support/twin/random.ts'
 import { BlobWorld, chunkFiles } from './blob-world.ts'
 
 const KIB = 1_024

@@ -1,9 +1,14 @@
 /** @module-tag ci */
 import { afterEach, describe, expect, test, vi } from 'vitest'
 import type { NodeId } from '../../../src/base/ids.ts'
-import { blobOf, blobStoreConformance, inPieces, readAll } from '../../conformance/blob-store.ts'
-import { rounds } from '../../fixture/seed.ts'
-import { seededRandom } from '../../twin/random.ts'
+import {
+  blobOf,
+  blobStoreConformance,
+  inPieces,
+  readAll,
+} from '../../support/conformance/blob-store.ts'
+import { rounds } from '../../support/fixture/seed.ts'
+import { seededRandom } from '../../support/twin/random.ts'
 import { BlobWorld, type BlobWorldOptions, chunkFiles, openOn, rot } from './blob-world.ts'
 
 const MIB = 1_024 * 1_024

@@ -11,10 +11,15 @@ import { BlobCache } from '../../../src/storage/blob-cache.ts'
 import { localDisk } from '../../../src/storage/disk.ts'
 import { openLevelStore } from '../../../src/storage/level.disk.ts'
 import { openStorage, type Storage } from '../../../src/storage/storage.disk.ts'
-import { blobOf, blobStoreConformance, inPieces, readAll } from '../../conformance/blob-store.ts'
-import { DiskTwin } from '../../twin/disk.ts'
-import { openLevelTwin } from '../../twin/level.ts'
-import { EngineMapSpace } from '../../twin/map-space.ts'
+import {
+  blobOf,
+  blobStoreConformance,
+  inPieces,
+  readAll,
+} from '../../support/conformance/blob-store.ts'
+import { DiskTwin } from '../../support/twin/disk.ts'
+import { openLevelTwin } from '../../support/twin/level.ts'
+import { EngineMapSpace } from '../../support/twin/map-space.ts'
 
 const MIB = 1_024 * 1_024
 

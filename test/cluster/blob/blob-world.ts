@@ -9,9 +9,9 @@ import { BlobReplication } from '../../../src/cluster/blob/replication/blob-repl
 import { openReplicatedMap } from '../../../src/cluster/map/map.driver.ts'
 import { BlobCache } from '../../../src/storage/blob-cache.ts'
 import { openStorage, type Storage } from '../../../src/storage/storage.disk.ts'
-import { DiskTwin } from '../../twin/disk.ts'
-import { openLevelTwin } from '../../twin/level.ts'
-import { NetworkTwin, type NetworkTwinOptions } from '../../twin/network.ts'
+import { DiskTwin } from '../../support/twin/disk.ts'
+import { openLevelTwin } from '../../support/twin/level.ts'
+import { NetworkTwin, type NetworkTwinOptions } from '../../support/twin/network.ts'
 
 export type BlobWorldOptions = NetworkTwinOptions & {
   readonly nodes?: readonly string[]

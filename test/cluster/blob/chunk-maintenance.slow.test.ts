@@ -2,7 +2,7 @@ import { afterEach, describe, expect, test, vi } from 'vitest'
 import { err } from '../../../src/base/result.ts'
 import { partitionOfChunk } from '../../../src/cluster/blob/chunk-placement.ts'
 import { INDEXED_KEY } from '../../../src/cluster/blob/references/index-backfill.driver.ts'
-import { blobOf, inPieces, readAll } from '../../conformance/blob-store.ts'
+import { blobOf, inPieces, readAll } from '../../support/conformance/blob-store.ts'
 import { BlobWorld, type BlobWorldOptions, chunkPath, rot } from './blob-world.ts'
 
 const FIVE = ['n1', 'n2', 'n3', 'n4', 'n5']

@@ -11,9 +11,9 @@ import { storeLength, writeStore } from '../../../src/cluster/blob/replication/c
 import type { ChunkStore } from '../../../src/storage/index.ts'
 import { SEGMENT_BYTES } from '../../../src/storage/segment-pool.ts'
 import type { Storage } from '../../../src/storage/storage.disk.ts'
-import { DiskTwin } from '../../twin/disk.ts'
-import { NetworkTwin } from '../../twin/network.ts'
-import { seededBytes } from '../../twin/random.ts'
+import { DiskTwin } from '../../support/twin/disk.ts'
+import { NetworkTwin } from '../../support/twin/network.ts'
+import { seededBytes } from '../../support/twin/random.ts'
 import { openOn } from './blob-world.ts'
 
 const [a, b] = ['a', 'b'] as string[] as [NodeId, NodeId]

@@ -6,8 +6,8 @@ import { ChunkReceiver } from '../../../src/cluster/blob/replication/chunk-recei
 import type { StoreRequest } from '../../../src/cluster/blob/replication/chunk-request.ts'
 import { SEGMENT_BYTES } from '../../../src/storage/segment-pool.ts'
 import type { Storage } from '../../../src/storage/storage.disk.ts'
-import { DiskTwin } from '../../twin/disk.ts'
-import { seededBytes } from '../../twin/random.ts'
+import { DiskTwin } from '../../support/twin/disk.ts'
+import { seededBytes } from '../../support/twin/random.ts'
 import { chunkFiles, openOn } from './blob-world.ts'
 
 const [a, b] = ['a', 'b'] as string[] as [NodeId, NodeId]

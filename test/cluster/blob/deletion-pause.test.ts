@@ -6,8 +6,8 @@ import { DeletionPause, PAUSE_SPACE } from '../../../src/cluster/blob/deletion-p
 import { openReplicatedMap, type ReplicatedMap } from '../../../src/cluster/map/map.driver.ts'
 import { BlobCache } from '../../../src/storage/blob-cache.ts'
 import type { Storage } from '../../../src/storage/storage.disk.ts'
-import { blobOf, inPieces } from '../../conformance/blob-store.ts'
-import { DiskTwin } from '../../twin/disk.ts'
+import { blobOf, inPieces } from '../../support/conformance/blob-store.ts'
+import { DiskTwin } from '../../support/twin/disk.ts'
 import { openTwinStorage } from '../fixture.ts'
 
 let storage: Storage

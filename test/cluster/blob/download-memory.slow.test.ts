@@ -7,9 +7,9 @@ import {
   OWN_MEMORY_MAX,
 } from '../../../src/cluster/blob/download-memory.ts'
 import { BlobCache } from '../../../src/storage/blob-cache.ts'
-import { blobOf, inPieces, readAll, type TestBlob } from '../../conformance/blob-store.ts'
-import { DiskTwin } from '../../twin/disk.ts'
-import { EngineMapSpace } from '../../twin/map-space.ts'
+import { blobOf, inPieces, readAll, type TestBlob } from '../../support/conformance/blob-store.ts'
+import { DiskTwin } from '../../support/twin/disk.ts'
+import { EngineMapSpace } from '../../support/twin/map-space.ts'
 import { openTwinStorage } from '../fixture.ts'
 
 const MIB = 1_024 * 1_024

@@ -18,7 +18,7 @@ import {
   segmentChecksum,
 } from '../../../src/cluster/blob/manifest.ts'
 import { CHUNK_BYTES, type ChunkStore, SEGMENT_BYTES } from '../../../src/storage/index.ts'
-import { blobOf } from '../../conformance/blob-store.ts'
+import { blobOf } from '../../support/conformance/blob-store.ts'
 
 const zeros = crc32(new Uint8Array(SEGMENT_BYTES))
 

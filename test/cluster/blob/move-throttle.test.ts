@@ -3,7 +3,7 @@ import {
   BUSY_BYTES_PER_SECOND,
   MoveThrottle,
 } from '../../../src/cluster/blob/repair/move-throttle.driver.ts'
-import { useVirtualTime } from '../../fixture/virtual-time.ts'
+import { useVirtualTime } from '../../support/fixture/virtual-time.ts'
 
 const MOVE = { replicas: ['n1', 'n2', 'n3'], learners: ['n4'] }
 const REPAIR = { replicas: ['n1', 'n2', 'n4'] }

@@ -7,7 +7,7 @@ import {
   openConsensusDirectory,
 } from '../../../src/cluster/membership/consensus-directory.driver.ts'
 import type { Storage } from '../../../src/storage/storage.disk.ts'
-import { DiskTwin } from '../../twin/disk.ts'
+import { DiskTwin } from '../../support/twin/disk.ts'
 import { openTwinStorage } from '../fixture.ts'
 
 const n1 = 'n1' as NodeId

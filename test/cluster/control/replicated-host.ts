@@ -2,7 +2,7 @@ import type { NodeId } from '../../../src/base/ids.ts'
 import { ControlMachine } from '../../../src/cluster/control/machine.ts'
 import { ReplicatedControlStore } from '../../../src/cluster/control/replicated-store.ts'
 import { type Effect, type Input, type LogRecord, Rabia } from '../../../src/cluster/rabia/index.ts'
-import type { CrashHarness } from '../../conformance/harness.ts'
+import type { CrashHarness } from '../../support/conformance/harness.ts'
 import { rosterOf } from './roster.ts'
 
 /** The control store of the first of `size` nodes that run in this process, with logs in memory. */

@@ -4,7 +4,7 @@ import { ControlMachine } from '../../../src/cluster/control/machine.ts'
 import { encodeResult } from '../../../src/cluster/control/ordered-command.ts'
 import { ReplicatedControlStore } from '../../../src/cluster/control/replicated-store.ts'
 import type { Input } from '../../../src/cluster/rabia/index.ts'
-import { describeControlCrashes, describeControlStore } from '../../conformance/control.ts'
+import { describeControlCrashes, describeControlStore } from '../../support/conformance/control.ts'
 import { hostReplicated } from './replicated-host.ts'
 import { rosterOf } from './roster.ts'
 

@@ -7,7 +7,7 @@ import { Keyring } from '../../../src/cluster/control/keyring.driver.ts'
 import { ControlMachine } from '../../../src/cluster/control/machine.ts'
 import { FEATURES, LEVEL } from '../../../src/cluster/feature.ts'
 import { openConsensusDirectory } from '../../../src/cluster/membership/consensus-directory.driver.ts'
-import { DiskTwin } from '../../twin/disk.ts'
+import { DiskTwin } from '../../support/twin/disk.ts'
 import { openTwinStorage } from '../fixture.ts'
 
 const [FIRST, SECOND] = ['1', '2'].map((digit) => utf8(digit.repeat(32)))

@@ -19,8 +19,8 @@ import { rowNumberOf } from '../../../src/cluster/map/partitioning.ts'
 import { PARTITION_COUNT, type PartitionRow } from '../../../src/cluster/partition/index.ts'
 import type { Engine } from '../../../src/storage/engine.ts'
 import type { Storage } from '../../../src/storage/storage.disk.ts'
-import { DiskTwin } from '../../twin/disk.ts'
-import { NetworkTwin } from '../../twin/network.ts'
+import { DiskTwin } from '../../support/twin/disk.ts'
+import { NetworkTwin } from '../../support/twin/network.ts'
 import { openTwinStorage } from '../fixture.ts'
 
 /** Many of what a person waits for, since the ticks of a test are short. */

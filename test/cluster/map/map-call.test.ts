@@ -11,7 +11,7 @@ import {
   type MapCall,
 } from '../../../src/cluster/map/map-call.ts'
 import { partitionOf } from '../../../src/cluster/map/partitioning.ts'
-import { Random } from '../../sim/random.ts'
+import { Random } from '../../system/sim/random.ts'
 
 const target = { partition: partitionOf('s', 'p'), space: 's', partitionKey: 'p' }
 const eventual = { ...target, partition: partitionOf('s', 'p', 'eventual') }

@@ -1,8 +1,8 @@
 /** @module-tag ci */
 import { describe } from 'vitest'
 import type { DistributedMap } from '../../../src/base/port.ts'
-import type { Harness } from '../../conformance/harness.ts'
-import { describeMap } from '../../conformance/map.ts'
+import type { Harness } from '../../support/conformance/harness.ts'
+import { describeMap } from '../../support/conformance/map.ts'
 import { MapWorld, type MapWorldOptions } from './map-world.ts'
 
 /** The map as the node at that place serves it. */

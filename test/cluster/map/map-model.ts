@@ -1,5 +1,5 @@
 /** What a map would do that is one copy, used by one client at a time. */
-import type { SequentialModel } from '../../sim/linearizability.ts'
+import type { SequentialModel } from '../../system/sim/linearizability.ts'
 
 /** What a read finds: the sort keys with their values, which no two writes have in common. */
 export type MapState = ReadonlyMap<string, string>

@@ -11,8 +11,8 @@ import type { PartitionRow } from '../../../src/cluster/partition/index.ts'
 import { ROLES_TICK_MS } from '../../../src/cluster/partition/index.ts'
 import { HEARTBEAT_CHANNEL, type PeerNetwork } from '../../../src/cluster/wire/index.ts'
 import type { Storage } from '../../../src/storage/storage.disk.ts'
-import { DiskTwin } from '../../twin/disk.ts'
-import { NetworkTwin } from '../../twin/network.ts'
+import { DiskTwin } from '../../support/twin/disk.ts'
+import { NetworkTwin } from '../../support/twin/network.ts'
 import { openTwinStorage } from '../fixture.ts'
 
 /** Short, so that what is repeated in a second is repeated at once. */

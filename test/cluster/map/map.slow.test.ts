@@ -14,9 +14,9 @@ import { partitionOf } from '../../../src/cluster/map/partitioning.ts'
 import { RECORDS_RETAINED } from '../../../src/cluster/map/replica/history.ts'
 import { type EngineRange, entriesBytes } from '../../../src/storage/index.ts'
 import type { Storage } from '../../../src/storage/storage.disk.ts'
-import { describeMap } from '../../conformance/map.ts'
-import { describeMapCrashes } from '../../conformance/map-history.ts'
-import { DiskTwin, failure } from '../../twin/disk.ts'
+import { describeMap } from '../../support/conformance/map.ts'
+import { describeMapCrashes } from '../../support/conformance/map-history.ts'
+import { DiskTwin, failure } from '../../support/twin/disk.ts'
 import { openTwinStorage, resideOnDisk, resideOnTwin, type Tenant } from '../fixture.ts'
 
 async function openMap({ engine, highWater }: Storage): Promise<Tenant<ReplicatedMap>> {

@@ -4,7 +4,7 @@ import type { NoSpace } from '../../../src/base/port.ts'
 import type { Result } from '../../../src/base/result.ts'
 import { PersistQueue } from '../../../src/cluster/map/host/persist-queue.ts'
 import type { Engine, EngineOperation } from '../../../src/storage/engine.ts'
-import { openEngineTwin } from '../../twin/engine.ts'
+import { openEngineTwin } from '../../support/twin/engine.ts'
 
 test('commits as one what is pushed until the turn ends and while a commit is under way', async () => {
   const { engine } = await openEngineTwin()

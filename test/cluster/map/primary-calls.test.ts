@@ -3,7 +3,7 @@ import { text, utf8 } from '../../../src/base/bytes.ts'
 import type { NodeId } from '../../../src/base/ids.ts'
 import { PrimaryCalls } from '../../../src/cluster/map/primary-calls.driver.ts'
 import { RELAY_CHANNEL } from '../../../src/cluster/wire/index.ts'
-import { NetworkTwin } from '../../twin/network.ts'
+import { NetworkTwin } from '../../support/twin/network.ts'
 
 const [A, B, C] = ['a', 'b', 'c'] as readonly string[] as [NodeId, NodeId, NodeId]
 

@@ -8,7 +8,7 @@ import { openReplicatedMap, type ReplicatedMap } from '../../../src/cluster/map/
 import { partitionOf } from '../../../src/cluster/map/partitioning.ts'
 import { decodeRecord } from '../../../src/cluster/map/replica/record.ts'
 import type { Storage } from '../../../src/storage/storage.disk.ts'
-import { DiskTwin } from '../../twin/disk.ts'
+import { DiskTwin } from '../../support/twin/disk.ts'
 import { openTwinStorage, resideOnTwin, type Tenant } from '../fixture.ts'
 
 const partition = partitionOf('s', 'p')

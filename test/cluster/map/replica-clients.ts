@@ -6,8 +6,8 @@ import { laterOf, VERSION_NONE } from '../../../src/base/write-version.ts'
 import { decodeEntry } from '../../../src/cluster/map/entry.ts'
 import { entryPrefix, prefixEnd, sortKeyOf } from '../../../src/cluster/map/key.ts'
 import type { ClientReply } from '../../../src/cluster/map/replica/effect.ts'
-import { checkLinearizability, type Operation } from '../../sim/linearizability.ts'
-import type { Random } from '../../sim/random.ts'
+import { checkLinearizability, type Operation } from '../../system/sim/linearizability.ts'
+import type { Random } from '../../system/sim/random.ts'
 import {
   type MapChange as Change,
   type MapInput as Input,

@@ -14,7 +14,7 @@ import type {
 } from '../../../src/cluster/map/replica/message.ts'
 import { encodeRecord } from '../../../src/cluster/map/replica/record.ts'
 import { PAYLOAD_BYTES_MAX } from '../../../src/cluster/wire/frame.ts'
-import { Random } from '../../sim/random.ts'
+import { Random } from '../../system/sim/random.ts'
 
 const partition = 1_031 as PartitionId
 const version = { epoch: 3, seq: 2 ** 40 }

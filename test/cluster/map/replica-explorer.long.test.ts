@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { seeds } from '../../fixture/seed.ts'
+import { seeds } from '../../support/fixture/seed.ts'
 import { type Exploration, explore } from './replica-explorer.ts'
 
 const SEEDS = 30

@@ -13,7 +13,7 @@ import type { Placement, ReplicaEffect } from '../../../src/cluster/map/replica/
 import type { ReplicaMessage } from '../../../src/cluster/map/replica/message.ts'
 import { readPromise } from '../../../src/cluster/map/replica/promise.ts'
 import type { RepairData } from '../../../src/cluster/map/replica/repair.ts'
-import { Random } from '../../sim/random.ts'
+import { Random } from '../../system/sim/random.ts'
 import { ReplicaClients } from './replica-clients.ts'
 import { nameOf, ReplicaHistory } from './replica-history.ts'
 import { partition, ReplicaNode } from './replica-node.ts'

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import type { RequestId } from '../../../src/base/ids.ts'
-import { SEED } from '../../fixture/seed.ts'
-import { useVirtualTime } from '../../fixture/virtual-time.ts'
-import { Random } from '../../sim/random.ts'
+import { SEED } from '../../support/fixture/seed.ts'
+import { useVirtualTime } from '../../support/fixture/virtual-time.ts'
+import { Random } from '../../system/sim/random.ts'
 import { eventually, HostWorld } from './host-world.ts'
 
 const ROWS = [3, 4, 5]

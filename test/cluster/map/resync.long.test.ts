@@ -8,9 +8,9 @@ import { RECORDS_RETAINED } from '../../../src/cluster/map/replica/index.ts'
 import { localDisk } from '../../../src/storage/disk.ts'
 import { openLevelStore } from '../../../src/storage/level.disk.ts'
 import { openStorage } from '../../../src/storage/storage.disk.ts'
-import { ClusterFixture, sendRequest } from '../../fixture/cluster.ts'
-import { unpackReleased020Program } from '../../fixture/released.ts'
-import { temporaryDirectory } from '../../fixture/server.ts'
+import { ClusterFixture, sendRequest } from '../../support/fixture/cluster.ts'
+import { unpackReleased020Program } from '../../support/fixture/released.ts'
+import { temporaryDirectory } from '../../support/fixture/server.ts'
 
 const CURRENT = join(import.meta.dirname, '../../..')
 const ARTIFACT = 'releases/com/acme/app'

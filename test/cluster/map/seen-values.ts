@@ -1,7 +1,7 @@
 import { utf8 } from '../../../src/base/bytes.ts'
 import type { MapOperation, Version } from '../../../src/base/port.ts'
 import { compareWriteVersions } from '../../../src/base/write-version.ts'
-import type { Random } from '../../sim/random.ts'
+import type { Random } from '../../system/sim/random.ts'
 import type { MapChange } from './map-model.ts'
 
 /** What the clients of a map have seen so far, and the changes that they make of it. */

@@ -5,7 +5,7 @@ import type { Founding } from '../../../src/cluster/membership/consensus-directo
 import type { ClusterStatus } from '../../../src/cluster/membership/index.ts'
 import type { ClusterMember } from '../../../src/cluster/membership/member.driver.ts'
 import { encodeTable, formTable, TABLE_KEY } from '../../../src/cluster/partition/index.ts'
-import { DiskTwin, type DiskTwinOptions } from '../../twin/disk.ts'
+import { DiskTwin, type DiskTwinOptions } from '../../support/twin/disk.ts'
 import { encodeTransition } from '../control/engine-state.ts'
 import { openTwinStorage } from '../fixture.ts'
 import { n1, openLoneMember } from './lone-member.ts'

@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import type { NodeId } from '../../../src/base/ids.ts'
 import { skipFile } from '../../../src/cluster/membership/formation.driver.ts'
-import type { DiskTwin } from '../../twin/disk.ts'
+import type { DiskTwin } from '../../support/twin/disk.ts'
 import { freeAddress, type RunningMember, startMember } from './member-at-peers.ts'
 
 const IDS = ['n1', 'n2', 'n3'] as [NodeId, NodeId, NodeId]

@@ -8,7 +8,7 @@ import {
   type ClusterMemberOptions,
 } from '../../../src/cluster/membership/member.driver.ts'
 import { TcpTransport } from '../../../src/cluster/wire/transport.tcp.ts'
-import { DiskTwin } from '../../twin/disk.ts'
+import { DiskTwin } from '../../support/twin/disk.ts'
 import { openTwinStorage } from '../fixture.ts'
 import { QUICK, SECRET, TestNode } from '../wire/fixture.ts'
 import { openLoneMember } from './lone-member.ts'

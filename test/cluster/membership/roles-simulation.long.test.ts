@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import type { NodeId } from '../../../src/base/ids.ts'
-import { rounds, SEED } from '../../fixture/seed.ts'
+import { rounds, SEED } from '../../support/fixture/seed.ts'
 import { RolesWorld } from './roles-world.ts'
 
 const n1 = 'n1' as NodeId

@@ -15,8 +15,8 @@ import {
   TABLE_KEY,
 } from '../../../src/cluster/partition/index.ts'
 import { isFull } from '../../../src/storage/index.ts'
-import { Random } from '../../sim/random.ts'
-import { MILLISECOND, SECOND, World } from '../../sim/world.ts'
+import { Random } from '../../system/sim/random.ts'
+import { MILLISECOND, SECOND, World } from '../../system/sim/world.ts'
 
 export class RolesWorld {
   readonly random: Random

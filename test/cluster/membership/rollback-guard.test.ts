@@ -5,9 +5,9 @@ import { DiskClocksFile } from '../../../src/cluster/membership/disk-clocks.disk
 import { RollbackGuard } from '../../../src/cluster/membership/rollback-guard.driver.ts'
 import { REPLICA_CHANNEL } from '../../../src/cluster/wire/index.ts'
 import { FailStop } from '../../../src/storage/index.ts'
-import { rounds, seeds } from '../../fixture/seed.ts'
-import { Random } from '../../sim/random.ts'
-import { DiskTwin } from '../../twin/disk.ts'
+import { rounds, seeds } from '../../support/fixture/seed.ts'
+import { DiskTwin } from '../../support/twin/disk.ts'
+import { Random } from '../../system/sim/random.ts'
 
 const IDS = ['a', 'b', 'c']
 const MEMBERS = new Membership(IDS.map((id) => ({ id, incarnation: id, role: 'voter' })))

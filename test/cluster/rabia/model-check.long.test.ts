@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { SEED } from '../../fixture/seed.ts'
+import { SEED } from '../../support/fixture/seed.ts'
 import { check, type Explored, type Model, wander } from './model.ts'
 import { random } from './random.ts'
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { seeds } from '../../fixture/seed.ts'
+import { seeds } from '../../support/fixture/seed.ts'
 import { a, b, c, d, e } from './fixture.ts'
 import { type Soak, soak } from './soak.ts'
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { rounds, seeds } from '../../fixture/seed.ts'
+import { rounds, seeds } from '../../support/fixture/seed.ts'
 import { exploreMoves } from './move-explorer.ts'
 
 test('a partition that keeps moving loses nothing and has one primary, under any schedule', () => {

@@ -16,7 +16,7 @@ import {
 import { MoveReporter } from '../../../src/cluster/rebalance/move-reporter.ts'
 import { MoveReports } from '../../../src/cluster/rebalance/move-reports.ts'
 import { advanceMoves } from '../../../src/cluster/rebalance/move-step.ts'
-import { Random } from '../../sim/random.ts'
+import { Random } from '../../system/sim/random.ts'
 import { ReplicaClients } from '../map/replica-clients.ts'
 import { SMALL } from '../map/replica-explorer.ts'
 import { nameOf, ReplicaHistory } from '../map/replica-history.ts'

@@ -3,8 +3,8 @@ import { expect, test } from 'vitest'
 import { plan } from '../../../src/cluster/partition/index.ts'
 import { diskCapacity } from '../../../src/cluster/rebalance/disk-capacity.ts'
 import { planRebalance } from '../../../src/cluster/rebalance/planner.ts'
-import { rounds, SEED } from '../../fixture/seed.ts'
-import { Random } from '../../sim/random.ts'
+import { rounds, SEED } from '../../support/fixture/seed.ts'
+import { Random } from '../../system/sim/random.ts'
 
 const MB = 2 ** 20
 const GB = 2 ** 30

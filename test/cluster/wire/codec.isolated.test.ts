@@ -5,7 +5,7 @@ import type { Digest, NodeId } from '../../../src/base/ids.ts'
 import type { Ballot, Batch, Message } from '../../../src/cluster/rabia/index.ts'
 import { batchId } from '../../../src/cluster/rabia/index.ts'
 import { decodeMessage, encodeMessage } from '../../../src/cluster/wire/index.ts'
-import { codePoint } from '../../fixture/unicode.ts'
+import { codePoint } from '../../support/fixture/unicode.ts'
 import { a, b, Cluster, c } from '../rabia/fixture.ts'
 
 const number = fc.maxSafeNat()

@@ -158,7 +158,7 @@ async function started(
 
 function tlsOf(name: string): TransportTls {
   const file = (ending: string) =>
-    readFileSync(join(import.meta.dirname, '../../fixture/tls', `${ending}`))
+    readFileSync(join(import.meta.dirname, '../../support/fixture/tls', `${ending}`))
   return {
     certificate: file(`${name}.pem`),
     key: file(`${name}.key`),

@@ -3,7 +3,7 @@ import java.time.Duration;
 import java.util.*;
 import java.util.concurrent.*;
 
-/** What `test/conformance/probe-slice.ts` is, with the Java library. */
+/** What `test/support/conformance/probe-slice.ts` is, with the Java library. */
 public class ProbeSlice implements Slice, ProbeMethods {
   interface Peer {
     CompletableFuture<Object> echo(Object input);

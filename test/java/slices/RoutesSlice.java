@@ -6,7 +6,7 @@ import java.time.Duration;
 import java.util.*;
 import java.util.concurrent.*;
 
-/** What `test/conformance/routes-slice.ts` is, with the Java library. */
+/** What `test/support/conformance/routes-slice.ts` is, with the Java library. */
 public class RoutesSlice implements Slice {
   record Order(String item, Integer count) {
     Order {

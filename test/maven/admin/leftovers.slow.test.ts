@@ -1,8 +1,8 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { Upstream } from '../../fixture/upstream.ts'
 import { type Actor, pomPath, startCompany } from '../../node/access/fixture.ts'
+import { Upstream } from '../../support/fixture/upstream.ts'
 
 const [FIRST, SECOND] = [pomPath('org.lib:lib:1'), pomPath('org.lib:lib:2')]
 const LIST = 'org/lib/lib/maven-metadata.xml'

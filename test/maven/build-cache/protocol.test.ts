@@ -2,8 +2,8 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import type { Server } from '../../fixture/server.ts'
 import { type Actor, startCompany } from '../../node/access/fixture.ts'
+import type { Server } from '../../support/fixture/server.ts'
 
 let server: Server
 let [admin, anonymous, ci, developer]: Actor[] = []

@@ -1,8 +1,8 @@
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, join, relative } from 'node:path'
-import { run } from '../../clients/maven.ts'
-import { withLock } from '../../fixture/port.ts'
+import { withLock } from '../../support/fixture/port.ts'
+import { run } from '../../system/clients/maven.ts'
 
 const BUILD_CLASSPATH = 'org.apache.maven.plugins:maven-dependency-plugin:3.8.1:build-classpath'
 

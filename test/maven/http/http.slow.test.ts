@@ -3,7 +3,7 @@ import { createServer } from 'node:http'
 import { type AddressInfo, connect } from 'node:net'
 import { expect, test } from 'vitest'
 import { MavenHttp } from '../../../src/maven/http/http.ts'
-import { blobOf, inPieces, readAll } from '../../conformance/blob-store.ts'
+import { blobOf, inPieces, readAll } from '../../support/conformance/blob-store.ts'
 import { openRepository } from '../fixture.ts'
 
 const MIB = 1_024 * 1_024

@@ -18,7 +18,7 @@ afterAll(() => blobs.close())
 /** More than the system takes of a connection that nobody reads. */
 const SIZE_BYTES = 24 * 1_024 * 1_024
 
-const CERTIFICATES = join(import.meta.dirname, '../../fixture/tls')
+const CERTIFICATES = join(import.meta.dirname, '../../support/fixture/tls')
 
 test('closes the readers of all answers on a connection that is cut, also of those that wait their turn', async () => {
   const put = await blobs.store.put(zeros())

@@ -1,6 +1,6 @@
 /** @module-tag ci */
 import { test } from 'vitest'
-import { rounds, seeds } from '../../fixture/seed.ts'
+import { rounds, seeds } from '../../support/fixture/seed.ts'
 import { expectAgreement } from './agreement.ts'
 import { COMBINATIONS } from './combinations.ts'
 import { sequenceOf } from './sequences.ts'

@@ -1,5 +1,5 @@
 import { test } from 'vitest'
-import { rounds, seeds } from '../../fixture/seed.ts'
+import { rounds, seeds } from '../../support/fixture/seed.ts'
 import { expectAgreement } from './agreement.ts'
 import { sequenceOf } from './sequences.ts'
 import { expectVersionsAgree, versionSequenceOf } from './versions/sequences.ts'

@@ -1,6 +1,6 @@
 /** @module-tag ci */
 import { expect, test } from 'vitest'
-import { rounds, seeds } from '../../fixture/seed.ts'
+import { rounds, seeds } from '../../support/fixture/seed.ts'
 import { ORDER_INVARIANT, runDownloadOrder } from './upstreams/download-order.ts'
 import { openGroup } from './upstreams/group.ts'
 import { INVARIANTS, runScenario } from './upstreams/scenario.ts'

@@ -1,6 +1,6 @@
 /** @module-tag ci */
 import { test } from 'vitest'
-import { rounds, seeds } from '../../fixture/seed.ts'
+import { rounds, seeds } from '../../support/fixture/seed.ts'
 import { expectVersionsAgree, KNOWN_FAULTS, versionSequenceOf } from './versions/sequences.ts'
 
 for (const [title, steps] of Object.entries(KNOWN_FAULTS))

@@ -13,7 +13,7 @@ type Row = { readonly a: string; readonly b: string; readonly generic: number }
 
 /** Answers of the class of maven-resolver 2 itself. */
 const rows: readonly Row[] = readFileSync(
-  new URL('../../fixture/maven-version-order.jsonl', import.meta.url),
+  new URL('../../support/fixture/maven-version-order.jsonl', import.meta.url),
   'utf8',
 )
   .trimEnd()

@@ -1,8 +1,8 @@
 /** The same random sequences run against a real Nexus and against Aether. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { missingMaven } from '../../clients/maven.ts'
-import { type Nexus, startNexus } from '../../fixture/nexus.ts'
-import { rounds, seeds } from '../../fixture/seed.ts'
+import { type Nexus, startNexus } from '../../support/fixture/nexus.ts'
+import { rounds, seeds } from '../../support/fixture/seed.ts'
+import { missingMaven } from '../../system/clients/maven.ts'
 import { compare } from './differences.ts'
 import { runOnAether, runOnNexus } from './run.ts'
 import { sequenceOf } from './steps.ts'

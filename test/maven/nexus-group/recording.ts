@@ -1,6 +1,6 @@
 /** Sequences with the responses of a real Nexus. Run this file to record them again. */
 import { readFileSync, writeFileSync } from 'node:fs'
-import { startNexus } from '../../fixture/nexus.ts'
+import { startNexus } from '../../support/fixture/nexus.ts'
 import { runOnNexus } from './run.ts'
 import { sequenceOf } from './steps.ts'
 

@@ -1,8 +1,8 @@
 /** Runs a sequence against Nexus or Aether, and returns what a build would see at each step. */
 
 import { aether } from '../../cli/fixture.ts'
-import { basic, NEXUS_ADMIN } from '../../fixture/nexus.ts'
-import { startServer } from '../../fixture/server.ts'
+import { basic, NEXUS_ADMIN } from '../../support/fixture/nexus.ts'
+import { startServer } from '../../support/fixture/server.ts'
 import { bytesOf, metadataOf, pathOf, sha1Of, snapshotPathOf, versionsPathOf } from './content.ts'
 import { PROXIES } from './steps.ts'
 import { PARTNER_ACCOUNT, serve, Upstreams } from './upstreams.ts'

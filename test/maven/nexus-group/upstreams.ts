@@ -1,7 +1,7 @@
 /** The upstreams of a group: static file servers that can fail. */
 import { once } from 'node:events'
 import { createServer } from 'node:http'
-import { basic } from '../../fixture/nexus.ts'
+import { basic } from '../../support/fixture/nexus.ts'
 import { bytesOf, metadataOf, pathOf, sha1Of } from './content.ts'
 import { PROXIES, WRONG_CHECKSUMS } from './steps.ts'
 

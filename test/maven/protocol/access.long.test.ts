@@ -1,6 +1,6 @@
 /** @module-tag ci */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { startServer } from '../../fixture/server.ts'
+import { startServer } from '../../support/fixture/server.ts'
 import { Client, detailOf, head, Wire } from './client.ts'
 import { MiB, PIECE } from './large.ts'
 import { useServer } from './server.ts'

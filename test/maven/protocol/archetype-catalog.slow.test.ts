@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
 import { childrenOf, parseXml, textOf } from '../../../src/maven/model/xml.ts'
-import { Upstream } from '../../fixture/upstream.ts'
 import { Actor, pomPath, startCompany } from '../../node/access/fixture.ts'
+import { Upstream } from '../../support/fixture/upstream.ts'
 import { pomOf } from '../dependencies/poms.ts'
 import { hex } from './client.ts'
 

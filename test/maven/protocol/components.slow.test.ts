@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { type Server, startServer } from '../../fixture/server.ts'
+import { type Server, startServer } from '../../support/fixture/server.ts'
 import { type Answer, Client, detailOf, head, metadataNaming, noise, Wire } from './client.ts'
 
 const COMPONENTS = '/service/rest/v1/components'

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { type Server, startServer } from '../../fixture/server.ts'
+import { type Server, startServer } from '../../support/fixture/server.ts'
 import { Client, detailOf, head, hex, Wire } from './client.ts'
 
 const APP = 'releases/org/conditional/app'

@@ -1,7 +1,7 @@
 /** Somebody publishes a higher version of our own artifact where builds find everything else. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { type Server, startServer } from '../../fixture/server.ts'
-import { Upstream } from '../../fixture/upstream.ts'
+import { type Server, startServer } from '../../support/fixture/server.ts'
+import { Upstream } from '../../support/fixture/upstream.ts'
 import { file, metadataOf } from '../proxy/proxy-fixture.ts'
 import { Client } from './client.ts'
 

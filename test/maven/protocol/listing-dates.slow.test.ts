@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { Upstream } from '../../fixture/upstream.ts'
 import { pomPath, startCompany } from '../../node/access/fixture.ts'
+import { Upstream } from '../../support/fixture/upstream.ts'
 import { pomOf } from '../dependencies/poms.ts'
 
 /** The pattern with which Dependabot reads the text after a version's link. */

@@ -1,7 +1,7 @@
 /** What builds and scripts that were written for Nexus or Artifactory get. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import type { Server } from '../../fixture/server.ts'
 import { type Actor, pomPath, startCompany } from '../../node/access/fixture.ts'
+import type { Server } from '../../support/fixture/server.ts'
 import { hex } from './client.ts'
 
 const API = '/service/rest/v1'

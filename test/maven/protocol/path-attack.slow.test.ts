@@ -1,7 +1,7 @@
 import { readdirSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { type Server, startServer } from '../../fixture/server.ts'
+import { type Server, startServer } from '../../support/fixture/server.ts'
 import { Client, head, Wire } from './client.ts'
 
 /** The only file of the repository before and after every attack. */

@@ -1,5 +1,5 @@
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
-import { type Server, startServer } from '../../fixture/server.ts'
+import { type Server, startServer } from '../../support/fixture/server.ts'
 import { Client, head, Wire } from './client.ts'
 
 const SAFE = 'releases/org/wire/app/1.0/app-1.0.jar'

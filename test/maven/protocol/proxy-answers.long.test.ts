@@ -5,9 +5,9 @@ import type { ServerResponse } from 'node:http'
 import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { type Server, startServer, temporaryDirectory } from '../../fixture/server.ts'
-import { Upstream } from '../../fixture/upstream.ts'
-import type { Reply } from '../../twin/remotes.ts'
+import { type Server, startServer, temporaryDirectory } from '../../support/fixture/server.ts'
+import { Upstream } from '../../support/fixture/upstream.ts'
+import type { Reply } from '../../support/twin/remotes.ts'
 import { Client, detailOf, hex } from './client.ts'
 
 type Row = {

@@ -1,8 +1,8 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { type Server, startServer, temporaryDirectory } from '../../fixture/server.ts'
-import { Upstream } from '../../fixture/upstream.ts'
+import { type Server, startServer, temporaryDirectory } from '../../support/fixture/server.ts'
+import { Upstream } from '../../support/fixture/upstream.ts'
 import { Client } from './client.ts'
 
 /** Two servers with `public` over the other one's `public`; the second has another remote after that. */

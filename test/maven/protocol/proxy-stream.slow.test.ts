@@ -4,8 +4,8 @@ import { get, type IncomingMessage, type ServerResponse } from 'node:http'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { type Server, startServer, temporaryDirectory } from '../../fixture/server.ts'
-import { Upstream } from '../../fixture/upstream.ts'
+import { type Server, startServer, temporaryDirectory } from '../../support/fixture/server.ts'
+import { Upstream } from '../../support/fixture/upstream.ts'
 import { Client, hex, noise } from './client.ts'
 
 const MIB = 1_024 * 1_024

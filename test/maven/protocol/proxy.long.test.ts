@@ -2,8 +2,8 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { type Server, startServer, temporaryDirectory } from '../../fixture/server.ts'
-import { Upstream } from '../../fixture/upstream.ts'
+import { type Server, startServer, temporaryDirectory } from '../../support/fixture/server.ts'
+import { Upstream } from '../../support/fixture/upstream.ts'
 import { Client, detailOf, hex, noise } from './client.ts'
 
 const JAR = 'org/lib/lib/1.0/lib-1.0.jar'

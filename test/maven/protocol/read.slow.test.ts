@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { type Server, startServer } from '../../fixture/server.ts'
+import { type Server, startServer } from '../../support/fixture/server.ts'
 import { type Answer, Client, detailOf, hex, metadataNaming, noise } from './client.ts'
 
 /** Small bodies are kept with their record, larger ones as blobs; the largest here does not fit into the cache. */

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll } from 'vitest'
-import { type Server, type ServerOptions, startServer } from '../../fixture/server.ts'
+import { type Server, type ServerOptions, startServer } from '../../support/fixture/server.ts'
 import { Client } from './client.ts'
 
 /**

@@ -7,7 +7,7 @@ import { beforeAll, describe, expect, it } from 'vitest'
 import { fromBufferPromise } from 'yauzl'
 import { ZipFile } from 'yazl'
 import { readSliceJar } from '../../../src/slice/jar.disk.ts'
-import { type Server, startServer, temporaryDirectory } from '../../fixture/server.ts'
+import { type Server, startServer, temporaryDirectory } from '../../support/fixture/server.ts'
 import { Client, detailOf } from './client.ts'
 
 const INFRA = fileURLToPath(new URL('../../../lib/infra/', import.meta.url))

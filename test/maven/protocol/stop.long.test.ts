@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
-import { type Server, startServer } from '../../fixture/server.ts'
+import { type Server, startServer } from '../../support/fixture/server.ts'
 import { Client, Wire } from './client.ts'
 
 it('lets an upload in flight end, though the signal to stop comes twice', async () => {

@@ -2,18 +2,21 @@ import { execFile } from 'node:child_process'
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeAll, describe, expect, it } from 'vitest'
-import { cleanEnvironment } from '../../fixture/environment.ts'
-import { temporaryDirectory } from '../../fixture/server.ts'
+import { cleanEnvironment } from '../../support/fixture/environment.ts'
+import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { useServer } from './server.ts'
 
 const ROOT = join(import.meta.dirname, '../../..')
-const CERTIFICATE = join(ROOT, 'test/fixture/tls/localhost.pem')
+const CERTIFICATE = join(ROOT, 'test/support/fixture/tls/localhost.pem')
 
 /** As an operator has it: settings and certificate in the directory where the node is started. */
 function directoryOfOperator(): string {
   const directory = temporaryDirectory()
   for (const kind of ['pem', 'key']) {
-    copyFileSync(join(ROOT, `test/fixture/tls/localhost.${kind}`), join(directory, `tls.${kind}`))
+    copyFileSync(
+      join(ROOT, `test/support/fixture/tls/localhost.${kind}`),
+      join(directory, `tls.${kind}`),
+    )
   }
   const settings = 'tls_certificate = "tls.pem"\ntls_key = "tls.key"\n'
   writeFileSync(join(directory, 'aether.toml'), settings)

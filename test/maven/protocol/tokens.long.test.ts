@@ -1,8 +1,8 @@
 /** @module-tag ci */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { aether } from '../../cli/fixture.ts'
-import { freePort } from '../../fixture/port.ts'
-import { type Server, startServer } from '../../fixture/server.ts'
+import { freePort } from '../../support/fixture/port.ts'
+import { type Server, startServer } from '../../support/fixture/server.ts'
 import { type Answer, Client, detailOf } from './client.ts'
 
 describe('tokens of a node on loopback', () => {

@@ -3,7 +3,7 @@ import { hash } from 'node:crypto'
 import { readdirSync, statSync, writeFileSync } from 'node:fs'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { aether } from '../../cli/fixture.ts'
-import { type Server, startServer } from '../../fixture/server.ts'
+import { type Server, startServer } from '../../support/fixture/server.ts'
 import { Client, detailOf, head, hex, metadataNaming, noise, Wire } from './client.ts'
 
 const UPLOAD_BYTES_MAX = 8 * 1_024 * 1_024

@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { sharedCluster } from '../../fixture/shared-cluster.ts'
-import { Upstream } from '../../fixture/upstream.ts'
 import { Actor, pomPath } from '../../node/access/fixture.ts'
+import { sharedCluster } from '../../support/fixture/shared-cluster.ts'
+import { Upstream } from '../../support/fixture/upstream.ts'
 import { file } from './proxy-fixture.ts'
 
 const cluster = await sharedCluster()

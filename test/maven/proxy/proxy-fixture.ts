@@ -7,7 +7,7 @@ import {
 } from '../../../src/maven/repositories/repository.ts'
 import { bytesOf } from '../../../src/maven/store/content.ts'
 import { recordKeyOf } from '../../../src/maven/store/partition-key.ts'
-import { RemotesTwin, type Reply } from '../../twin/remotes.ts'
+import { RemotesTwin, type Reply } from '../../support/twin/remotes.ts'
 import { openRepository } from '../fixture.ts'
 
 const CENTRAL = proxySettings({ url: 'https://upstream.example/maven2' })

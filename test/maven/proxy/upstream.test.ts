@@ -2,7 +2,7 @@
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { IMPOSSIBLE_PATH } from '../../../src/maven/proxy/upstream-probe.ts'
 import { proxySettings } from '../../../src/maven/repositories/repository.ts'
-import type { Reply } from '../../twin/remotes.ts'
+import type { Reply } from '../../support/twin/remotes.ts'
 import { file, metadataOf, openProxy } from './proxy-fixture.ts'
 
 const CENTRAL = 'https://upstream.example/maven2'

@@ -3,7 +3,7 @@ import { hash } from 'node:crypto'
 import { brotliCompressSync, deflateSync, gzipSync, zstdCompressSync } from 'node:zlib'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { proxySettings } from '../../../src/maven/repositories/repository.ts'
-import type { Reply } from '../../twin/remotes.ts'
+import type { Reply } from '../../support/twin/remotes.ts'
 import { noise } from '../protocol/client.ts'
 import { file, openProxy } from './proxy-fixture.ts'
 

@@ -1,8 +1,8 @@
 /** @module-tag ci */
 /** What three real nodes serve through a group, and what one of them serves alone. */
 import { afterAll, expect, test } from 'vitest'
-import { sharedCluster } from '../../fixture/shared-cluster.ts'
-import { Upstream } from '../../fixture/upstream.ts'
+import { sharedCluster } from '../../support/fixture/shared-cluster.ts'
+import { Upstream } from '../../support/fixture/upstream.ts'
 import { clientOf } from '../advisories/osv/fixture.ts'
 import { Client, hex, metadataNaming, noise } from '../protocol/client.ts'
 

@@ -10,7 +10,7 @@ import {
 import { RepositoryRegistry } from '../../../src/maven/repositories/repository-registry.ts'
 import { planControl } from '../../../src/node/backup/control-keys.ts'
 import { hostReplicated } from '../../cluster/control/replicated-host.ts'
-import { rounds, SEED } from '../../fixture/seed.ts'
+import { rounds, SEED } from '../../support/fixture/seed.ts'
 
 const HOSTED = { type: 'hosted', versions: 'any' }
 const PROXY = { url: 'https://upstream.example' }

@@ -9,7 +9,7 @@ import { bucketOf, postingsOf } from '../../../src/maven/search/index-store.ts'
 import { BUSY } from '../../../src/maven/search/index-writer.ts'
 import { PendingChanges } from '../../../src/maven/search/pending-changes.ts'
 import { pagesIn } from '../../../src/maven/store/walk.ts'
-import { jarOf } from '../../fixture/jar.ts'
+import { jarOf } from '../../support/fixture/jar.ts'
 import { openRepository } from '../fixture.ts'
 import { pomOf } from './on-nodes/fixture.ts'
 

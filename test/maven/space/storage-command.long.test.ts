@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { ClusterFixture } from '../../fixture/cluster.ts'
-import { temporaryDirectory } from '../../fixture/server.ts'
 import { Actor } from '../../node/access/fixture.ts'
+import { ClusterFixture } from '../../support/fixture/cluster.ts'
+import { temporaryDirectory } from '../../support/fixture/server.ts'
 
 const EVENTUALLY = { timeout: 60_000, interval: 500 }
 

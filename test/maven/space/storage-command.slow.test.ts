@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { Upstream } from '../../fixture/upstream.ts'
 import { startCompany } from '../../node/access/fixture.ts'
+import { Upstream } from '../../support/fixture/upstream.ts'
 
 const KB = 1_024
 

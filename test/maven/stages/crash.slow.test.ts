@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { rounds, SEED } from '../../fixture/seed.ts'
+import { rounds, SEED } from '../../support/fixture/seed.ts'
 import { DAY_MINUTES, large } from '../lifecycle-fixture.ts'
 import { openNodes } from './fixture.ts'
 import { chainOf, pathOf } from './release.ts'

@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { Admin, startNode, through } from '../../backup/fixture.ts'
-import { ClusterFixture } from '../../fixture/cluster.ts'
-import { temporaryDirectory } from '../../fixture/server.ts'
+import { ClusterFixture } from '../../support/fixture/cluster.ts'
+import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { chainOf, directoryOf, filesOf, pathOf, uploadsOf, versionsIn } from './release.ts'
 
 /** Enough for each step of publishing to last some polls. */

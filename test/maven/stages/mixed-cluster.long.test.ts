@@ -1,9 +1,12 @@
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { Admin } from '../../backup/fixture.ts'
-import { ClusterFixture } from '../../fixture/cluster.ts'
-import { unpackReleased040Program, unpackReleased050Program } from '../../fixture/released.ts'
-import { temporaryDirectory } from '../../fixture/server.ts'
+import { ClusterFixture } from '../../support/fixture/cluster.ts'
+import {
+  unpackReleased040Program,
+  unpackReleased050Program,
+} from '../../support/fixture/released.ts'
+import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { chainOf, directoryOf, filesOf, uploadsOf, versionsIn } from './release.ts'
 
 const LAUNCHER = join(import.meta.dirname, '../../../bin/aether.mjs')

@@ -1,6 +1,6 @@
 /** The same requests, in every version, to Aether and to Apache Kafka. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { missingMaven } from '../../clients/maven.ts'
+import { missingMaven } from '../../system/clients/maven.ts'
 import { startKafka } from './apache-kafka.ts'
 import { KafkaSite } from './kafka-site.ts'
 import { RECORDED, RECORDED_LEVELS, transcriptsOf } from './recorded.ts'

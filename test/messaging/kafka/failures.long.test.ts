@@ -1,8 +1,8 @@
 /** Kafka's VerifiableProducer and VerifiableConsumer on three nodes, while these fail. */
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
-import { missingMaven } from '../../clients/maven.ts'
-import { writeServiceJar } from '../../fixture/service-jar.ts'
 import { NODES, until } from '../../platform/cluster/site.ts'
+import { writeServiceJar } from '../../support/fixture/service-jar.ts'
+import { missingMaven } from '../../system/clients/maven.ts'
 import { endProgram, KafkaTools, kafkaClassPath } from './apache-kafka.ts'
 import { KafkaSite } from './kafka-site.ts'
 

@@ -5,7 +5,7 @@ import { DEFINITIONS } from '../../../src/messaging/kafka/definitions.ts'
 import { endpointOf } from '../../../src/messaging/kafka/endpoint.ts'
 import { decodeRequest, FrameSplitter } from '../../../src/messaging/kafka/frame.ts'
 import { WireWriter } from '../../../src/messaging/records/index.ts'
-import { rounds } from '../../fixture/seed.ts'
+import { rounds } from '../../support/fixture/seed.ts'
 import { requestOf, sized } from './wire-client.ts'
 
 const PRIMITIVES = {

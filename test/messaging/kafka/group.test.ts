@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { ERROR } from '../../../src/messaging/kafka/errors.ts'
 import { Group, INITIAL_DELAY_MS } from '../../../src/messaging/kafka/group/group.ts'
 import { decodeMembership, encodeMembership } from '../../../src/messaging/kafka/group/member.ts'
-import { rounds } from '../../fixture/seed.ts'
+import { rounds } from '../../support/fixture/seed.ts'
 
 const SESSION_MS = 10_000
 const REBALANCE_MS = 30_000

@@ -1,6 +1,7 @@
 /** Real nodes with a port for Kafka's clients, and a blueprint that requires `messaging`. */
-import { freePort } from '../../fixture/port.ts'
+
 import { Site, until } from '../../platform/cluster/site.ts'
+import { freePort } from '../../support/fixture/port.ts'
 import { takesLogins } from './apache-kafka.ts'
 import type { Access } from './wire-client.ts'
 

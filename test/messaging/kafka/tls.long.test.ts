@@ -5,11 +5,11 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { Kafka, logLevel } from 'kafkajs'
 import { expect, test } from 'vitest'
-import { cleanEnvironment } from '../../fixture/environment.ts'
-import { freePort } from '../../fixture/port.ts'
-import { startServer, temporaryDirectory } from '../../fixture/server.ts'
+import { cleanEnvironment } from '../../support/fixture/environment.ts'
+import { freePort } from '../../support/fixture/port.ts'
+import { startServer, temporaryDirectory } from '../../support/fixture/server.ts'
 
-const CERTIFICATE = join(import.meta.dirname, '../../fixture/tls/localhost.pem')
+const CERTIFICATE = join(import.meta.dirname, '../../support/fixture/tls/localhost.pem')
 const LAUNCHER = join(import.meta.dirname, '../../../bin/aether.mjs')
 
 test("a client with TLS checks the node's certificate, and is told the name that it has used", async () => {

@@ -13,7 +13,7 @@ import {
   validateBatch,
 } from '../../../src/messaging/records/index.ts'
 import { checksumOf } from '../../../src/messaging/records/record-batch.ts'
-import { rounds } from '../../fixture/seed.ts'
+import { rounds } from '../../support/fixture/seed.ts'
 
 const field = fc.option(
   fc.oneof(

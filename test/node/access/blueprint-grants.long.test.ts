@@ -3,8 +3,8 @@ import { chmodSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { aether } from '../../cli/fixture.ts'
-import { moduleJarOf } from '../../fixture/jar.ts'
-import { startServer, temporaryDirectory } from '../../fixture/server.ts'
+import { moduleJarOf } from '../../support/fixture/jar.ts'
+import { startServer, temporaryDirectory } from '../../support/fixture/server.ts'
 
 /** Uses the repository as it is told: by calls of the service, or over HTTP. */
 const SLICE = `

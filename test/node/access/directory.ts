@@ -5,9 +5,9 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { Attribute, Change, Client } from 'ldapts'
 import { vi } from 'vitest'
-import { afterEveryFile } from '../../fixture/cleanup.ts'
-import { freePort } from '../../fixture/port.ts'
-import { temporaryDirectory } from '../../fixture/server.ts'
+import { afterEveryFile } from '../../support/fixture/cleanup.ts'
+import { freePort } from '../../support/fixture/port.ts'
+import { temporaryDirectory } from '../../support/fixture/server.ts'
 
 const SLAPD = '/usr/sbin/slapd'
 const BASE = 'dc=acme,dc=test'
@@ -15,7 +15,7 @@ const ROOT = `cn=root,${BASE}`
 const ROOT_PASSWORD = 'root password'
 
 export const CERTIFICATE = fileURLToPath(
-  new URL('../../fixture/tls/localhost.pem', import.meta.url),
+  new URL('../../support/fixture/tls/localhost.pem', import.meta.url),
 )
 
 export const isSlapdMissing = !existsSync(SLAPD)

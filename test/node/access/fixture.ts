@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'vitest'
 import { aether } from '../../cli/fixture.ts'
-import { startServer, temporaryDirectory } from '../../fixture/server.ts'
+import { startServer, temporaryDirectory } from '../../support/fixture/server.ts'
 
 /** Someone who uses a server by the command line and by HTTP, with a home directory of their own. */
 export class Actor {

@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { descriptor, writeJar } from '../../cli/fixture.ts'
-import type { Server } from '../../fixture/server.ts'
-import { Upstream } from '../../fixture/upstream.ts'
 import { hex, noise } from '../../maven/protocol/client.ts'
+import type { Server } from '../../support/fixture/server.ts'
+import { Upstream } from '../../support/fixture/upstream.ts'
 import { type Actor, pomPath, startCompany } from './fixture.ts'
 
 let admin: Actor

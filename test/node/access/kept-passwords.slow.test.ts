@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import type { Server } from '../../fixture/server.ts'
+import type { Server } from '../../support/fixture/server.ts'
 import { type Actor, startCompany } from './fixture.ts'
 
 let server: Server

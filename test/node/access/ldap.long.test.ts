@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { keptLogin } from '../../../src/cli/session/kept-tokens.ts'
 import { LdapProvider } from '../../../src/node/access/users/ldap.ts'
-import type { Server } from '../../fixture/server.ts'
+import type { Server } from '../../support/fixture/server.ts'
 import { CERTIFICATE, Directory, isSlapdMissing, login } from './directory.ts'
 import { Actor, addLocalUser, startCompany } from './fixture.ts'
 

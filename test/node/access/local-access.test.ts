@@ -5,7 +5,7 @@ import { expect, test } from 'vitest'
 import { Authenticator } from '../../../src/node/access/authenticator.ts'
 import { readLocalAccess } from '../../../src/node/access/local-access.ts'
 import { offerLocalAccess } from '../../../src/node/offer-local-access.ts'
-import { temporaryDirectory } from '../../fixture/server.ts'
+import { temporaryDirectory } from '../../support/fixture/server.ts'
 
 const URL = 'https://repo.example.com:443'
 

@@ -2,8 +2,8 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { parsePasswordLink, passwordLink } from '../../../src/base/password-link.ts'
 import { newLocalUser, requireLink } from '../../../src/node/access/users/local-user.ts'
 import { suspendIfUnconfirmed } from '../../../src/node/access/users/suspension.ts'
-import { freePort } from '../../fixture/port.ts'
-import type { Server } from '../../fixture/server.ts'
+import { freePort } from '../../support/fixture/port.ts'
+import type { Server } from '../../support/fixture/server.ts'
 import { Actor, addLocalUser, startCompany } from './fixture.ts'
 
 let server: Server

@@ -1,9 +1,9 @@
 import { rmSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { ClusterFixture } from '../../fixture/cluster.ts'
-import { unpackReleased050Program } from '../../fixture/released.ts'
-import { temporaryDirectory } from '../../fixture/server.ts'
+import { ClusterFixture } from '../../support/fixture/cluster.ts'
+import { unpackReleased050Program } from '../../support/fixture/released.ts'
+import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { Actor, addLocalUser } from './fixture.ts'
 
 const NODES = ['n1', 'n2', 'n3']

@@ -1,8 +1,8 @@
 /** @module-tag ci */
 import { hash } from 'node:crypto'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { freePort } from '../../fixture/port.ts'
-import type { Server } from '../../fixture/server.ts'
+import { freePort } from '../../support/fixture/port.ts'
+import type { Server } from '../../support/fixture/server.ts'
 import { Actor, addLocalUser, startCompany } from './fixture.ts'
 import { browse, login, startProvider } from './openid-provider.ts'
 

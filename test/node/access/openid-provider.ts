@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { PassThrough, Writable } from 'node:stream'
 import Provider from 'oidc-provider'
 import { runCli } from '../../../src/cli/program.ts'
-import { temporaryDirectory } from '../../fixture/server.ts'
+import { temporaryDirectory } from '../../support/fixture/server.ts'
 
 const LIFETIMES = ['Interaction', 'Session', 'Grant', 'AccessToken', 'RefreshToken', 'IdToken']
 

@@ -10,9 +10,9 @@ import {
 } from 'node:tls'
 import { generateKeyPair, SignJWT } from 'jose'
 import { vi } from 'vitest'
-import { issueCertificate } from '../../fixture/certificate.ts'
-import { startHttpProxy } from '../../fixture/http-proxy.ts'
-import { temporaryDirectory } from '../../fixture/server.ts'
+import { issueCertificate } from '../../support/fixture/certificate.ts'
+import { startHttpProxy } from '../../support/fixture/http-proxy.ts'
+import { temporaryDirectory } from '../../support/fixture/server.ts'
 
 /**
  * Where real providers differ from each other and from the standard. `refusal` is the answer to the

@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { SignJWT, UnsecuredJWT } from 'jose'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
-import type { Server } from '../../fixture/server.ts'
+import type { Server } from '../../support/fixture/server.ts'
 import { startIssuer } from './ci-issuer.ts'
 import { Actor, startCompany } from './fixture.ts'
 

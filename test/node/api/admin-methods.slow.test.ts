@@ -4,8 +4,8 @@ import { describedMethods } from '../../../src/node/api/admin/described-methods.
 import { readConfig } from '../../../src/node/config/config.ts'
 import { type AetherNode, openNode } from '../../../src/node/node.ts'
 import { aether } from '../../cli/fixture.ts'
-import { temporaryDirectory } from '../../fixture/server.ts'
-import { writeServiceJar } from '../../fixture/service-jar.ts'
+import { temporaryDirectory } from '../../support/fixture/server.ts'
+import { writeServiceJar } from '../../support/fixture/service-jar.ts'
 
 const INPUT = {
   type: 'object',

@@ -7,8 +7,8 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import type { ClusterStatus } from '../../../src/cluster/membership/index.ts'
 import { readConfig } from '../../../src/node/config/config.ts'
 import { type AetherNode, openNode } from '../../../src/node/node.ts'
-import { freePort } from '../../fixture/port.ts'
 import { type Answer, Client, head, Wire } from '../../maven/protocol/client.ts'
+import { freePort } from '../../support/fixture/port.ts'
 
 let directory: string
 const nodes = new Map<string, AetherNode>()

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { readConfig } from '../../../src/node/config/config.ts'
 import { type AetherNode, openNode } from '../../../src/node/node.ts'
 import { writeJar } from '../../cli/fixture.ts'
-import { temporaryDirectory } from '../../fixture/server.ts'
+import { temporaryDirectory } from '../../support/fixture/server.ts'
 
 const directory = temporaryDirectory()
 let node: AetherNode

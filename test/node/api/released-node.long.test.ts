@@ -3,8 +3,8 @@ import { copyFileSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { aether } from '../../cli/fixture.ts'
-import { unpackReleased020Program } from '../../fixture/released.ts'
-import { startServer, temporaryDirectory } from '../../fixture/server.ts'
+import { unpackReleased020Program } from '../../support/fixture/released.ts'
+import { startServer, temporaryDirectory } from '../../support/fixture/server.ts'
 import { useRepository } from './repository-scenario.ts'
 
 test('a node of 0.2.0 keeps its routes with this repository', { tags: ['ci'] }, async () => {

@@ -5,7 +5,7 @@ import { openReplicatedMap } from '../../../src/cluster/map/map.driver.ts'
 import { AuditLog } from '../../../src/node/audit/audit-log.ts'
 import { BatchWriter } from '../../../src/node/audit/batch-writer.ts'
 import { openTwinStorage } from '../../cluster/fixture.ts'
-import { DiskTwin } from '../../twin/disk.ts'
+import { DiskTwin } from '../../support/twin/disk.ts'
 
 const NOW_MS = Date.UTC(2026, 5, 15)
 const DAY_MS = 24 * 60 * 60_000

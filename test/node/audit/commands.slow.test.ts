@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { readConfig } from '../../../src/node/config/config.ts'
 import { type AetherNode, openNode } from '../../../src/node/node.ts'
 import { aether } from '../../cli/fixture.ts'
-import { temporaryDirectory } from '../../fixture/server.ts'
+import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { startReceiver } from './receiver.ts'
 
 const data = temporaryDirectory()

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { aether } from '../../cli/fixture.ts'
-import { startServer } from '../../fixture/server.ts'
+import { startServer } from '../../support/fixture/server.ts'
 import { startReceiver } from './receiver.ts'
 
 test('a killed node audits each deploy once, and its webhooks keep their ids', {

@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { aether } from '../../cli/fixture.ts'
-import { ClusterFixture, sendRequest } from '../../fixture/cluster.ts'
-import { temporaryDirectory } from '../../fixture/server.ts'
+import { ClusterFixture, sendRequest } from '../../support/fixture/cluster.ts'
+import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { startReceiver } from './receiver.ts'
 
 test('another node sends the webhooks of one that was killed', { tags: ['ci'] }, async () => {

@@ -2,8 +2,8 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { readConfig } from '../../../src/node/config/config.ts'
-import { sendRequest } from '../../fixture/cluster.ts'
-import { startServer, temporaryDirectory } from '../../fixture/server.ts'
+import { sendRequest } from '../../support/fixture/cluster.ts'
+import { startServer, temporaryDirectory } from '../../support/fixture/server.ts'
 
 function variablesFor(content: string) {
   const file = join(temporaryDirectory(), 'token')

@@ -2,9 +2,9 @@ import { copyFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { ClusterCertificates } from '../../../src/node/config/cluster-certificates.ts'
-import { temporaryDirectory } from '../../fixture/server.ts'
+import { temporaryDirectory } from '../../support/fixture/server.ts'
 
-const fixture = (name: string) => join(import.meta.dirname, '../../fixture/tls', name)
+const fixture = (name: string) => join(import.meta.dirname, '../../support/fixture/tls', name)
 
 function installed() {
   const directory = temporaryDirectory()

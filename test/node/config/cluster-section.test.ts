@@ -125,7 +125,8 @@ test.each([
 
 test('a certificate that is for servers alone is refused, since each node is a client too', () => {
   const tls = (name: string) => {
-    const file = (ending: string) => join(import.meta.dirname, `../../fixture/tls/${name}${ending}`)
+    const file = (ending: string) =>
+      join(import.meta.dirname, `../../support/fixture/tls/${name}${ending}`)
     const lines = [`tls_certificate = "${file('.pem')}"`, `tls_key = "${file('.key')}"`]
     return read([...FOUNDER, ...lines, `tls_authority = "${file('.pem')}"`])
   }

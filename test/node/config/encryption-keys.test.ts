@@ -2,7 +2,7 @@ import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { readConfig } from '../../../src/node/config/config.ts'
-import { temporaryDirectory } from '../../fixture/server.ts'
+import { temporaryDirectory } from '../../support/fixture/server.ts'
 
 const KEY = '0123456789abcdef'.repeat(4)
 

@@ -7,8 +7,8 @@ import { findUnexpanded } from '../../../src/base/unexpanded.ts'
 import { ArtifactSection, RepositorySchema } from '../../../src/maven/repositories/settings.ts'
 import { Settings } from '../../../src/node/config/config.ts'
 import { schemaOfSettings } from '../../../src/slice/service/index.ts'
-import { bundledDescriptor } from '../../fixture/descriptor.ts'
-import { startServer, temporaryDirectory } from '../../fixture/server.ts'
+import { bundledDescriptor } from '../../support/fixture/descriptor.ts'
+import { startServer, temporaryDirectory } from '../../support/fixture/server.ts'
 
 /** The keys with their schemas, from all tables in `schema`. */
 function keysOf(schema, name: string) {

@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import { get } from 'node:http'
 import { expect, test } from 'vitest'
-import { startServer } from '../../fixture/server.ts'
+import { startServer } from '../../support/fixture/server.ts'
 
 /** The levels of the lines for probes, a scrape, a failed report and a request of a build. */
 async function loggedAt(level: string): Promise<string[]> {

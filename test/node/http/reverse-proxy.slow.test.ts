@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, test } from 'vitest'
-import { startNginx } from '../../fixture/nginx.ts'
-import { freePort } from '../../fixture/port.ts'
-import { startServer } from '../../fixture/server.ts'
+import { startNginx } from '../../support/fixture/nginx.ts'
+import { freePort } from '../../support/fixture/port.ts'
+import { startServer } from '../../support/fixture/server.ts'
 import { Actor, pomPath, startCompany } from '../access/fixture.ts'
 
 const POM = pomPath('com.acme:lib:1')

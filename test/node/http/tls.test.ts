@@ -5,9 +5,9 @@ import { join } from 'node:path'
 import { connect } from 'node:tls'
 import { afterEach, expect, test } from 'vitest'
 import { Certificates } from '../../../src/node/http/certificates.ts'
-import { temporaryDirectory } from '../../fixture/server.ts'
+import { temporaryDirectory } from '../../support/fixture/server.ts'
 
-const FIXTURES = join(import.meta.dirname, '../../fixture/tls')
+const FIXTURES = join(import.meta.dirname, '../../support/fixture/tls')
 const POLL_INTERVAL_MS = 20
 
 const open: (() => void)[] = []

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { readConfig } from '../../../src/node/config/config.ts'
 import { settingDigestsOf } from '../../../src/node/config/shared-settings.ts'
 import { settingWarnings } from '../../../src/node/joining/copied-settings.ts'
-import { temporaryDirectory } from '../../fixture/server.ts'
+import { temporaryDirectory } from '../../support/fixture/server.ts'
 
 function configOf(settings: string, env = {}) {
   const config = join(temporaryDirectory(), 'aether.toml')

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { bundledServices } from '../../../src/node/services/bundled.ts'
 import { writeJar } from '../../cli/fixture.ts'
-import { temporaryDirectory } from '../../fixture/server.ts'
+import { temporaryDirectory } from '../../support/fixture/server.ts'
 
 test('a bundled jar is read once, and again when an update has replaced it', async () => {
   const directory = temporaryDirectory()

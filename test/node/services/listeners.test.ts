@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { bindListeners } from '../../../src/node/services/listeners.ts'
-import { descriptor } from '../../fixture/descriptor.ts'
+import { descriptor } from '../../support/fixture/descriptor.ts'
 
 const FIXED = descriptor(`settings.port.type = "port"
   listeners.api = { port_setting = "port", port_offset = 10000 }`)

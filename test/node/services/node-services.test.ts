@@ -4,8 +4,8 @@ import { expect, onTestFinished, test } from 'vitest'
 import { releasedConfiguration, releasedDescriptor } from '../../../src/compat/index.ts'
 import { readConfig } from '../../../src/node/config/config.ts'
 import { NodeServices } from '../../../src/node/services/node-services.ts'
-import { bundledDescriptor, descriptor } from '../../fixture/descriptor.ts'
-import { temporaryDirectory } from '../../fixture/server.ts'
+import { bundledDescriptor, descriptor } from '../../support/fixture/descriptor.ts'
+import { temporaryDirectory } from '../../support/fixture/server.ts'
 
 const ROUTING = bundledDescriptor('routing')
 const CACHING = bundledDescriptor('cache')

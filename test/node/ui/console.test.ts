@@ -1,7 +1,7 @@
 /** How the node serves the console. What the pages do is tested in `test/console`. */
 import { readdirSync, statSync } from 'node:fs'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { type Server, startServer } from '../../fixture/server.ts'
+import { type Server, startServer } from '../../support/fixture/server.ts'
 
 const HTML = { Accept: 'text/html,application/xhtml+xml,*/*;q=0.8' }
 /** Nobody who comes through a proxy may read without a token. */

@@ -10,7 +10,7 @@ import {
 } from '../../../src/platform/state/records.ts'
 import { PlatformState } from '../../../src/platform/state/state.driver.ts'
 import { hostReplicated } from '../../cluster/control/replicated-host.ts'
-import { VirtualClock } from '../../twin/clock.ts'
+import { VirtualClock } from '../../support/twin/clock.ts'
 import { slice } from '../world.ts'
 
 /** The agent of n1 in virtual time. `lists` has all that it has sent to its runner. */

@@ -3,8 +3,8 @@ import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { afterEach, expect, it, vi } from 'vitest'
 import { JarFiles } from '../../../src/platform/agent/jars.disk.ts'
-import { temporaryDirectory } from '../../fixture/server.ts'
 import { openBlobs } from '../../maven/fixture.ts'
+import { temporaryDirectory } from '../../support/fixture/server.ts'
 
 const MINUTE_MS = 60_000
 

@@ -6,7 +6,7 @@ import type { ChannelListener, PeerNetwork } from '../../../src/cluster/wire/ind
 import { InstanceLogs } from '../../../src/platform/agent/logs.driver.ts'
 import { formatLogHead, type LogStream } from '../../../src/platform/runner/logs/log-line.ts'
 import { PlatformPeers } from '../../../src/platform/state/peers.driver.ts'
-import { temporaryDirectory } from '../../fixture/server.ts'
+import { temporaryDirectory } from '../../support/fixture/server.ts'
 
 /** Nodes in this process; each has a directory, and reaches those that are up. */
 const listeners = new Map<string, ChannelListener>()

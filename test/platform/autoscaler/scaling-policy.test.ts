@@ -6,7 +6,7 @@ import {
   decideScale,
   withSample,
 } from '../../../src/platform/autoscaler/scaling-policy.ts'
-import { VirtualClock } from '../../twin/clock.ts'
+import { VirtualClock } from '../../support/twin/clock.ts'
 
 const RANGE = { min: 1, max: 20, cpuCores: 0.7, requests: 50, warmUpMs: 30_000, coolDownMs: 60_000 }
 

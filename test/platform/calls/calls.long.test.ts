@@ -8,9 +8,9 @@ import {
   type Ask,
   describeSliceContext,
   describeSliceLibrary,
-} from '../../conformance/slice-context.ts'
-import { type Server, startServer, temporaryDirectory } from '../../fixture/server.ts'
-import { bundledSlice } from '../../fixture/slice.ts'
+} from '../../support/conformance/slice-context.ts'
+import { type Server, startServer, temporaryDirectory } from '../../support/fixture/server.ts'
+import { bundledSlice } from '../../support/fixture/slice.ts'
 
 const directory = temporaryDirectory()
 // Slices have users of their own where those can reach the data directory.
@@ -20,7 +20,7 @@ let server: Server
 beforeAll(async () => {
   server = await startServer({ data: join(directory, 'data') })
   for (const name of ['peer', 'probe']) {
-    const source = `export { ${name} as slice } from './test/conformance/probe-slice.ts'`
+    const source = `export { ${name} as slice } from './test/support/conformance/probe-slice.ts'`
     await store(name, 'Slice-Main: main.mjs', { 'main.mjs': await bundledSlice(source) })
   }
   const configured = '{ instances = 1, config = { colour = "blue" } }'
@@ -97,7 +97,7 @@ const hasJava = spawnSync('javac', ['-version']).status === 0
 describe.skipIf(!isRequired && !hasJava)('a program with nothing but the JDK', () => {
   beforeAll(async () => {
     const classes = join(directory, 'classes')
-    const source = join(import.meta.dirname, '../../conformance/Probe.java')
+    const source = join(import.meta.dirname, '../../support/conformance/Probe.java')
     execFileSync('javac', ['-d', classes, source])
     const files = readdirSync(classes).map((name) => [name, readFileSync(join(classes, name))])
     await store('java-probe', 'Main-Class: Probe', Object.fromEntries(files))

@@ -9,7 +9,7 @@ import { withVersion } from '../../../src/platform/deployments/canary.ts'
 import { nextRecord } from '../../../src/platform/scheduler/rollback.ts'
 import { PlatformState } from '../../../src/platform/state/state.driver.ts'
 import { hostReplicated } from '../../cluster/control/replicated-host.ts'
-import { rounds, SEED } from '../../fixture/seed.ts'
+import { rounds, SEED } from '../../support/fixture/seed.ts'
 
 const BLUEPRINTS = ['a', 'b', 'c', 'd']
 const SLICES = ['billing', 'web', 'constructor']

@@ -4,13 +4,13 @@ import { request } from 'node:http'
 import { text } from 'node:stream/consumers'
 import { expect, test } from 'vitest'
 import { aether, writeJar } from '../../cli/fixture.ts'
-import { type Server, startServer, temporaryDirectory } from '../../fixture/server.ts'
-import { bundledSlice } from '../../fixture/slice.ts'
+import { type Server, startServer, temporaryDirectory } from '../../support/fixture/server.ts'
+import { bundledSlice } from '../../support/fixture/slice.ts'
 
 async function startWithPeer(): Promise<Server> {
   const cwd = temporaryDirectory()
   const server = await startServer()
-  const source = `export { peer as slice } from './test/conformance/probe-slice.ts'`
+  const source = `export { peer as slice } from './test/support/conformance/probe-slice.ts'`
   const jar = await writeJar(cwd, 'peer.jar', {
     'META-INF/MANIFEST.MF': 'Slice-Artifact: com.acme:peer:1.0\nSlice-Main: main.mjs\n\n',
     'main.mjs': await bundledSlice(source),

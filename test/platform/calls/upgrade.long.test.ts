@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { unpackReleased050Program } from '../../fixture/released.ts'
-import { startServer } from '../../fixture/server.ts'
+import { unpackReleased050Program } from '../../support/fixture/released.ts'
+import { startServer } from '../../support/fixture/server.ts'
 import { TeamNode } from '../team-node.ts'
 
 const BILLING = `let context

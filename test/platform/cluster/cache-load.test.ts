@@ -6,7 +6,7 @@ import { connect } from 'node:net'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { RawClient } from '../../cache/redis/place.ts'
-import { isInstalled } from '../../clients/maven.ts'
+import { isInstalled } from '../../system/clients/maven.ts'
 import { NODES, Site, until } from './site.ts'
 
 const isPossible = isInstalled('redis-benchmark', '--version')

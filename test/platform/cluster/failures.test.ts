@@ -3,8 +3,8 @@
  * is proved in virtual time, in `../takeover.slow.test.ts`.
  */
 import { beforeAll, expect, onTestFinished, test } from 'vitest'
-import { sendRequest } from '../../fixture/cluster.ts'
-import { bundledSlice } from '../../fixture/slice.ts'
+import { sendRequest } from '../../support/fixture/cluster.ts'
+import { bundledSlice } from '../../support/fixture/slice.ts'
 import { applyHello, underLoad } from './hello.ts'
 import { sharedSite } from './shared-site.ts'
 import { NODES } from './site.ts'

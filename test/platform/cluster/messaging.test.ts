@@ -3,9 +3,9 @@ import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest'
-import { sendRequest } from '../../fixture/cluster.ts'
-import { postMessaging } from '../../fixture/messaging.ts'
-import { freePort } from '../../fixture/port.ts'
+import { sendRequest } from '../../support/fixture/cluster.ts'
+import { postMessaging } from '../../support/fixture/messaging.ts'
+import { freePort } from '../../support/fixture/port.ts'
 import { NODES, Site, until } from './site.ts'
 
 const ROOT = join(import.meta.dirname, '../../..')

@@ -4,9 +4,9 @@
 import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest'
-import { sendRequest } from '../../fixture/cluster.ts'
-import { freePort } from '../../fixture/port.ts'
-import { readSources } from '../../house/source.ts'
+import { sendRequest } from '../../support/fixture/cluster.ts'
+import { freePort } from '../../support/fixture/port.ts'
+import { readSources } from '../../system/house/source.ts'
 import { NODES, Site, until } from './site.ts'
 
 const ROOT = join(import.meta.dirname, '../../..')

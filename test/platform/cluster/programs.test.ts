@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { jarOf } from '../../fixture/jar.ts'
+import { jarOf } from '../../support/fixture/jar.ts'
 import { Site } from './site.ts'
 
 /** Its first argument says how it behaves. It answers with what it was given. */

@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeAll, expect, onTestFailed, test } from 'vitest'
-import { sendRequest } from '../../fixture/cluster.ts'
+import { sendRequest } from '../../support/fixture/cluster.ts'
 import { sharedSite } from './shared-site.ts'
 import { until } from './site.ts'
 

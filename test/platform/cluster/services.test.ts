@@ -3,8 +3,8 @@ import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeEach, expect, test } from 'vitest'
 import type { Service } from '../../../src/node/index.ts'
-import { sendRequest } from '../../fixture/cluster.ts'
-import { writeServiceJar } from '../../fixture/service-jar.ts'
+import { sendRequest } from '../../support/fixture/cluster.ts'
+import { writeServiceJar } from '../../support/fixture/service-jar.ts'
 import { NODES, Site, until } from './site.ts'
 
 let site: Site

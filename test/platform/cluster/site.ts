@@ -7,9 +7,9 @@ import { readRecord } from '../../../src/platform/runner/record.disk.ts'
 import { killRunner } from '../../../src/platform/runner/start.process.ts'
 import { listProcesses } from '../../../src/platform/runner/system/process-table.process.ts'
 import { aether, type Ran, writeJar } from '../../cli/fixture.ts'
-import { sendRequest } from '../../fixture/cluster.ts'
-import { freePort } from '../../fixture/port.ts'
-import { Arena, type ArenaOptions } from '../../nemesis/arena.ts'
+import { sendRequest } from '../../support/fixture/cluster.ts'
+import { freePort } from '../../support/fixture/port.ts'
+import { Arena, type ArenaOptions } from '../../system/nemesis/arena.ts'
 
 export const NODES = ['n1', 'n2', 'n3']
 

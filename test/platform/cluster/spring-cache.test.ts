@@ -2,8 +2,8 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
-import { missingMaven } from '../../clients/maven.ts'
-import { springCacheJar } from '../../clients/spring.ts'
+import { missingMaven } from '../../system/clients/maven.ts'
+import { springCacheJar } from '../../system/clients/spring.ts'
 import { Site } from './site.ts'
 
 const BLUEPRINT = `[blueprint]

@@ -1,7 +1,7 @@
 /** Spring Boot with `KafkaTemplate` and `@KafkaListener`. Its blueprint requires messaging, and nothing else is configured. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { missingMaven } from '../../clients/maven.ts'
-import { springKafkaJar } from '../../clients/spring.ts'
+import { missingMaven } from '../../system/clients/maven.ts'
+import { springKafkaJar } from '../../system/clients/spring.ts'
 import { Site } from './site.ts'
 
 const BLUEPRINT = `requires = ["http-routing", "messaging"]

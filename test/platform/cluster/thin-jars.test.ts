@@ -5,9 +5,9 @@ import { globSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { artifactPath } from '../../../src/maven/index.ts'
-import { jarOf } from '../../fixture/jar.ts'
-import { Upstream } from '../../fixture/upstream.ts'
 import { pomOf } from '../../maven/dependencies/poms.ts'
+import { jarOf } from '../../support/fixture/jar.ts'
+import { Upstream } from '../../support/fixture/upstream.ts'
 import { NODES, Site } from './site.ts'
 
 /** It answers with the words of all its jars, in the order of the class path. */

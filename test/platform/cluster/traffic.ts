@@ -1,7 +1,7 @@
 import { Agent } from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { sendRequest } from '../../fixture/cluster.ts'
-import { rounds } from '../../fixture/seed.ts'
+import { sendRequest } from '../../support/fixture/cluster.ts'
+import { rounds } from '../../support/fixture/seed.ts'
 import { until } from './site.ts'
 
 /** Two clients for each address, one request after the other. None is repeated: a failure is a failure. */

@@ -6,8 +6,8 @@ import { JarFiles } from '../../../src/platform/agent/jars.disk.ts'
 import { artifactsInUse } from '../../../src/platform/deployments/artifacts-in-use.ts'
 import { KeptJars } from '../../../src/platform/deployments/kept-jars.driver.ts'
 import { BLUEPRINTS, encodeBlueprintRecord } from '../../../src/platform/state/records.ts'
-import { temporaryDirectory } from '../../fixture/server.ts'
 import { openBlobs } from '../../maven/fixture.ts'
+import { temporaryDirectory } from '../../support/fixture/server.ts'
 
 const DEPENDENCIES = ['g:a:1', 'g:b:1']
 

@@ -2,9 +2,9 @@
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { missingMaven } from '../../clients/maven.ts'
-import { writeServiceJar } from '../../fixture/service-jar.ts'
 import { compile, sliceFiles } from '../../java/fixture.ts'
+import { writeServiceJar } from '../../support/fixture/service-jar.ts'
+import { missingMaven } from '../../system/clients/maven.ts'
 import { TeamNode } from '../team-node.ts'
 
 const HERE = import.meta.dirname

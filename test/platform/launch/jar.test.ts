@@ -2,8 +2,8 @@ import { truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { inspectJar } from '../../../src/platform/launch/jar.disk.ts'
-import type { Files } from '../../fixture/jar.ts'
-import { temporaryDirectory } from '../../fixture/server.ts'
+import type { Files } from '../../support/fixture/jar.ts'
+import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { classFor, moduleJar, writeJar } from './jars.ts'
 
 const MAIN = ['Main-Class: com.example.Main']

@@ -7,9 +7,9 @@ import {
   type PreparedLaunch,
   prepareLaunch,
 } from '../../../src/platform/launch/launch.driver.ts'
-import { type Files, jarOf, moduleJarOf } from '../../fixture/jar.ts'
-import { freePort } from '../../fixture/port.ts'
-import { temporaryDirectory } from '../../fixture/server.ts'
+import { type Files, jarOf, moduleJarOf } from '../../support/fixture/jar.ts'
+import { freePort } from '../../support/fixture/port.ts'
+import { temporaryDirectory } from '../../support/fixture/server.ts'
 
 /** Writes a jar, and gives its path. */
 export async function writeJar(

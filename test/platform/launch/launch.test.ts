@@ -10,8 +10,8 @@ import {
 } from '../../../src/platform/launch/extraction.disk.ts'
 import { inspectJar } from '../../../src/platform/launch/jar.disk.ts'
 import { findJavas } from '../../../src/platform/launch/javas.process.ts'
-import { type Files, jarOf } from '../../fixture/jar.ts'
-import { temporaryDirectory } from '../../fixture/server.ts'
+import { type Files, jarOf } from '../../support/fixture/jar.ts'
+import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { classFor, moduleJar, prepared, writeJar } from './jars.ts'
 
 const NESTED = {

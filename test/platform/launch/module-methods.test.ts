@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { lackedMethods } from '../../../src/platform/launch/module-methods.disk.ts'
 import { writeJar } from '../../cli/fixture.ts'
-import { temporaryDirectory } from '../../fixture/server.ts'
+import { temporaryDirectory } from '../../support/fixture/server.ts'
 
 const directory = temporaryDirectory()
 

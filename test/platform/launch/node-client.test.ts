@@ -7,7 +7,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { NodeClient } from '../../../src/platform/launch/node-client.http.ts'
 import { connectLink } from '../../../src/slice/calls/connect.tcp.ts'
 
-const FIXTURES = join(import.meta.dirname, '../../fixture/tls')
+const FIXTURES = join(import.meta.dirname, '../../support/fixture/tls')
 
 test('a slice reaches its node whatever name the certificate of the node is for', async () => {
   const [cert, key] = ['shop-ec.pem', 'shop-ec.key'].map((it) => readFileSync(join(FIXTURES, it)))

@@ -4,8 +4,8 @@ import { type AddressInfo, connect } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { describeRoutes, sendTo } from '../../conformance/routes.ts'
-import { bundledSlice } from '../../fixture/slice.ts'
+import { describeRoutes, sendTo } from '../../support/conformance/routes.ts'
+import { bundledSlice } from '../../support/fixture/slice.ts'
 import { Instance, moduleJar, prepared } from './jars.ts'
 
 /** What a node does with the routes of an instance: it takes the list, or says who has one of them. */
@@ -54,7 +54,7 @@ describe('routes of an instance', () => {
   let instance: Instance
   let first = []
   beforeAll(async () => {
-    instance = await start(`export { slice } from './test/conformance/routes-slice.ts'`)
+    instance = await start(`export { slice } from './test/support/conformance/routes-slice.ts'`)
     first = desk.lists.at(-1)
   })
   afterAll(() => instance.stop())

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { expect, test } from 'vitest'
-import { temporaryDirectory } from '../../fixture/server.ts'
+import { temporaryDirectory } from '../../support/fixture/server.ts'
 
 const SOURCE = join(import.meta.dirname, '../../../src/platform/launch/shared-classes.process.ts')
 

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { shareClasses } from '../../../src/platform/launch/shared-classes.process.ts'
-import { temporaryDirectory } from '../../fixture/server.ts'
+import { temporaryDirectory } from '../../support/fixture/server.ts'
 
 test('each user of one jar records its classes in a directory of its own', async () => {
   const home = temporaryDirectory()

@@ -3,7 +3,7 @@ import { existsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { sha256Hex } from '../../../src/base/hash.ts'
 import { ok } from '../../../src/base/result.ts'
-import { jarOf } from '../../fixture/jar.ts'
+import { jarOf } from '../../support/fixture/jar.ts'
 
 /** Has a jar for any coordinates, in `directory`. */
 export function simulatedStores(directory) {

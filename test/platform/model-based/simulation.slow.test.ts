@@ -1,7 +1,7 @@
 /** Random sequences of deployments against the model, in virtual time. */
 import { test } from 'vitest'
-import { rounds, seeds } from '../../fixture/seed.ts'
-import { Random } from '../../sim/random.ts'
+import { rounds, seeds } from '../../support/fixture/seed.ts'
+import { Random } from '../../system/sim/random.ts'
 import { randomStep } from './random-steps.ts'
 import { Sequence } from './sequence.ts'
 import { SimulatedPlatform } from './simulated-platform.ts'

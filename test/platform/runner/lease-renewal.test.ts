@@ -1,7 +1,7 @@
 /** The leases of instances between a node and its runner, in virtual time. */
 import { expect, test } from 'vitest'
 import { LeaseRenewal } from '../../../src/platform/runner/lease-renewal.ts'
-import { VirtualClock } from '../../twin/clock.ts'
+import { VirtualClock } from '../../support/twin/clock.ts'
 import { VirtualRunner } from '../virtual/runner.ts'
 
 const [SINGLE, WEB, OLD] = ['single', 'web', 'old'].map((id) => {

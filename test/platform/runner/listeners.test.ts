@@ -2,8 +2,8 @@ import { once } from 'node:events'
 import { createServer } from 'node:net'
 import { aroundEach, expect, test } from 'vitest'
 import type { InstanceSpec } from '../../../src/platform/runner/index.ts'
-import { sendRequest } from '../../fixture/cluster.ts'
-import { freePort } from '../../fixture/port.ts'
+import { sendRequest } from '../../support/fixture/cluster.ts'
+import { freePort } from '../../support/fixture/port.ts'
 import { connectNode, script, withCleanups } from './fixture.ts'
 
 aroundEach(withCleanups)

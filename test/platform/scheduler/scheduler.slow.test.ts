@@ -3,7 +3,7 @@ import type { NodeId } from '../../../src/base/ids.ts'
 import type { Instance } from '../../../src/platform/blueprint/index.ts'
 import { decide, type NodeStatuses } from '../../../src/platform/scheduler/scheduler.ts'
 import type { Assignment } from '../../../src/platform/state/records.ts'
-import { Random } from '../../sim/random.ts'
+import { Random } from '../../system/sim/random.ts'
 import { PlatformWorld, slice } from '../world.ts'
 
 function healthyWorld(nodes: number, ...slices: ReturnType<typeof slice>[]): PlatformWorld {

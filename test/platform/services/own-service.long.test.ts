@@ -3,8 +3,8 @@ import { existsSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeAll, expect, test } from 'vitest'
 import { aether, writeJar } from '../../cli/fixture.ts'
-import { freePort } from '../../fixture/port.ts'
-import { type Server, startServer, temporaryDirectory } from '../../fixture/server.ts'
+import { freePort } from '../../support/fixture/port.ts'
+import { type Server, startServer, temporaryDirectory } from '../../support/fixture/server.ts'
 
 const DESCRIPTOR = `memory = "128MB"
   data_directory = true

@@ -5,9 +5,9 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { RawClient } from '../../cache/redis/place.ts'
 import { aether, writeJar } from '../../cli/fixture.ts'
-import { freePort } from '../../fixture/port.ts'
-import { unpackReleased020Program } from '../../fixture/released.ts'
-import { startServer, temporaryDirectory } from '../../fixture/server.ts'
+import { freePort } from '../../support/fixture/port.ts'
+import { unpackReleased020Program } from '../../support/fixture/released.ts'
+import { startServer, temporaryDirectory } from '../../support/fixture/server.ts'
 
 /** It listens only when the node has acted on its descriptor. */
 const SERVICE = {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { clientsOf } from '../../../src/platform/services/service-view.ts'
-import { bundledDescriptor } from '../../fixture/descriptor.ts'
+import { bundledDescriptor } from '../../support/fixture/descriptor.ts'
 
 const DAY_MS = 86_400_000
 

@@ -6,7 +6,7 @@
 import { withVersion } from '../../../src/platform/deployments/canary.ts'
 import { remainingOn } from '../../../src/platform/scheduler/drain.ts'
 import { BLUEPRINTS, encodeBlueprintRecord } from '../../../src/platform/state/records.ts'
-import { ProcessClock, VirtualClock } from '../../twin/clock.ts'
+import { ProcessClock, VirtualClock } from '../../support/twin/clock.ts'
 import { type SliceOptions, slice } from '../world.ts'
 import { NODES, VirtualMember } from './member.ts'
 import { newRequestId, VirtualPlatform } from './platform.ts'

@@ -6,7 +6,7 @@ import { ROLES_TICK_MS } from '../../../src/cluster/partition/index.ts'
 import { type Effect, type Input, type LogRecord, Rabia } from '../../../src/cluster/rabia/index.ts'
 import { Channels } from '../../../src/cluster/wire/index.ts'
 import { rosterOf } from '../../cluster/control/roster.ts'
-import type { ProcessClock } from '../../twin/clock.ts'
+import type { ProcessClock } from '../../support/twin/clock.ts'
 
 export const NODES = ['n1', 'n2', 'n3']
 

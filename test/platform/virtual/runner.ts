@@ -2,7 +2,7 @@ import type { InstanceSpec, InstanceStatus } from '../../../src/platform/runner/
 import type { RunnerInput } from '../../../src/platform/runner/supervisor.ts'
 import { Supervisor } from '../../../src/platform/runner/supervisor.ts'
 import type { RunnerEffect } from '../../../src/platform/runner/supervisor-messages.ts'
-import { ProcessClock, type VirtualClock } from '../../twin/clock.ts'
+import { ProcessClock, type VirtualClock } from '../../support/twin/clock.ts'
 
 /** One process of an instance, from its start to its end. */
 export type Run = {

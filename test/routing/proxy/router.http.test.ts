@@ -5,9 +5,9 @@ import { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import { afterAll, beforeEach, describe, expect, test } from 'vitest'
 import { HttpRouter } from '../../../src/routing/proxy/router.http.ts'
-import { freePort } from '../../fixture/port.ts'
-import { SEED } from '../../fixture/seed.ts'
-import { seededBytes, seededRandom } from '../../twin/random.ts'
+import { freePort } from '../../support/fixture/port.ts'
+import { SEED } from '../../support/fixture/seed.ts'
+import { seededBytes, seededRandom } from '../../support/twin/random.ts'
 
 const servers: { close(): void }[] = []
 afterAll(() => {

@@ -2,8 +2,8 @@ import { expect, test } from 'vitest'
 import { choose } from '../../../src/routing/upstream/choice.ts'
 import { Ejection, mayEject } from '../../../src/routing/upstream/ejection.ts'
 import { RetryBudget } from '../../../src/routing/upstream/retry-budget.ts'
-import { SEED } from '../../fixture/seed.ts'
-import { seededRandom } from '../../twin/random.ts'
+import { SEED } from '../../support/fixture/seed.ts'
+import { seededRandom } from '../../support/twin/random.ts'
 
 const random = seededRandom(SEED)
 const program = (name: string, load: number, isEjected = false) => ({

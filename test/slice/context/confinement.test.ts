@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { isBackedUp } from '../../../src/node/backup/control-keys.ts'
 import { contextOf } from '../../../src/platform/launch/slice-context.driver.ts'
-import { blobOf, inPieces, readAll } from '../../conformance/blob-store.ts'
-import { sendRequest } from '../../fixture/cluster.ts'
+import { blobOf, inPieces, readAll } from '../../support/conformance/blob-store.ts'
+import { sendRequest } from '../../support/fixture/cluster.ts'
 import { ContextNode, newWrite, putValue } from './fixture.ts'
 
 const MISSING = { ok: false, error: { kind: 'missing' } }

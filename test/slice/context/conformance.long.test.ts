@@ -1,8 +1,8 @@
 /** @module-tag ci */
 import { afterEach, describe } from 'vitest'
-import { blobStoreConformance } from '../../conformance/blob-store.ts'
-import { describeControlStore } from '../../conformance/control.ts'
-import { describeMap } from '../../conformance/map.ts'
+import { blobStoreConformance } from '../../support/conformance/blob-store.ts'
+import { describeControlStore } from '../../support/conformance/control.ts'
+import { describeMap } from '../../support/conformance/map.ts'
 import { ContextNode } from './fixture.ts'
 
 /** The service goes on with the same client while its node restarts. */

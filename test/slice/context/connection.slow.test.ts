@@ -5,8 +5,8 @@ import { requestUpgrade } from '../../../src/slice/calls/upgrade.http.ts'
 import { Channel, encode } from '../../../src/slice/context/channel.tcp.ts'
 import { CONTEXT_MOUNT, CONTEXT_PROTOCOL } from '../../../src/slice/context/index.ts'
 import { REQUESTS } from '../../../src/slice/context/requests.ts'
-import { blobOf, inPieces } from '../../conformance/blob-store.ts'
-import { rounds } from '../../fixture/seed.ts'
+import { blobOf, inPieces } from '../../support/conformance/blob-store.ts'
+import { rounds } from '../../support/fixture/seed.ts'
 import { ContextNode, newWrite, putValue } from './fixture.ts'
 
 const MIB = 1_024 ** 2

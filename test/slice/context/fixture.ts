@@ -13,7 +13,7 @@ import { ServiceConnections } from '../../../src/slice/context/server/connection
 import { BlobCache } from '../../../src/storage/blob-cache.ts'
 import { hostReplicated } from '../../cluster/control/replicated-host.ts'
 import { resideOnTwin } from '../../cluster/fixture.ts'
-import { freePort } from '../../fixture/port.ts'
+import { freePort } from '../../support/fixture/port.ts'
 
 const SILENT = pino({ level: 'silent' })
 const METRICS = new NodeMetrics('0')

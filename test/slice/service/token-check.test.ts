@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { TokenCheck } from '../../../src/slice/service/index.ts'
-import { VirtualClock } from '../../twin/clock.ts'
+import { VirtualClock } from '../../support/twin/clock.ts'
 import { ContextNode } from '../context/fixture.ts'
 
 const tokenOf = (name, rest = {}) => ({ name, sha256: hash('sha256', `of ${name}`), ...rest })

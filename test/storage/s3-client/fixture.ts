@@ -5,7 +5,7 @@ import { vi } from 'vitest'
 import { s3Client } from '../../files/client.ts'
 import { FilesFixture } from '../../files/fixture.ts'
 import { hasGarage, startGarage } from '../../files/garage.ts'
-import { temporaryDirectory } from '../../fixture/server.ts'
+import { temporaryDirectory } from '../../support/fixture/server.ts'
 
 /** Garage is no Debian package, so only machines that have it try it too. */
 export const SERVERS = hasGarage ? ['files', 'garage'] : ['files']

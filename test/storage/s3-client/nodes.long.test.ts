@@ -3,8 +3,8 @@ import { cpSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { Admin, bytesOf, filesIn, jarPath, MiB, sha256, startNode } from '../../backup/fixture.ts'
-import { ClusterFixture } from '../../fixture/cluster.ts'
-import { temporaryDirectory } from '../../fixture/server.ts'
+import { ClusterFixture } from '../../support/fixture/cluster.ts'
+import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { BUCKET, SERVERS, startStore } from './fixture.ts'
 
 const SLOW = { timeout: 120_000, interval: 300 }

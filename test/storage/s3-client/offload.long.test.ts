@@ -4,7 +4,12 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vit
 import { ChunkCache } from '../../../src/storage/chunk-cache.disk.ts'
 import { openS3 } from '../../../src/storage/s3-client/s3.http.ts'
 import { BlobWorld, rot } from '../../cluster/blob/blob-world.ts'
-import { blobOf, blobStoreConformance, inPieces, readAll } from '../../conformance/blob-store.ts'
+import {
+  blobOf,
+  blobStoreConformance,
+  inPieces,
+  readAll,
+} from '../../support/conformance/blob-store.ts'
 import { BUCKET, SERVERS, startStore } from './fixture.ts'
 
 const MIB = 1_024 * 1_024

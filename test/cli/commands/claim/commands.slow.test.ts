@@ -1,6 +1,6 @@
 /** Claims as users meet them, on real nodes. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { temporaryDirectory } from '../../../fixture/server.ts'
+import { temporaryDirectory } from '../../../support/fixture/server.ts'
 import { pomOf } from '../../fixture.ts'
 import { Publisher, Side } from '../mirror/sides.ts'
 

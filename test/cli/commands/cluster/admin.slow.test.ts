@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { freePort } from '../../../fixture/port.ts'
+import { freePort } from '../../../support/fixture/port.ts'
 import { aether, problem, startServer } from '../../fixture.ts'
 
 const NOW_MS = Date.UTC(2026, 0, 2, 3, 4, 5)

@@ -4,7 +4,7 @@ import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { readConfig } from '../../../../src/node/config/config.ts'
-import { freePort } from '../../../fixture/port.ts'
+import { freePort } from '../../../support/fixture/port.ts'
 import { aether, temporaryDirectory } from '../../fixture.ts'
 
 async function machine(settings?: string | Buffer) {

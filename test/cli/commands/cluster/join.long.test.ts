@@ -2,8 +2,8 @@ import { appendFileSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { fileURLToPath } from 'node:url'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { ClusterNode, sendRequest } from '../../../fixture/cluster.ts'
-import { freePort } from '../../../fixture/port.ts'
+import { ClusterNode, sendRequest } from '../../../support/fixture/cluster.ts'
+import { freePort } from '../../../support/fixture/port.ts'
 import { aether, temporaryDirectory } from '../../fixture.ts'
 
 const launcher = fileURLToPath(new URL('../../../../bin/aether.mjs', import.meta.url))

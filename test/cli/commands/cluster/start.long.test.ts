@@ -16,9 +16,9 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, afterEach, beforeEach, describe, expect, test } from 'vitest'
 import type { ClusterStatus } from '../../../../src/cluster/membership/index.ts'
-import { freePort } from '../../../fixture/port.ts'
-import { temporaryDirectory as directoryOfFile } from '../../../fixture/server.ts'
 import { Client } from '../../../maven/protocol/client.ts'
+import { freePort } from '../../../support/fixture/port.ts'
+import { temporaryDirectory as directoryOfFile } from '../../../support/fixture/server.ts'
 import { aether, temporaryDirectory } from '../../fixture.ts'
 
 describe('a trial of three nodes', () => {

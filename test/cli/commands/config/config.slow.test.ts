@@ -2,8 +2,8 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { temporaryDirectory } from '../../../fixture/server.ts'
 import { metadataNaming } from '../../../maven/protocol/client.ts'
+import { temporaryDirectory } from '../../../support/fixture/server.ts'
 import { Side } from '../mirror/sides.ts'
 
 const cwd = temporaryDirectory()
@@ -43,7 +43,7 @@ const TRUST =
 
 test('an export without secrets, applied to an empty server, exports the same text', async () => {
   await reset()
-  writeFileSync(join(cwd, 'ca.pem'), readFileSync('test/fixture/tls/authority.pem'))
+  writeFileSync(join(cwd, 'ca.pem'), readFileSync('test/support/fixture/tls/authority.pem'))
   await run('repo add staging --type hosted --quota 50GB --keep-versions 3 --keep-used 4w')
   const login = '--username me --password --certificate-authority ca.pem'
   await run(`repo add vendor --url http://127.0.0.1:9/m2 --deny com.acme ${login}`, 'open sesame')

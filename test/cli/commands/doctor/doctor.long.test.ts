@@ -3,9 +3,9 @@ import { chmodSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { Admin, startNode } from '../../../backup/fixture.ts'
-import { unpackReleased030Program } from '../../../fixture/released.ts'
-import { startServer, temporaryDirectory } from '../../../fixture/server.ts'
-import { Arena } from '../../../nemesis/arena.ts'
+import { unpackReleased030Program } from '../../../support/fixture/released.ts'
+import { startServer, temporaryDirectory } from '../../../support/fixture/server.ts'
+import { Arena } from '../../../system/nemesis/arena.ts'
 import { aether, writeJar } from '../../fixture.ts'
 
 const KEY = 'c3'.repeat(32)

@@ -3,7 +3,7 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { UPLOADS_MAX } from '../../../../src/migration/import/upload.ts'
-import { type Server, startServer } from '../../../fixture/server.ts'
+import { type Server, startServer } from '../../../support/fixture/server.ts'
 import { aether, temporaryDirectory } from '../../fixture.ts'
 
 let server: Server

@@ -1,10 +1,10 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { ClusterFixture } from '../../../fixture/cluster.ts'
-import { unpackReleased030Program } from '../../../fixture/released.ts'
-import { startServer, temporaryDirectory } from '../../../fixture/server.ts'
 import { Actor } from '../../../node/access/fixture.ts'
+import { ClusterFixture } from '../../../support/fixture/cluster.ts'
+import { unpackReleased030Program } from '../../../support/fixture/released.ts'
+import { startServer, temporaryDirectory } from '../../../support/fixture/server.ts'
 
 /** More than a batch. Each file has its own path as its content. */
 const PATHS = Array.from({ length: 300 }, (_, at) => {

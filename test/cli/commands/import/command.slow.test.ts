@@ -5,9 +5,9 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
-import { type Server, startServer } from '../../../fixture/server.ts'
-import { Upstream } from '../../../fixture/upstream.ts'
 import { Client } from '../../../maven/protocol/client.ts'
+import { type Server, startServer } from '../../../support/fixture/server.ts'
+import { Upstream } from '../../../support/fixture/upstream.ts'
 import { aether, temporaryDirectory } from '../../fixture.ts'
 
 let server: Server

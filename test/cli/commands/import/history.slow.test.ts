@@ -3,9 +3,9 @@ import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { TimeLeft } from '../../../../src/cli/commands/import/progress.ts'
 import { Spool } from '../../../../src/migration/import/spool.ts'
-import type { Server } from '../../../fixture/server.ts'
-import { Upstream } from '../../../fixture/upstream.ts'
 import { type Actor, pomPath, startCompany } from '../../../node/access/fixture.ts'
+import type { Server } from '../../../support/fixture/server.ts'
+import { Upstream } from '../../../support/fixture/upstream.ts'
 import { temporaryDirectory } from '../../fixture.ts'
 
 const DAY_MS = 86_400_000

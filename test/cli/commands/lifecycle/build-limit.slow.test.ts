@@ -2,9 +2,9 @@ import { execFile } from 'node:child_process'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { unpackReleased060Program } from '../../../fixture/released.ts'
-import { temporaryDirectory } from '../../../fixture/server.ts'
 import { detailOf } from '../../../maven/protocol/client.ts'
+import { unpackReleased060Program } from '../../../support/fixture/released.ts'
+import { temporaryDirectory } from '../../../support/fixture/server.ts'
 import { Side } from '../mirror/sides.ts'
 
 let node: Side

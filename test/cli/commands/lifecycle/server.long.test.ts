@@ -4,16 +4,16 @@ import { chmodSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { Admin, bytesOf, jarPath, sha256, startNode } from '../../../backup/fixture.ts'
-import { LAUNCHER } from '../../../bench/aether.ts'
-import { ClusterFixture } from '../../../fixture/cluster.ts'
-import { freePort } from '../../../fixture/port.ts'
+import { ClusterFixture } from '../../../support/fixture/cluster.ts'
+import { freePort } from '../../../support/fixture/port.ts'
 import {
   unpackReleased020Program,
   unpackReleased030Program,
   unpackReleased060Program,
-} from '../../../fixture/released.ts'
-import { startServer, temporaryDirectory } from '../../../fixture/server.ts'
-import { SmallDisk } from '../../../nemesis/small-disk.ts'
+} from '../../../support/fixture/released.ts'
+import { startServer, temporaryDirectory } from '../../../support/fixture/server.ts'
+import { LAUNCHER } from '../../../system/bench/aether.ts'
+import { SmallDisk } from '../../../system/nemesis/small-disk.ts'
 import { writeJar } from '../../fixture.ts'
 import { Publisher, Side } from '../mirror/sides.ts'
 

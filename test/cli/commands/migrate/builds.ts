@@ -3,8 +3,8 @@ import { hash } from 'node:crypto'
 import { globSync, readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { expect } from 'vitest'
-import { gradle } from '../../../clients/gradle.ts'
-import { type Maven, type Run, run } from '../../../clients/maven.ts'
+import { gradle } from '../../../system/clients/gradle.ts'
+import { type Maven, type Run, run } from '../../../system/clients/maven.ts'
 import { CI } from './untidy-nexus.ts'
 
 /** Each tool writes a range in its own way. */

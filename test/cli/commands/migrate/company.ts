@@ -1,5 +1,5 @@
 /** A company's Nexus: its repositories, rules and rights. */
-import type { Nexus } from '../../../fixture/nexus.ts'
+import type { Nexus } from '../../../support/fixture/nexus.ts'
 
 /** Each has the role of the same name. */
 export const PEOPLE = ['developers', 'payments', 'janitors', 'dropbox'].map((name) => {

@@ -6,8 +6,8 @@ import { remarksOnLdap } from '../../../../src/migration/nexus/ldap.ts'
 import { LdapProvider } from '../../../../src/node/access/users/ldap.ts'
 import { SignInSection } from '../../../../src/node/access/users/settings.ts'
 import { readSettings } from '../../../../src/slice/index.ts'
-import { temporaryDirectory } from '../../../fixture/server.ts'
 import { Directory, isSlapdMissing } from '../../../node/access/directory.ts'
+import { temporaryDirectory } from '../../../support/fixture/server.ts'
 
 const isSkipped = isSlapdMissing && process.env['AETHER_REQUIRE_CLIENTS'] !== '1'
 

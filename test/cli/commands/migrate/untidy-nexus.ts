@@ -2,7 +2,7 @@
 import { hash } from 'node:crypto'
 import { globSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import type { Nexus } from '../../../fixture/nexus.ts'
+import type { Nexus } from '../../../support/fixture/nexus.ts'
 import { pomOf } from '../../fixture.ts'
 import type { Publisher } from '../mirror/sides.ts'
 

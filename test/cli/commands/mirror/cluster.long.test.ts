@@ -1,7 +1,7 @@
 import { afterAll, expect, test } from 'vitest'
-import { sendRequest } from '../../../fixture/cluster.ts'
-import { temporaryDirectory } from '../../../fixture/server.ts'
-import { sharedCluster } from '../../../fixture/shared-cluster.ts'
+import { sendRequest } from '../../../support/fixture/cluster.ts'
+import { temporaryDirectory } from '../../../support/fixture/server.ts'
+import { sharedCluster } from '../../../support/fixture/shared-cluster.ts'
 import { aether } from '../../fixture.ts'
 import { Publisher } from './sides.ts'
 

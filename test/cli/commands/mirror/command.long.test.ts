@@ -11,9 +11,9 @@ import {
   localHeader,
   type Manifest,
 } from '../../../../src/bundle-format/index.ts'
-import { type Server, startServer, temporaryDirectory } from '../../../fixture/server.ts'
-import { Upstream } from '../../../fixture/upstream.ts'
 import { Client } from '../../../maven/protocol/client.ts'
+import { type Server, startServer, temporaryDirectory } from '../../../support/fixture/server.ts'
+import { Upstream } from '../../../support/fixture/upstream.ts'
 import { aether, pomOf } from '../../fixture.ts'
 
 const POM = 'org/lib/lib/1.0/lib-1.0.pom'

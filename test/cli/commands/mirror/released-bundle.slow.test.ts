@@ -1,10 +1,10 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { startServer, temporaryDirectory } from '../../../fixture/server.ts'
+import { startServer, temporaryDirectory } from '../../../support/fixture/server.ts'
 import { aether } from '../../fixture.ts'
 
-const RELEASED = join(import.meta.dirname, '../../../fixture/released-0.2.0')
+const RELEASED = join(import.meta.dirname, '../../../support/fixture/released-0.2.0')
 
 test('a bundle of 0.2.0 is imported whole, with the settings of that release', async () => {
   const cwd = temporaryDirectory()

@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto'
-import { type Server, startServer, temporaryDirectory } from '../../../fixture/server.ts'
-import { Upstream } from '../../../fixture/upstream.ts'
 import { Client } from '../../../maven/protocol/client.ts'
+import { type Server, startServer, temporaryDirectory } from '../../../support/fixture/server.ts'
+import { Upstream } from '../../../support/fixture/upstream.ts'
 import { aether, pomOf, type RunOptions } from '../../fixture.ts'
 
 /** A server with its command line. */

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
-import { type Server, startServer } from '../../../fixture/server.ts'
-import { Upstream } from '../../../fixture/upstream.ts'
 import { hex } from '../../../maven/protocol/client.ts'
+import { type Server, startServer } from '../../../support/fixture/server.ts'
+import { Upstream } from '../../../support/fixture/upstream.ts'
 import { aether } from '../../fixture.ts'
 
 const POM = 'org/lib/lib/1.0/lib-1.0.pom'

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { temporaryDirectory } from '../../../fixture/server.ts'
+import { temporaryDirectory } from '../../../support/fixture/server.ts'
 import { Publisher, Side } from './sides.ts'
 
 let central: Publisher
@@ -35,7 +35,7 @@ test("the manual's first commands work as they are typed", { tags: ['ci'] }, asy
   const lines = /```sh\n(.*?)\n```/s.exec(manual)?.[1]?.split('\n') ?? []
   const medium = temporaryDirectory()
   const { jar } = central.artifact('org.manual:lib:1')
-  // The build itself is the subject of test/clients.
+  // The build itself is the subject of test/system/clients.
   expect(lines.shift()).toMatch(/^aether mirror record site-a -- /)
   await outside.record('site-a', jar)
   for (const line of lines) {

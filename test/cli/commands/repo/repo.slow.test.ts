@@ -1,10 +1,10 @@
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
-import { type Server, startServer } from '../../../fixture/server.ts'
-import { Upstream } from '../../../fixture/upstream.ts'
 import { Client, detailOf } from '../../../maven/protocol/client.ts'
 import { file, metadataOf } from '../../../maven/proxy/proxy-fixture.ts'
+import { type Server, startServer } from '../../../support/fixture/server.ts'
+import { Upstream } from '../../../support/fixture/upstream.ts'
 import { aether, temporaryDirectory, writeJar } from '../../fixture.ts'
 
 const POM = 'org/lib/lib/1.0/lib-1.0.pom'

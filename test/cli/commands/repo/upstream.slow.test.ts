@@ -2,14 +2,14 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { IMPOSSIBLE_PATH } from '../../../../src/maven/proxy/upstream-probe.ts'
-import { freePort } from '../../../fixture/port.ts'
-import { Upstream } from '../../../fixture/upstream.ts'
 import { file } from '../../../maven/proxy/proxy-fixture.ts'
 import { type Actor, pomPath, startCompany } from '../../../node/access/fixture.ts'
+import { freePort } from '../../../support/fixture/port.ts'
+import { Upstream } from '../../../support/fixture/upstream.ts'
 
 const LIB = 'org.lib:lib:1'
 const POM = pomPath(LIB)
-const TLS = join(import.meta.dirname, '../../../fixture/tls/localhost')
+const TLS = join(import.meta.dirname, '../../../support/fixture/tls/localhost')
 
 let upstream: Upstream
 let secure: Upstream

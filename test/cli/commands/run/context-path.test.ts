@@ -3,8 +3,8 @@ import {
   observedContextPath,
   statedContextPath,
 } from '../../../../src/cli/commands/run/context-path.ts'
-import { freePort } from '../../../fixture/port.ts'
 import { Place } from '../../../routing/place.ts'
+import { freePort } from '../../../support/fixture/port.ts'
 
 const place = new Place()
 afterAll(() => place.end())

@@ -3,8 +3,8 @@ import { hash, randomBytes } from 'node:crypto'
 import { cpSync, readdirSync, readFileSync, statSync, truncateSync, writeFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { beforeAll, expect, onTestFinished, test } from 'vitest'
-import { cleanEnvironment } from '../../../fixture/environment.ts'
-import { startServer, temporaryDirectory } from '../../../fixture/server.ts'
+import { cleanEnvironment } from '../../../support/fixture/environment.ts'
+import { startServer, temporaryDirectory } from '../../../support/fixture/server.ts'
 
 const LAUNCHER = fileURLToPath(new URL('../../../../bin/aether.mjs', import.meta.url))
 

@@ -4,8 +4,8 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { BUILD_TOOLS, DEFAULT_ID } from '../../../../src/base/build-settings/snippet.ts'
 import { setupSnippets } from '../../../../src/base/build-setup.ts'
 import { keepToken } from '../../../../src/cli/session/kept-tokens.ts'
-import { startServer } from '../../../fixture/server.ts'
 import { Actor, startCompany } from '../../../node/access/fixture.ts'
+import { startServer } from '../../../support/fixture/server.ts'
 
 let company: Awaited<ReturnType<typeof startCompany>>
 let token: string

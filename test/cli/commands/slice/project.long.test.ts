@@ -12,9 +12,9 @@ import {
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { expect, test } from 'vitest'
-import { cleanEnvironment } from '../../../fixture/environment.ts'
-import { freePort } from '../../../fixture/port.ts'
 import { until } from '../../../platform/cluster/site.ts'
+import { cleanEnvironment } from '../../../support/fixture/environment.ts'
+import { freePort } from '../../../support/fixture/port.ts'
 import { temporaryDirectory } from '../../fixture.ts'
 
 const run = promisify(execFile)

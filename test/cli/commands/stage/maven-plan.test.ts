@@ -3,9 +3,9 @@ import { readMavenCommand } from '../../../../src/build-tools/maven-command.ts'
 import { DeployTargets } from '../../../../src/build-tools/maven-deploy-targets.ts'
 import { MavenProject } from '../../../../src/build-tools/maven-project.ts'
 import { planMaven } from '../../../../src/cli/commands/stage/maven-plan.ts'
-import { Maven } from '../../../clients/maven.ts'
-import { temporaryDirectory } from '../../../fixture/server.ts'
 import { pomOf } from '../../../maven/dependencies/poms.ts'
+import { temporaryDirectory } from '../../../support/fixture/server.ts'
+import { Maven } from '../../../system/clients/maven.ts'
 
 const OURS = 'https://repo.test/repository'
 const STAGE = `${OURS}/stage-0123456789ab`

@@ -1,12 +1,12 @@
-/** `aether stage run` with a script as the build. Maven and Gradle are in `test/clients`. */
+/** `aether stage run` with a script as the build. Maven and Gradle are in `test/system/clients`. */
 
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { keepToken } from '../../../../src/cli/session/kept-tokens.ts'
-import { startServer } from '../../../fixture/server.ts'
 import { chainOf, uploadsOf } from '../../../maven/stages/release.ts'
 import { Actor, pomPath, startCompany } from '../../../node/access/fixture.ts'
+import { startServer } from '../../../support/fixture/server.ts'
 
 let company: Awaited<ReturnType<typeof startCompany>>
 let ci: Actor

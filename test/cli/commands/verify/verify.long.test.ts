@@ -6,9 +6,9 @@ import { pino } from 'pino'
 import { expect, onTestFinished, test } from 'vitest'
 import { readConfig } from '../../../../src/node/config/config.ts'
 import { openNode } from '../../../../src/node/node.ts'
-import { chunkFile, flipByte } from '../../../fixture/damage.ts'
-import { temporaryDirectory } from '../../../fixture/server.ts'
-import { seededBytes } from '../../../twin/random.ts'
+import { chunkFile, flipByte } from '../../../support/fixture/damage.ts'
+import { temporaryDirectory } from '../../../support/fixture/server.ts'
+import { seededBytes } from '../../../support/twin/random.ts'
 import { aether } from '../../fixture.ts'
 
 const FILES = {

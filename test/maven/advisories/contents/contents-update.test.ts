@@ -11,7 +11,7 @@ import { updateContents } from '../../../../src/maven/advisories/contents/conten
 import { Inventories } from '../../../../src/maven/advisories/contents/inventories.ts'
 import { StoredLibraries } from '../../../../src/maven/advisories/contents/stored-libraries.ts'
 import { bucketOf } from '../../../../src/maven/search/index-store.ts'
-import { rounds } from '../../../fixture/seed.ts'
+import { rounds } from '../../../support/fixture/seed.ts'
 import { openRepository } from '../../fixture.ts'
 import { pomOf, stemOf } from '../../search/on-nodes/fixture.ts'
 

@@ -1,6 +1,6 @@
 /** Cases beside those of the model in `model-based/versions`. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { Upstream } from '../../../fixture/upstream.ts'
+import { Upstream } from '../../../support/fixture/upstream.ts'
 import { pomOf } from '../../dependencies/poms.ts'
 import { file } from '../../proxy/proxy-fixture.ts'
 import { libraryOf } from '../contents/fixture.ts'

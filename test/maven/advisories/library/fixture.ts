@@ -1,5 +1,5 @@
 import { expect } from 'vitest'
-import { Upstream } from '../../../fixture/upstream.ts'
+import { Upstream } from '../../../support/fixture/upstream.ts'
 import { pomOf, stemOf, zipOf } from '../../search/on-nodes/fixture.ts'
 import { propertiesOf } from '../contents/fixture.ts'
 import { fileOf, indexed } from '../osv/fixture.ts'

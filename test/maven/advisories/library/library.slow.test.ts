@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
-import type { Upstream } from '../../../fixture/upstream.ts'
+import type { Upstream } from '../../../support/fixture/upstream.ts'
 import { openTestNode } from '../osv/fixture.ts'
 import { proxyLibraries, TEXT } from './fixture.ts'
 

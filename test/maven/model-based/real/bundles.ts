@@ -1,5 +1,5 @@
 /** The way from the server outside to the one in the closed network. */
-import { temporaryDirectory } from '../../../fixture/server.ts'
+import { temporaryDirectory } from '../../../support/fixture/server.ts'
 import { READS } from './reads.ts'
 import type { Server } from './server.ts'
 import type { World } from './world.ts'

@@ -1,7 +1,7 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { Admin } from '../../../backup/fixture.ts'
-import { ClusterFixture } from '../../../fixture/cluster.ts'
-import { temporaryDirectory } from '../../../fixture/server.ts'
+import { ClusterFixture } from '../../../support/fixture/cluster.ts'
+import { temporaryDirectory } from '../../../support/fixture/server.ts'
 
 /** One real node or a cluster, whose nodes take turns to be asked. */
 export class Server {

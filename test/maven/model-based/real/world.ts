@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto'
-import { Upstream } from '../../../fixture/upstream.ts'
+import { Upstream } from '../../../support/fixture/upstream.ts'
 import {
   AMPLE_QUOTA_BYTES,
   ARTIFACTS,

@@ -2,7 +2,7 @@
 import { streamOf } from '../../../../src/base/bytes.ts'
 import { err, ok } from '../../../../src/base/result.ts'
 import { Semaphore } from '../../../../src/base/semaphore.ts'
-import type { VirtualClock } from '../../../twin/clock.ts'
+import type { VirtualClock } from '../../../support/twin/clock.ts'
 import { SERVERS, StandIns } from './stand-ins.ts'
 
 export const LATENCY_MS = 50

@@ -1,6 +1,6 @@
 /** The upstreams of a typical company, independent of the transport that reaches them. */
 import { hash } from 'node:crypto'
-import type { Reply } from '../../../twin/remotes.ts'
+import type { Reply } from '../../../support/twin/remotes.ts'
 
 /**
  * `portal` redirects to `central` what it does not have. `mixed` keeps releases and SNAPSHOTs

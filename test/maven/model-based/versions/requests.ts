@@ -2,7 +2,7 @@
 import { hash } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { temporaryDirectory } from '../../../fixture/server.ts'
+import { temporaryDirectory } from '../../../support/fixture/server.ts'
 import { libraryOf, propertiesOf } from '../../advisories/contents/fixture.ts'
 import { affected, exportOf, record } from '../../advisories/osv/osv.ts'
 import { pomOf } from '../../dependencies/poms.ts'

@@ -3,8 +3,8 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { launchChromium } from '../../../console/chromium.ts'
-import { temporaryDirectory } from '../../../fixture/server.ts'
 import { startCompany } from '../../../node/access/fixture.ts'
+import { temporaryDirectory } from '../../../support/fixture/server.ts'
 import { publish, read } from './fixture.ts'
 
 test('real Javadoc works in a browser without credentials, and reaches no session', async () => {

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { Upstream } from '../../../fixture/upstream.ts'
+import { Upstream } from '../../../support/fixture/upstream.ts'
 import { fileOf, openTestNode } from '../../advisories/osv/fixture.ts'
 import { pomOf, stemOf, zipOf } from './fixture.ts'
 

@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { SERVICE_GROUP } from '../../../../src/slice/index.ts'
-import type { Server } from '../../../fixture/server.ts'
-import { Upstream } from '../../../fixture/upstream.ts'
 import { type Actor, startCompany } from '../../../node/access/fixture.ts'
+import type { Server } from '../../../support/fixture/server.ts'
+import { Upstream } from '../../../support/fixture/upstream.ts'
 import { hex, noise } from '../../protocol/client.ts'
 import { found, pomOf, publish, read, stemOf, zipOf } from './fixture.ts'
 

@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { readConfig } from '../../../../src/node/config/config.ts'
-import { temporaryDirectory } from '../../../fixture/server.ts'
+import { temporaryDirectory } from '../../../support/fixture/server.ts'
 
 const LDAP = '[sign_in.ldap]\nurl = "ldaps://dc.test"\nbase = "dc=test"\n'
 const OIDC = '[sign_in.oidc]\nissuer = "https://sso.test"\nclient_id = "aether"\n'

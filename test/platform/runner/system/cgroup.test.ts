@@ -7,7 +7,7 @@ import {
   CgroupTree,
   cgroupMemoryLimitBytes,
 } from '../../../../src/platform/runner/system/cgroup-tree.process.ts'
-import { temporaryDirectory } from '../../../fixture/server.ts'
+import { temporaryDirectory } from '../../../support/fixture/server.ts'
 
 const UNIT = '/system.slice/aether.service'
 const USER = '/user.slice/user-1000.slice/user@1000.service'

@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { setprivPrefix } from '../../../../src/platform/runner/system/setpriv.process.ts'
-import { temporaryDirectory } from '../../../fixture/server.ts'
+import { temporaryDirectory } from '../../../support/fixture/server.ts'
 
 /** A setpriv that fails on options that match the shell pattern, and else runs its command. */
 function setprivRejecting(pattern: string): string {

@@ -1,0 +1,33 @@
+import { startNexus } from '../../support/fixture/nexus.ts'
+import { cpuMsOf } from './process.ts'
+import type { Contender } from './server.ts'
+
+/**
+ * A real Nexus with the repositories of a new node, and a proxy of `upstreamUrl` if there is one.
+ * Anonymous clients may do everything, as on a node that serves only its own machine.
+ */
+export async function startNexusRepository(options: {
+  readonly core?: number
+  readonly upstreamUrl?: string
+}): Promise<Contender> {
+  const { core, upstreamUrl } = options
+  const nexus = await startNexus({ isFullSpeed: true, core })
+  await nexus.addHosted('releases')
+  await nexus.addHosted('snapshots', { maven: { versionPolicy: 'SNAPSHOT' } })
+  const members = ['releases', 'snapshots']
+  if (upstreamUrl !== undefined) {
+    await nexus.addProxy('central', upstreamUrl)
+    members.push('central')
+  }
+  await nexus.addGroup('public', members)
+  await nexus.setAnonymous(true)
+  const users = await nexus.api('GET', '/v1/security/users?userId=anonymous')
+  await nexus.api('PUT', '/v1/security/users/anonymous', { ...users[0], roles: ['nx-admin'] })
+  return {
+    name: 'Nexus',
+    origin: nexus.url,
+    process: { cpuMs: () => cpuMsOf(nexus.pid), assertAlive: () => process.kill(nexus.pid, 0) },
+    discard: async () => {},
+    stop: nexus.stop,
+  }
+}

@@ -1,0 +1,130 @@
+/** `docker build` and `docker compose up` in a fresh clone. No image is pulled. */
+import { randomUUID } from 'node:crypto'
+import { cpSync, existsSync, readFileSync, realpathSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { sendRequest } from '../../support/fixture/cluster.ts'
+import { temporaryDirectory } from '../../support/fixture/server.ts'
+import { ROOT } from '../deploy/tools.ts'
+import { composeIn, docker, run, settingsWithExamples } from './docker.ts'
+
+const MINUTE = 60_000
+const PATIENCE = { timeout: 2 * MINUTE, interval: 1_000 }
+const FILE = '/repository/releases/com/acme/app/1.0/app-1.0.jar'
+const TOKEN = /aether_[\w-]{20,}/
+
+const BASE = 'aether-test-base'
+const BUILT = `aether-test-${randomUUID()}`
+
+/** The test's engine has no default bridge, so the build uses the machine's network. */
+const OVERRIDE = `services:
+  aether:
+    build: { context: ., network: host, args: { BASE: ${BASE} } }
+    ports: !override ["127.0.0.1::8080"]
+`
+
+let clone: string
+
+beforeAll(async () => {
+  clone = await copyTrackedFiles()
+  if ((await docker(`images --quiet ${BASE}`)) === '') await buildBase()
+  await docker(`build --network host --build-arg BASE=${BASE} --tag ${BUILT} .`, { cwd: clone })
+}, 30 * MINUTE)
+
+afterAll(() => docker(`image rm --force --no-prune ${BUILT}`))
+
+test("the manual's docker run line serves deploys, stops immediately and keeps the data", async () => {
+  const name = `aether-${randomUUID()}`
+  const manual = readFileSync(join(ROOT, 'docs/operate/containers.md'), 'utf8')
+  const line = /^docker (run .*) aether$/m
+    .exec(manual.replaceAll(/ \\\n */g, ' '))[1]
+    .replaceAll(/ aether(?=[ :])/g, ` ${name}`)
+    .replace('8080:8080', '127.0.0.1::8080')
+  await docker(`network create ${name}`)
+  onTestFinished(async () => {
+    await docker(`rm --force ${name}`)
+    await docker(`volume rm ${name}`)
+    await docker(`network rm ${name}`)
+  })
+  const start = async () => {
+    await docker(`${line} --network ${name} ${BUILT}`)
+    const origin = `http://${await docker(`port ${name} 8080`)}`
+    await expect.poll(() => statusOf(`${origin}/health/ready`), PATIENCE).toBe(200)
+    return origin
+  }
+
+  const first = await start()
+  await expect.poll(() => docker(`logs ${name}`), PATIENCE).toMatch(TOKEN)
+  expect(await docker(`logs ${name}`)).toContain('is up at http://127.0.0.1:8080')
+  const headers = { Authorization: `Bearer ${TOKEN.exec(await docker(`logs ${name}`))}` }
+  expect(await statusOf(first + FILE, { method: 'PUT', body: 'jar', headers })).toBe(201)
+  expect(await docker(`exec ${name} aether repo list`)).toContain('releases')
+  const library = `${first}/repository/public/dev/aether/aether-slice/maven-metadata.xml`
+  await expect.poll(() => statusOf(library, { headers }), PATIENCE).toBe(200)
+
+  await docker(`stop ${name}`)
+  expect(await docker(`inspect --format {{.State.ExitCode}} ${name}`)).toBe('0')
+  expect(await docker(`logs ${name}`)).not.toContain('delaySeconds')
+  await docker(`rm ${name}`)
+  expect(await sendRequest((await start()) + FILE, { headers })).toMatchObject({ body: 'jar' })
+}, 600_000)
+
+test('docker compose up needs no preparation, and a backup restores a lost volume', async () => {
+  writeFileSync(join(clone, 'compose.override.yaml'), OVERRIDE)
+  const { compose, project } = composeIn(clone)
+  const url = async () => `http://${await compose('port aether 8080')}${FILE}`
+
+  await compose('up --wait')
+  const headers = { Authorization: `Bearer ${TOKEN.exec(await compose('logs'))}` }
+  expect(await statusOf(await url(), { method: 'PUT', body: 'jar', headers })).toBe(201)
+  const container = await compose('ps --quiet')
+  expect(await docker(`inspect --format {{.HostConfig.LogConfig.Type}} ${container}`)).toBe('local')
+
+  writeFileSync(join(clone, 'deploy/settings/aether.toml'), settingsWithExamples())
+  await compose('restart')
+  await expect.poll(async () => statusOf(await url()), PATIENCE).toBe(200)
+  await expect.poll(() => compose('logs'), PATIENCE).toContain('a backup is complete')
+
+  await compose('down')
+  await docker(`volume rm ${project}_data`)
+  await compose('up --wait')
+  const source = '/var/backups/aether --key /var/lib/aether-backup-key/backup.key'
+  await compose(`exec --no-TTY aether aether backup restore ${source}`)
+  expect(await sendRequest(await url(), { headers })).toMatchObject({ status: 200, body: 'jar' })
+}, 1_800_000)
+
+async function statusOf(url: string, options = {}): Promise<number> {
+  return (await sendRequest(url, options)).status
+}
+
+async function copyTrackedFiles(): Promise<string> {
+  const directory = join(temporaryDirectory(), 'aether')
+  const paths = (await run('git', ['ls-files', '-z'], { cwd: ROOT })).split('\0')
+  for (const path of paths.filter((it) => it !== '' && existsSync(join(ROOT, it)))) {
+    cpSync(join(ROOT, path), join(directory, path))
+  }
+  return directory
+}
+
+/** Builds a stand-in for Node's official image: a minimal Debian, with this Node and this npm. */
+async function buildBase(): Promise<void> {
+  const cwd = temporaryDirectory()
+  const npm = dirname(dirname(realpathSync(await run('which', ['npm']))))
+  await run('mmdebstrap', ['--variant=apt', '--include=libatomic1', 'bookworm', 'debian.tar'], {
+    cwd,
+  })
+  cpSync(process.execPath, join(cwd, 'node'))
+  cpSync(npm, join(cwd, 'npm'), { recursive: true, dereference: true })
+  cpSync('/etc/ssl/certs/ca-certificates.crt', join(cwd, 'authorities.crt'))
+  const dockerfile = `FROM scratch
+ADD debian.tar /
+COPY node /usr/local/bin/
+COPY npm /usr/local/lib/node_modules/npm
+COPY authorities.crt /usr/local/share/
+RUN ln -s ../lib/node_modules/npm/bin/npm-cli.js /usr/local/bin/npm
+ENV NODE_EXTRA_CA_CERTS=/usr/local/share/authorities.crt
+ENV npm_config_registry=${await run('npm', ['config', 'get', 'registry'])}
+`
+  writeFileSync(join(cwd, 'Dockerfile'), dockerfile)
+  await docker(`build --network none --tag ${BASE} .`, { cwd })
+}

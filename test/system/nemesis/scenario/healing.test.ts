@@ -1,0 +1,180 @@
+/** Five nodes, of which none holds everything, keep all copies of all chunks. */
+import { hash } from 'node:crypto'
+import { readFileSync, renameSync, rmSync, symlinkSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
+import { aether } from '../../../cli/fixture.ts'
+import { chunkFile, chunksIn, flipByte } from '../../../support/fixture/damage.ts'
+import { unpackReleased020Program } from '../../../support/fixture/released.ts'
+import { SEED } from '../../../support/fixture/seed.ts'
+import { temporaryDirectory } from '../../../support/fixture/server.ts'
+import { seededBytes } from '../../../support/twin/random.ts'
+import { Random } from '../../sim/random.ts'
+import { Arena, type ArenaOptions } from '../arena.ts'
+import { RepositoryLoad } from '../repository-load.ts'
+import { judgeRepository } from '../repository-verdict.ts'
+
+const FIVE = ['n1', 'n2', 'n3', 'n4', 'n5']
+const THIS_VERSION = join(import.meta.dirname, '../../../..')
+const PATIENT = { timeout: 150_000, interval: 250 }
+const LONG = { timeout: 15 * 60_000 }
+
+/** Each is one chunk. */
+const FILES = Array.from({ length: 40 }, (_, at) => {
+  const bytes = Buffer.from(seededBytes(at, 100_000))
+  const path = `releases/com/acme/keep/a${at}/1.0/a${at}-1.0.jar`
+  return { path, bytes, digest: hash('sha256', bytes) }
+})
+
+async function openFilled(options: Partial<ArenaOptions> = {}): Promise<Arena> {
+  const arena = await Arena.open({ seed: SEED, founders: FIVE, ...options })
+  onTestFinished(() => arena.close())
+  await arena.start()
+  for (const { path, bytes } of FILES) {
+    await expect.poll(() => send(arena, 'n1', 'PUT', path, bytes), PATIENT).toBeLessThan(300)
+  }
+  await expect.poll(() => copiesOf(arena), PATIENT).toEqual(FILES.map(() => 3))
+  return arena
+}
+
+async function send(arena: Arena, id: string, method: string, path: string, body?: Buffer) {
+  const url = `${arena.node(id).origin}/repository/${path}`
+  const answer = await fetch(url, { method, body, headers: arena.cluster.credentials })
+  await answer.arrayBuffer()
+  return answer.status
+}
+
+function run(arena: Arena, id: string, ...args: string[]) {
+  const token = arena.cluster.credentials.Authorization.slice(7)
+  return aether([...args, '--server', arena.node(id).origin, '--token', token])
+}
+
+const status = async (arena: Arena, id: string) =>
+  (await run(arena, id, 'cluster', 'status')).stdout
+
+const untilFull = (arena: Arena, id: string) =>
+  expect.poll(() => status(arena, id), PATIENT).toContain('strength: full')
+
+/** For each file, the running nodes with its chunk on their disks. */
+function holdersOf(arena: Arena, files = FILES) {
+  const disks = arena.cluster
+    .running()
+    .map((node) => ({ node, held: new Set(chunksIn(node.data)) }))
+  return files.map(({ digest }) =>
+    disks.filter(({ held }) => held.has(digest)).map((it) => it.node),
+  )
+}
+
+const copiesOf = (arena: Arena, files = FILES) =>
+  holdersOf(arena, files).map(({ length }) => length)
+
+async function expectAllReadable(arena: Arena, files = FILES): Promise<void> {
+  for (const { origin } of arena.cluster.running()) {
+    for (const { path, bytes } of files) {
+      const { credentials: headers } = arena.cluster
+      const answer = await fetch(`${origin}/repository/${path}`, { headers })
+      expect(bytes.equals(Buffer.from(await answer.arrayBuffer())), path).toBe(true)
+    }
+  }
+  expect(arena.crashes()).toEqual([])
+}
+
+test('all five disks are replaced one after the other, with no read in between', LONG, async () => {
+  const arena = await openFilled()
+  for (const id of FIVE) {
+    const other = id === 'n1' ? 'n2' : 'n1'
+    await untilFull(arena, other)
+    await arena.node(id).kill()
+    await arena.cluster.empty(id)
+    await arena.remove(id, other)
+    await arena.node(id).start()
+    await arena.admit(id, other)
+    await untilFull(arena, other)
+    expect(Math.min(...copiesOf(arena)), `after ${id}`).toBeGreaterThanOrEqual(3)
+  }
+  await arena.settle('n1')
+  await expect.poll(() => copiesOf(arena), PATIENT).toEqual(FILES.map(() => 3))
+  await expectAllReadable(arena)
+})
+
+test('damage is repaired or named, and space comes back while a member is down', {
+  ...LONG,
+  tags: ['ci'],
+}, async () => {
+  const arena = await openFilled()
+  await untilFull(arena, 'n1')
+  const [rotten, removed, lost] = FILES
+  const [ofRotten, ofRemoved, ofLost] = holdersOf(arena)
+  for (const { data } of ofRotten.slice(1)) flipByte(chunkFile(data, rotten.digest), 9)
+  rmSync(chunkFile(ofRemoved[0].data, removed.digest))
+  for (const { data } of ofLost) flipByte(chunkFile(data, lost.digest), 9)
+
+  const verified = await run(arena, 'n2', 'verify', '--json')
+  const { nodes, unreadable } = JSON.parse(verified.stdout)
+  expect([verified.exitCode, unreadable.files]).toEqual([1, [lost.path]])
+  expect(nodes.reduce((sum, { check }) => sum + check.repairedChunks, 0)).toBe(3)
+  for (const { data } of ofRotten) {
+    expect(readFileSync(chunkFile(data, rotten.digest)).equals(rotten.bytes)).toBe(true)
+  }
+  await expect.poll(() => status(arena, 'n3'), PATIENT).toContain('chunks: 1 chunk with NO copy')
+  expect(await status(arena, 'n3')).toContain(lost.path)
+  expect(await send(arena, 'n4', 'PUT', lost.path, lost.bytes)).toBeLessThan(300)
+  await untilFull(arena, 'n3')
+
+  const onFifth = chunksIn(arena.node('n5').data).filter((it) => FILES.some((f) => f.digest === it))
+  await arena.node('n5').kill()
+  await expect
+    .poll(async () => (await arena.status('n1')).copies.chunks[0]?.count, PATIENT)
+    .toBeGreaterThanOrEqual(onFifth.length)
+  expect(await status(arena, 'n1')).toMatch(
+    /^chunks: \d+ chunks with two copies, counted \d+ s ago$/m,
+  )
+  const [kept, deleted] = [FILES.slice(0, 20), FILES.slice(20)]
+  for (const { path } of deleted) expect(await send(arena, 'n1', 'DELETE', path)).toBe(204)
+  expect((await run(arena, 'n1', 'trash', 'purge', '--all')).exitCode).toBe(0)
+  await expect.poll(() => copiesOf(arena, deleted), PATIENT).toEqual(deleted.map(() => 0))
+  await arena.start(['n5'])
+  await expect.poll(() => copiesOf(arena, deleted), PATIENT).toEqual(deleted.map(() => 0))
+  await expectAllReadable(arena, kept)
+})
+
+test('a cluster of 0.2.0 that lacks copies is upgraded under deploys, and rebuilds them', {
+  ...LONG,
+  tags: ['ci'],
+}, async () => {
+  const directory = temporaryDirectory()
+  const install = (id: string, version: string) => {
+    symlinkSync(version, join(directory, 'next'))
+    renameSync(join(directory, 'next'), join(directory, id))
+  }
+  const released = unpackReleased020Program(directory)
+  for (const id of FIVE) install(id, released)
+  const launcher = (id: string) => join(directory, id, 'bin/aether.mjs')
+  const arena = await openFilled({ launcher })
+  // As after replaced disks: some chunks have two copies, some only one.
+  holdersOf(arena).forEach((holders, at) => {
+    for (const { data } of holders.slice(0, at % 3)) rmSync(chunkFile(data, FILES[at].digest))
+  })
+  const load = new RepositoryLoad({
+    random: new Random(SEED),
+    builders: 2,
+    readers: 1,
+    thinkMs: 200,
+    nodes: () => arena.nodes(),
+    credentials: () => arena.cluster.credentials,
+  })
+  onTestFinished(() => load.stop().then(() => load.close()))
+  void load.start()
+  for (const id of FIVE) install(id, THIS_VERSION)
+  const restarted = await run(arena, 'n5', 'cluster', 'rolling-restart')
+  expect(restarted).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('warning: ') })
+  await untilFull(arena, 'n1')
+  expect(Math.min(...copiesOf(arena))).toBeGreaterThanOrEqual(3)
+  await load.stop()
+  expect([...load.faults, ...load.givenUp]).toEqual([])
+  const { faults, files } = await judgeRepository(load.ledger, load.client, arena.nodes())
+  expect(faults).toEqual([])
+  expect(files).toBeGreaterThan(20)
+  await expectAllReadable(arena)
+  expect((await run(arena, 'n1', 'verify')).exitCode).toBe(0)
+})

@@ -1,0 +1,162 @@
+/** Encryption begins, and its key and the cluster's secret change, while builds deploy. */
+import { readFileSync, renameSync, symlinkSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { aether } from '../../../cli/fixture.ts'
+import { searchFiles } from '../../../support/fixture/disk-search.ts'
+import { unpackReleased030Program } from '../../../support/fixture/released.ts'
+import { temporaryDirectory } from '../../../support/fixture/server.ts'
+import { Random } from '../../sim/random.ts'
+import type { Arena } from '../arena.ts'
+import { RepositoryLoad } from '../repository-load.ts'
+import { judgeRepository } from '../repository-verdict.ts'
+import { type Trial, trial } from './trial.ts'
+
+const NODES = ['n1', 'n2', 'n3']
+const THIS_VERSION = join(import.meta.dirname, '../../../..')
+const SLOW = { timeout: 60_000, interval: 200 }
+const ON = /^encryption: on with the key \w+$/m
+
+/** The command line and the settings of the nodes, as an operator has them. */
+function operatorOf(arena: Arena) {
+  const directory = temporaryDirectory()
+  const { Authorization = '' } = arena.cluster.credentials
+  const access = ['--server', arena.node('n1').origin, '--token', Authorization.slice(7)]
+  const run = async (command: string, stdin?: string) => {
+    const { exitCode, stdout, stderr } = await aether([...command.split(' '), ...access], { stdin })
+    expect(exitCode, stderr).toBe(0)
+    return stdout
+  }
+  return {
+    run,
+    status: () => expect.poll(() => run('cluster status'), SLOW),
+    /** A file with a key, as a value in TOML. */
+    keyFile(name: string) {
+      writeFileSync(join(directory, name), name.repeat(32), { mode: 0o600 })
+      return JSON.stringify(join(directory, name))
+    },
+    configure(ids: readonly string[], change: (text: string) => string) {
+      for (const { config } of ids.map((id) => arena.node(id))) {
+        writeFileSync(config, change(readFileSync(config, 'utf8')))
+      }
+    },
+  }
+}
+
+async function underDeploys(arena: Arena, work: () => Promise<void>): Promise<void> {
+  const load = new RepositoryLoad({
+    random: new Random(1),
+    builders: 2,
+    readers: 1,
+    nodes: () => arena.nodes(),
+    credentials: () => arena.cluster.credentials,
+  })
+  void load.start()
+  try {
+    await work()
+  } finally {
+    await load.stop()
+    load.close()
+  }
+  expect([...load.faults, ...load.givenUp]).toEqual([])
+  const { faults, files } = await judgeRepository(load.ledger, load.client, arena.nodes())
+  expect(faults).toEqual([])
+  expect(files).toBeGreaterThan(10)
+}
+
+test('encryption waits for a node of 0.3.0, and then leaves no clear text on any disk', async () => {
+  const directory = temporaryDirectory()
+  const install = (id: string, version: string) => {
+    symlinkSync(version, join(directory, 'next'))
+    renameSync(join(directory, 'next'), join(directory, id))
+  }
+  const released = unpackReleased030Program(directory)
+  for (const id of NODES) install(id, released)
+
+  const scenario = async ({ arena, commits }: Trial) => {
+    const { run, status, keyFile, configure } = operatorOf(arena)
+    const withKey = (text: string) => `encryption_key_file = ${keyFile('first')}\n${text}`
+    const restart = async (id: string, meanwhile = () => {}) => {
+      await arena.node(id).stop()
+      meanwhile()
+      await arena.start([id])
+      await commits(20)
+    }
+    await underDeploys(arena, async () => {
+      await run('secret set early', 'stored by 0.3.0')
+      configure(['n1', 'n2'], withKey)
+      for (const id of ['n1', 'n2']) await restart(id, () => install(id, THIS_VERSION))
+      await status().toMatch(
+        /encryption: OFF, will be enabled .* has the key; currently n3 runs an older version$/m,
+      )
+      await restart('n3', () => install('n3', THIS_VERSION))
+      await status().toMatch(
+        /encryption: OFF, will be enabled .* has the key; currently n3 has no key$/m,
+      )
+      configure(['n3'], withKey)
+      await restart('n3', () => {
+        expect(searchFiles(arena.node('n3').data, ['stored by 0.3.0'])).not.toEqual([])
+      })
+      await status().toMatch(ON)
+      await run('secret set late', 'stored with a key')
+      for (const id of NODES) {
+        await restart(id, () => {
+          const texts = ['stored by 0.3.0', 'stored with a key']
+          expect(searchFiles(arena.node(id).data, texts)).toEqual([])
+        })
+      }
+    })
+  }
+  const launcher = (id: string) => join(directory, id, 'bin/aether.mjs')
+  await trial(NODES, scenario, { launcher, host: '127.0.0.1' })
+})
+
+test('two rolling restarts change the key and the secret, and no deploy fails', async () => {
+  await trial(NODES, async ({ arena }) => {
+    const { run, status, keyFile, configure } = operatorOf(arena)
+    await underDeploys(arena, async () => {
+      configure(NODES, (text) => `encryption_key_file = ${keyFile('first')}\n${text}`)
+      await run('cluster rolling-restart')
+      await status().toMatch(ON)
+      const [before] = ON.exec(await run('cluster status'))
+      await run('secret set db', 'a password')
+
+      configure(NODES, (text) =>
+        `encryption_key_file = ${keyFile('second')}\nprevious_${text}`.replace(
+          'secret_file = ',
+          `secret_file = ${keyFile('secret')}\nprevious_secret_file = `,
+        ),
+      )
+      await run('cluster rolling-restart')
+      await status().toMatch(/no longer needed.*\nsecret: every member has the new secret/)
+
+      configure(NODES, (text) => text.replace(/^previous_.*\n/gm, ''))
+      await run('cluster rolling-restart')
+      await status().toMatch(ON)
+      expect(await run('cluster status')).not.toMatch(new RegExp(`${before}|secret:`))
+      expect(await run('secret list')).toContain('db')
+    })
+  })
+})
+
+test('a node that joins without the key stops and says why, and takes part once it has it', async () => {
+  await trial(['n1'], async ({ arena }) => {
+    const { run, status, keyFile, configure } = operatorOf(arena)
+    const withKey = (text: string) => `encryption_key_file = ${keyFile('first')}\n${text}`
+    configure(['n1'], withKey)
+    await arena.node('n1').stop()
+    await arena.start(['n1'])
+    await status().toMatch(ON)
+    const joiner = await arena.cluster.prepareJoiner('n2')
+    await joiner.start()
+    const ended = joiner.ends()
+    await status().toContain('is waiting to be added')
+    await run('cluster add n2')
+    expect((await ended).code).toBe(1)
+    expect(joiner.logTail()).toContain('but this node has none')
+    configure(['n2'], withKey)
+    arena.members = ['n1', 'n2']
+    await arena.start(['n2'])
+    await status().toMatch(ON)
+  })
+})

@@ -1,0 +1,38 @@
+/** The Linux packages of this checkout. They are built once for each state of the source. */
+import { hash } from 'node:crypto'
+import { globSync, mkdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { ROOT, VERSION } from '../../../scripts/packages.ts'
+import { run } from '../clients/maven.ts'
+
+const CACHE = join(ROOT, '.aether/test-packages')
+
+const SOURCES = [
+  '{bin,deploy,scripts,src,lib/slice}/**',
+  'package-lock.json',
+  'test/system/package/build-packages.ts',
+]
+
+/** The version of the package to which the tests upgrade. */
+export const NEXT_VERSION = VERSION.replace(/\d+$/, (patch) => `${Number(patch) + 1}`)
+
+type PackageName = 'deb' | 'nextDeb' | 'rpm' | 'nextRpm'
+
+/** Resolves with the path of a package for this machine's CPU. */
+export async function testPackage(name: PackageName): Promise<string> {
+  const directory = join(CACHE, sourceDigest())
+  const format = /deb$/i.test(name) ? 'deb' : 'rpm'
+  mkdirSync(CACHE, { recursive: true })
+  const build = [process.execPath, join(import.meta.dirname, 'build-packages.ts')]
+  const args = [`${CACHE}.lock`, ...build, directory, format, NEXT_VERSION]
+  const { code, output } = await run('flock', args, { cwd: ROOT })
+  if (code !== 0) throw new Error(`the packages cannot be built:\n${output}`)
+  const version = name.startsWith('next') ? NEXT_VERSION : VERSION
+  return globSync(join(directory, format, `aether?${version}[_-]*`))[0]!
+}
+
+function sourceDigest(): string {
+  const files = globSync(SOURCES, { cwd: ROOT, withFileTypes: true }).filter((it) => it.isFile())
+  const paths = files.map(({ parentPath, name }) => join(parentPath, name)).sort()
+  return hash('sha1', paths.map((path) => path + hash('sha1', readFileSync(path))).join())
+}

@@ -1,0 +1,90 @@
+/** What `peek` finds on one of three nodes that has missed writes, in virtual time. */
+import { expect, test } from 'vitest'
+import { text, utf8 } from '../../../../src/base/bytes.ts'
+import { SEED } from '../../../support/fixture/seed.ts'
+import { Random } from '../random.ts'
+import { World } from '../world.ts'
+import type { Machine } from './machine.ts'
+import { runVirtually, sleep } from './runtime.ts'
+import { Site } from './site.ts'
+
+const KEYS = Array.from({ length: 30 }, (_, at) => `key ${at}`)
+
+async function writeAll(machine: Machine, value: string): Promise<void> {
+  const put = { kind: 'put', sortKey: 'file', value: utf8(value) } as const
+  const written = await machine.call(({ map }) =>
+    Promise.all(
+      KEYS.map((key) => map.space('files').write(key, [put], { requestId: key + value })),
+    ),
+  )
+  expect(written.filter(({ ok }) => !ok)).toEqual([])
+}
+
+/** The distinct values, with `none` for keys that send a reader to the primary. */
+function peekAll(machine: Machine): string[] {
+  const found = machine.ask(({ map }) => KEYS.map((key) => map.space('files').peek(key, 'file')))
+  return [...new Set(found.map((entry) => (entry ? text(entry.value) : 'none')))]
+}
+
+async function expectCatchUp(machine: Machine): Promise<void> {
+  for (let waitedMs = 0; peekAll(machine).join() !== 'new'; waitedMs += 5) {
+    expect(peekAll(machine)).not.toContain('old')
+    expect(waitedMs).toBeLessThan(20_000)
+    await sleep(5)
+  }
+}
+
+async function onThreeNodes(scenario: (site: Site, ...machines: Machine[]) => Promise<void>) {
+  const site = new Site(new World(new Random(SEED)), 3)
+  await runVirtually(site.world, site.network, async () => {
+    for (const machine of site.machines) machine.start()
+    await site.untilFullStrength()
+    await writeAll(site.machines[0]!, 'old')
+    await sleep(500)
+    expect(site.machines.flatMap(peekAll)).toEqual(['old', 'old', 'old'])
+    await scenario(site, ...site.machines)
+  })
+}
+
+test('a paused node serves nothing that was replaced meanwhile', { tags: ['ci'] }, () =>
+  onThreeNodes(async (_, writer, paused) => {
+    paused.process.pause()
+    await sleep(5_000)
+    await writeAll(writer, 'new')
+    paused.process.resume()
+    await expectCatchUp(paused)
+  }),
+)
+
+test('an isolated node serves what it has, and only until it is ready again', () =>
+  onThreeNodes(async ({ network }, writer, isolated) => {
+    network.isolated.add(isolated.address)
+    await sleep(5_000)
+    await writeAll(writer, 'new')
+    expect(peekAll(isolated)).toEqual(['old'])
+    network.isolated.clear()
+    while (!isolated.isReady) await sleep(1)
+    await expectCatchUp(isolated)
+  }))
+
+test('a node whose link to a primary is cut asks that primary through the third', () =>
+  onThreeNodes(async ({ network }, writer, reader) => {
+    network.cut = [writer.address, reader.address]
+    await sleep(5_000)
+    await writeAll(writer, 'new')
+    await sleep(100)
+    expect(peekAll(reader).sort()).toEqual(['new', 'none'])
+    network.cut = []
+    await expectCatchUp(reader)
+  }))
+
+test('reads stay local while the other nodes die', () =>
+  onThreeNodes(async (_, reader, ...others) => {
+    for (const other of others) {
+      other.losePower()
+      for (let waitedMs = 0; waitedMs < 5_000; waitedMs += 20) {
+        expect(peekAll(reader)).toEqual(['old'])
+        await sleep(20)
+      }
+    }
+  }))
