@@ -31,12 +31,12 @@ function summarize() {
   printErrors(files)
   print('\n== summary')
   for (const { name, seconds, failures } of steps) {
-    print(`${name.padEnd(20)}${duration(seconds)}  ${failures.length === 0 ? 'ok' : 'FAILED'}`)
+    print(`${name.padEnd(28)}${duration(seconds)}  ${failures.length === 0 ? 'ok' : 'FAILED'}`)
   }
-  print(`${'total'.padEnd(20)}${duration(sum('seconds'))}`)
+  print(`${'total'.padEnd(28)}${duration(sum('seconds'))}`)
   for (const failure of failures) print(`FAILED ${failure}`)
   if (failures.length > 0 && process.env.SEED) {
-    print(`SEED=${process.env.SEED} replays this run; npm run test:all -- --resume goes on with it`)
+    print(`SEED=${process.env.SEED} replays this run; npm run test:all -- --resume continues it`)
   }
   print(`${sum('passed')} passed, ${failures.length} failed`)
   process.exitCode = failures.length === 0 ? 0 : 1
@@ -91,14 +91,19 @@ function failuresIn({ name, status, assertionResults }, step) {
   const file = relative('.', name)
   const failed = assertionResults.filter((test) => test.status === 'failed')
   if (status === 'failed' && failed.length === 0) return [`${file} failed outside of its tests`]
-  // What these tests need was installed, so none has a reason not to run.
-  const isRequired = (test) =>
-    /^(containers$|test-)/.test(step) || (step === 'tagged' && test.tags?.includes('ci'))
-  const skipped = assertionResults.filter((test) => test.status === 'skipped' && isRequired(test))
+  const skipped = assertionResults.filter((it) => it.status === 'skipped' && isRequired(it, step))
   return [
     ...failed.map((test) => `${file}: ${test.fullName}`),
     ...skipped.map((test) => `${file}: ${test.fullName} was skipped`),
   ]
+}
+
+/** Reports whether the step selects the test and installs its tools, so that it must run. */
+function isRequired(test, step) {
+  const isTagged = test.tags?.includes('ci') === true
+  if (step === 'tagged') return isTagged
+  if (step.endsWith('-untagged')) return !isTagged
+  return step === 'containers' || step.startsWith('test-')
 }
 
 function sum(field) {

@@ -3,6 +3,7 @@ import { execFile } from 'node:child_process'
 import {
   cpSync,
   existsSync,
+  globSync,
   mkdirSync,
   mkdtempSync,
   readFileSync,
@@ -89,51 +90,77 @@ describe('.ci/run', () => {
 describe('npm run test:all', () => {
   const stepsOf = (summary: string[]) => summary.slice(0, -2).map((line) => line.split(' ')[0])
 
-  test('runs everything with all rounds, and with another seed each time', async () => {
+  test('runs all parts with all rounds, and with another seed each time', async () => {
     const [first, second] = await Promise.all([run(['.ci/all']), run(['.ci/all'])])
     expect(stepsOf(first.summary).join(' ')).toBe(
-      'tools compile test-maven test-sim rules sim nemesis-control nemesis-repository nemesis-services nemesis-hosts mutants containers',
+      'tools compile test-repository-seeded test-repository-untagged test-sim-seeded rules sim nemesis-control nemesis-repository nemesis-services nemesis-hosts mutants-1 mutants-2 mutants-3 containers',
     )
-    expect(first.summary.at(-1)).toBe('128 passed, 0 failed')
+    expect(first.summary.at(-1)).toBe('188 passed, 0 failed')
     expect(first.calls[1]).toMatch(/^SEED=(\d+) ALL=1 .*--sequence.seed \1 /)
     expect(first.calls[1]).not.toBe(second.calls[1])
   })
 
+  test('repeats a test of CI only if it depends on the seed', async () => {
+    const { calls } = await run(['.ci/all', 'repository'])
+    expect(calls.slice(1)).toEqual([
+      expect.stringMatching(/!containers test\/maven\/seeded.test.ts$/),
+      expect.stringMatching(/--tags-filter !ci test\/maven\/fixed.long.test.ts$/),
+    ])
+  })
+
+  test('has a part for every folder with tests', () => {
+    const table = /FOLDERS=\((.*?)\)/s.exec(readFileSync(join(ROOT, '.ci/all'), 'utf8'))[1]
+    const listed = table.match(/'.*'/g).flatMap((folders) => folders.slice(1, -1).split(' '))
+    const isListed = (file) => listed.some((folder) => file.startsWith(`test/${folder}/`))
+    expect(globSync('test/**/*.test.ts', { cwd: ROOT }).filter((it) => !isListed(it))).toEqual([])
+  })
+
   test.each([
-    ['test/maven', ['tools', 'compile', 'test-maven']],
-    ['./test/system/sim/', ['tools', 'compile', 'test-sim', 'sim']],
-  ])('runs only what belongs to %s', async (folder, steps) => {
-    const { summary, calls } = await run(['.ci/all', folder], { env: { SEED: '9' } })
-    expect(stepsOf(summary)).toEqual(steps)
-    expect(calls[1]).toMatch(/^SEED=9 .* test\/(maven|sim)\/$/)
+    ['test/maven', ['test-maven'], / test\/maven\/$/],
+    ['./test/system/sim/', ['test-sim', 'sim'], / test\/system\/sim\/$/],
+    ['sim', ['test-sim-seeded', 'sim'], / test\/system\/sim\/world.test.ts$/],
+    ['mutants-2', ['mutants-2'], / --shard 2\/3$/],
+  ])('runs only what belongs to %s', async (target, steps, call) => {
+    const { summary, calls } = await run(['.ci/all', target], { env: { SEED: '9' } })
+    expect(stepsOf(summary)).toEqual(['tools', 'compile', ...steps])
+    expect(calls[1]).toMatch(/^SEED=9 /)
+    expect(calls[1]).toMatch(call)
   })
 
-  test('refuses a second folder instead of ignoring it', async () => {
+  test('rejects a second folder instead of ignoring it', async () => {
     const ran = await run(['.ci/all', 'test/maven', 'test/system/sim'])
-    expect(ran).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('takes one folder') })
+    expect(ran).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('takes one part') })
   })
 
-  test('refuses a folder that does not exist, and names those that do', async () => {
+  test('rejects a folder that does not exist, and names the parts', async () => {
     const ran = await run(['.ci/all', 'test/mavn'])
-    expect(ran).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('test/maven/') })
+    expect(ran).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('repository node') })
   })
 
   test('fails when a test with containers is skipped', async () => {
     const npm = { '*test:containers*': { report: report({ passed: 7, skipped: 1 }) } }
-    expect((await run(['.ci/all'], { npm })).summary.at(-1)).toBe('127 passed, 1 failed')
+    expect((await run(['.ci/all'], { npm })).summary.at(-1)).toBe('187 passed, 1 failed')
+  })
+
+  test.each([
+    [['ci'], 0],
+    [[], 1],
+  ])('treats a skipped test with the tags %j as %i failures', async (tags, exitCode) => {
+    const npm = { '*tags-filter*': { report: report({ passed: 1, skipped: 1, tags }) } }
+    expect(await run(['.ci/all', 'repository'], { npm })).toMatchObject({ exitCode })
   })
 
   test('fails when a test is skipped, and resumes with the steps that have not passed', async () => {
     const root = temporaryRoot()
-    const npm = { '*test/system/sim/': { report: report({ passed: 1, skipped: 1 }) } }
+    const npm = { '*world.test.ts': { report: report({ passed: 1, skipped: 1 }) } }
     const first = await run(['.ci/all'], { npm, root, env: { SEED: '7' } })
-    expect(first.summary).toContain('FAILED test-sim: a.test.ts: skipped 1 was skipped')
+    expect(first.summary).toContain('FAILED test-sim-seeded: a.test.ts: skipped 1 was skipped')
     const resumed = await run(['.ci/all', '--resume'], { root })
     expect(resumed.calls.slice(first.calls.length)).toEqual([
       expect.stringContaining('compile'),
-      expect.stringMatching(/^SEED=7 .* test\/sim\/$/),
+      expect.stringMatching(/^SEED=7 .*world.test.ts$/),
     ])
-    expect(resumed.summary.at(-1)).toBe('128 passed, 0 failed')
+    expect(resumed.summary.at(-1)).toBe('188 passed, 0 failed')
   })
 })
 
@@ -169,6 +196,9 @@ async function run(
   for (const folder of ['bin', 'test/maven', 'test/system/sim']) {
     mkdirSync(join(root, folder), { recursive: true })
   }
+  writeFileSync(join(root, 'test/maven/seeded.test.ts'), "import fc from 'fast-check'")
+  writeFileSync(join(root, 'test/maven/fixed.long.test.ts'), '')
+  writeFileSync(join(root, 'test/system/sim/world.test.ts'), '')
   const script = (name: string, text: string) =>
     writeFileSync(join(root, 'bin', name), `#!/bin/sh\n${text}\n`, { mode: 0o755 })
   const log = join(root, 'calls.log')

@@ -3,7 +3,7 @@
  * Each copy has to pass the type checker. Fails unless every mutant is killed: a run that times out is
  * inconclusive.
  *
- * npm run mutants -- [pattern of names]
+ * npm run mutants -- [pattern of names] [--shard 1/3]
  */
 
 import { spawn } from 'node:child_process'
@@ -18,6 +18,7 @@ import {
 } from 'node:fs'
 import { availableParallelism, tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { parseArgs } from 'node:util'
 import { BUILD_CACHE_MUTANTS, STAGE_MUTANTS } from './client-list.ts'
 import { BLOB_MUTANTS, REMOVAL_MUTANTS, ROUTING_MUTANTS } from './cluster-list.ts'
 import { MUTANTS } from './list.ts'
@@ -135,7 +136,12 @@ const REVISION_TESTS = [
   'platform/model-based/simulation',
 ]
 
-const pattern = new RegExp(process.argv[2] ?? '')
+const { values: flags, positionals } = parseArgs({
+  options: { shard: { type: 'string', default: '1/1' } },
+  allowPositionals: true,
+})
+const pattern = new RegExp(positionals[0] ?? '')
+const [shard, shards] = flags.shard.split('/').map(Number)
 
 const ALL = [
   ...MUTANTS,
@@ -151,7 +157,7 @@ for (const { name, edits } of ALL) {
     if (occurrences !== 1) throw new Error(`${name}: ${occurrences} times in ${file}: ${find}`)
   }
 }
-const wanted = ALL.filter(({ name }) => pattern.test(name))
+const wanted = ALL.filter(({ name }, at) => pattern.test(name) && at % shards === shard - 1)
 
 // A check that fails without a mutant would count as the death of every mutant.
 const checks = new Map(wanted.flatMap(checksOf).map((check) => [check.name, check]))
