@@ -16,3 +16,9 @@ test('no test takes its seed from the clock or by chance', () => {
   const chance = /(seed|SEED)\b.*(Date\.now|Math\.random)/
   expect(tests.filter(({ text }) => chance.test(text)).map(({ path }) => path)).toEqual([])
 })
+
+test('the tag ci stands only in test files, in the forms that test:tagged searches for', () => {
+  const tagged = files.filter(({ text }) => /tags.*'ci'|@module-tag.* ci\b/.test(text))
+  const isFound = ({ path, text }) => path.endsWith('.test.ts') && /'ci']|@module-tag ci/.test(text)
+  expect(tagged.filter((file) => !isFound(file)).map(({ path }) => path)).toEqual([])
+})
