@@ -14,7 +14,7 @@ import { ALL_PROJECTS, FEW_PROJECTS } from './real-projects.ts'
 
 const withMaven = test.skipIf(missingMaven() !== undefined)
 
-withMaven('five real projects get the class path that Maven gives them', { tags: ['ci'] }, () =>
+withMaven('five real projects get the class path that Maven gives them', () =>
   compareWithMaven(FEW_PROJECTS),
 )
 

@@ -19,7 +19,6 @@ const BLUEPRINT = `requires = ["http-routing"]
 
 test.skipIf(spawnSync('wrk', ['--version']).error !== undefined)(
   'a slice scales up under load and down after it, and no request fails',
-  { tags: ['ci'] },
   async () => {
     const site = await Site.open()
     onTestFinished(() => site.close())

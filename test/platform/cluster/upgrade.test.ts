@@ -3,7 +3,10 @@ import { chmodSync, renameSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Redis } from 'ioredis'
 import { expect, onTestFinished, test } from 'vitest'
-import { unpackReleased020Program } from '../../support/fixture/released.ts'
+import {
+  unpackReleased020Program,
+  unpackReleased060Program,
+} from '../../support/fixture/released.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { expectSeamlessUpgrade } from '../model-based/real-sequences.ts'
 import { applyHello, hello, underLoad } from './hello.ts'
@@ -20,14 +23,17 @@ const BLUEPRINT = `[blueprint]
   [routing]
   "/shop/*" = "hello"`
 
-test('nodes and services of 0.2.0 are upgraded under load', { tags: ['ci'] }, async () => {
+test.each([
+  ['0.2.0', unpackReleased020Program],
+  ['0.6.0', unpackReleased060Program],
+])('nodes and services of %s are upgraded under load', async (release, unpack) => {
   const programs = temporaryDirectory()
   chmodSync(programs, 0o755)
   const install = (id: string, version: string) => {
     symlinkSync(version, join(programs, 'next'))
     renameSync(join(programs, 'next'), join(programs, id))
   }
-  const released = unpackReleased020Program(programs)
+  const released = unpack(programs)
   for (const id of NODES) install(id, released)
   const site = new Site()
   await site.start(NODES, (id) => join(programs, id, 'bin/aether.mjs'))
@@ -40,7 +46,7 @@ test('nodes and services of 0.2.0 are upgraded under load', { tags: ['ci'] }, as
   const versions = async () =>
     JSON.parse(await run('infra', 'list', '--json')).services.map(({ version }) => version)
 
-  await expect.poll(versions).toEqual(['0.2.0', '0.2.0'])
+  await expect.poll(versions).toEqual([release, release])
   await run('infra', 'install', 'caching')
   await site.store('hello', '1', hello('one'))
   writeFileSync(join(site.directory, 'shop.toml'), BLUEPRINT)
@@ -59,17 +65,19 @@ test('nodes and services of 0.2.0 are upgraded under load', { tags: ['ci'] }, as
     await site.arena.node('n1').stop()
     await site.restore()
     await expectUnchanged()
-    const thin = await site.apply('thin', '[slices."com.acme:thin:1"]\nclasspath = "pom"')
-    expect(thin.stderr).toContain('does not support thin jars yet')
+    if (release === '0.2.0') {
+      const thin = await site.apply('thin', '[slices."com.acme:thin:1"]\nclasspath = "pom"')
+      expect(thin.stderr).toContain('does not support thin jars yet')
+    }
 
     for (const id of NODES) install(id, THIS_VERSION)
     await run('cluster', 'rolling-restart')
     await run('infra', 'upgrade')
     await expectUnchanged()
   })
-  expect(await versions()).not.toContain('0.2.0')
+  expect(await versions()).not.toContain(release)
 
-  // The runners are still those of 0.2.0.
+  // The runners are still those of the release.
   await site.store('hello', '2', hello('two'))
   expect(await applyHello(site, 'shop', '2')).toMatchObject({ exitCode: 0 })
   expect(await underLoad(site, 'shop', () => {})).toEqual(['two'])

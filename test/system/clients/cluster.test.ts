@@ -84,7 +84,7 @@ describe.skipIf(missing !== undefined && !isRequired)('Maven on a cluster', () =
     }
   })
 
-  it('resolves while the node that it talks to restarts', { tags: ['ci'] }, async () => {
+  it('resolves while the node that it talks to restarts', async () => {
     for (const library of LIBRARIES) await deployLibrary(library)
     const repository = maven.localRepository()
     const fetched = () =>

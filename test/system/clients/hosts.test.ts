@@ -26,9 +26,9 @@ const isRequired = process.env['AETHER_REQUIRE_CLIENTS'] === '1'
 
 const MARKER = `marker-${randomUUID()}`
 
-test('builds and all services work across three hosts, and nothing crosses in the clear', {
-  tags: ['ci'],
-}, async ({ skip }) => {
+test('builds and all services work across three hosts, and nothing crosses in the clear', async ({
+  skip,
+}) => {
   skip(missing !== undefined && !isRequired, `the test bed of hosts is left out: ${missing}`)
   expect(missing).toBeUndefined()
   const bed = new TestBed()

@@ -21,7 +21,7 @@ function scriptOf(lesson: string): string {
   const page = readFileSync(join(ROOT, 'docs/start', lesson), 'utf8')
     // This test runs in an installed checkout, which other tests use at the same time.
     .replace(/^npm ci && npm start.*\nnpm ci && npm test.*/m, 'aether start # leave it running')
-    // This command needs a Docker daemon. `test/system/containers/clone.test.ts` builds and runs the image.
+    // This command needs a Docker daemon. `containers/clone.test.ts` builds and runs the image.
     .replace(/^docker build .*\n/m, '')
   const blocks = [...page.matchAll(/^```sh\n(.*?)^```/gms)].map(([, text]) => text)
   const wait = 'until curl -fso /dev/null http://127.0.0.1:8080/health/ready; do sleep 0.2; done'
@@ -113,7 +113,7 @@ describe.skipIf(isMissing && !isRequired)('a newcomer', () => {
     expect(output).toContain('Hello from Aether')
   })
 
-  test('publishes and resolves a library with Maven and Gradle', { tags: ['ci'] }, async () => {
+  test('publishes and resolves a library with Maven and Gradle', async () => {
     const { home, follow } = newcomer()
     const maven = await serveCentralTo(home)
     await maven.fetchLibraries(['org.apache.commons:commons-lang3:3.18.0'])

@@ -95,9 +95,7 @@ describe.skipIf(missing !== undefined && !isRequired)('A build in a closed netwo
     },
   )
 
-  it('works with what a recorded one has used, and can clean and install too', {
-    tags: ['ci'],
-  }, async () => {
+  it('works with what a recorded one has used, and can clean and install too', async () => {
     expect(JSON.parse(await mirror(open, ...build))).toMatchObject({ notes: [] })
     // What was fetched once is recorded without the upstream too.
     const login = ['--server', open.url, '--token', `${open.token}`]

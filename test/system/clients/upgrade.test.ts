@@ -11,6 +11,7 @@ import { freePort } from '../../support/fixture/port.ts'
 import {
   unpackReleased040Program,
   unpackReleased050Program,
+  unpackReleased060Program,
 } from '../../support/fixture/released.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { Upstream } from '../../support/fixture/upstream.ts'
@@ -28,9 +29,10 @@ const isRequired = process.env['AETHER_REQUIRE_CLIENTS'] === '1'
 if (missing !== undefined) console.log(`skipped: ${missing}, so no build runs during an upgrade`)
 
 describe.skipIf(missing !== undefined && !isRequired).each([
-  { version: '0.4.0', unpack: unpackReleased040Program, tags: [] },
-  { version: '0.5.0', unpack: unpackReleased050Program, tags: ['ci'] },
-])('builds during an upgrade from $version', ({ version, unpack, tags }) => {
+  { version: '0.4.0', unpack: unpackReleased040Program },
+  { version: '0.5.0', unpack: unpackReleased050Program },
+  { version: '0.6.0', unpack: unpackReleased060Program },
+])('builds during an upgrade from $version', ({ version, unpack }) => {
   const releasedLauncher = () => join(unpack(temporaryDirectory()), 'bin/aether.mjs')
 
   test('deploy and resolve on one node', BUILDS, async () => {
@@ -44,7 +46,7 @@ describe.skipIf(missing !== undefined && !isRequired).each([
     await build(url, url)
   })
 
-  test('deploy and resolve on three nodes', { ...BUILDS, tags }, async () => {
+  test('deploy and resolve on three nodes', BUILDS, async () => {
     const [old, links] = [releasedLauncher(), temporaryDirectory()]
     const launcher = (id: string) => join(links, `${id}.mjs`)
     for (const id of NODES) symlinkSync(old, launcher(id))

@@ -38,36 +38,30 @@ test(
     }),
 )
 
-test(
-  'a new node takes over from a drained one, and the files survive the loss of another',
-  {
-    tags: ['ci'],
-  },
-  () =>
-    underBuilds({ founders: THREE }, async (arena) => {
-      await join(arena, 'n4')
-      await arena.until('n1', ({ partitions }) => partitions?.moves !== undefined)
-      const status = await cluster(arena, 'n1', 'status')
-      expect(status.stdout).toMatch(
-        /\nmoves: \d+ partitions, .* to copy at .*\n {2}n1 hands over \d+/,
-      )
+test('a new node takes over from a drained one, and the files survive the loss of another', () =>
+  underBuilds({ founders: THREE }, async (arena) => {
+    await join(arena, 'n4')
+    await arena.until('n1', ({ partitions }) => partitions?.moves !== undefined)
+    const status = await cluster(arena, 'n1', 'status')
+    expect(status.stdout).toMatch(
+      /\nmoves: \d+ partitions, .* to copy at .*\n {2}n1 hands over \d+/,
+    )
 
-      const ended = arena.node('n1').ends()
-      arena.members = ['n2', 'n3', 'n4']
-      const drained = await cluster(arena, 'n1', 'drain', 'n1')
-      expect(drained.stdout).toBe(
-        'n1 was drained and has left the cluster. You can now shut it down.\n',
-      )
-      expect((await ended).code).toBe(0)
-      await arena.settle('n2')
+    const ended = arena.node('n1').ends()
+    arena.members = ['n2', 'n3', 'n4']
+    const drained = await cluster(arena, 'n1', 'drain', 'n1')
+    expect(drained.stdout).toBe(
+      'n1 was drained and has left the cluster. You can now shut it down.\n',
+    )
+    expect((await ended).code).toBe(0)
+    await arena.settle('n2')
 
-      await arena.node('n2').kill()
-      await arena.remove('n2', 'n4')
-      const refused = await cluster(arena, 'n4', 'remove', 'n3')
-      expect(refused.exitCode).toBe(1)
-      expect(refused.stderr).toContain('aether cluster drain n3')
-    }),
-)
+    await arena.node('n2').kill()
+    await arena.remove('n2', 'n4')
+    const refused = await cluster(arena, 'n4', 'remove', 'n3')
+    expect(refused.exitCode).toBe(1)
+    expect(refused.stderr).toContain('aether cluster drain n3')
+  }))
 
 test('the copies of a node that stays down are rebuilt, and it gets its share again when it returns', () =>
   underBuilds({ founders: [...THREE, 'n4'], replaceAfter: '3s' }, async (arena) => {

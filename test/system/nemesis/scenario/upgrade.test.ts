@@ -4,7 +4,10 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { aether } from '../../../cli/fixture.ts'
 import { sendRequest } from '../../../support/fixture/cluster.ts'
-import { unpackReleasedProgram } from '../../../support/fixture/released.ts'
+import {
+  unpackReleased060Program,
+  unpackReleasedProgram,
+} from '../../../support/fixture/released.ts'
 import { temporaryDirectory } from '../../../support/fixture/server.ts'
 import { Random } from '../../sim/random.ts'
 import type { Arena } from '../arena.ts'
@@ -27,11 +30,21 @@ const applyBlueprint = ({ cluster }: Arena) =>
     body: 'name = "shop"',
   })
 
-test('a rolling restart into this version may stop half-way and go back, and loses nothing', {
-  tags: ['ci'],
-}, async () => {
+test(
+  'an upgrade from 0.6.0 may stop half-way and go back, and loses nothing',
+  { tags: ['ci'] },
+  () => upgradeFrom(unpackReleased060Program, { status: 422 }),
+)
+
+test('an upgrade from 0.1.0 may stop half-way and go back, and loses nothing', () =>
+  upgradeFrom(unpackReleasedProgram, {
+    status: 503,
+    body: expect.stringContaining('some nodes are down, or run a version'),
+  }))
+
+async function upgradeFrom(unpack: (directory: string) => string, blueprintWhileMixed: object) {
   const directory = temporaryDirectory()
-  const released = unpackReleasedProgram(directory)
+  const released = unpack(directory)
   /** Where the version of a node is installed, as a link that leads to another one after an upgrade. */
   const install = (id: string, version: string) => {
     symlinkSync(version, join(directory, 'next'))
@@ -68,10 +81,7 @@ test('a rolling restart into this version may stop half-way and go back, and los
     expect(said(arena)).not.toContain(ALL_UPGRADED)
     // What a node does not know it drops as that.
     expect(await arena.metric('aether_cluster_frames_dropped_total{reason="malformed"}')).toBe(0)
-    expect(await applyBlueprint(arena)).toMatchObject({
-      status: 503,
-      body: expect.stringContaining('some nodes are down, or run a version'),
-    })
+    expect(await applyBlueprint(arena)).toMatchObject(blueprintWhileMixed)
     install('n1', THIS_VERSION)
     const { Authorization = '' } = arena.cluster.credentials
     const access = ['--server', arena.node('n1').origin, '--token', Authorization.slice(7)]
@@ -87,6 +97,6 @@ test('a rolling restart into this version may stop half-way and go back, and los
     expect(files).toBeGreaterThan(100)
   }
   const launcher = (id: string) => join(directory, id, 'bin/aether.mjs')
-  // The released version takes no other loopback address for its own.
+  // 0.1.0 accepts no other loopback address as its own.
   await trial(NODES, scenario, { launcher, host: '127.0.0.1' })
-})
+}
