@@ -26,8 +26,8 @@ export type ServiceParts = {
 }
 
 /**
- * The bytes of an artifact, read as they are asked for. A piece is valid only until the next one is
- * asked for.
+ * An artifact's content, which is streamed on demand. Each buffer is valid only until the next
+ * buffer is requested.
  */
 export type Resolved = {
   readonly sizeBytes: number
@@ -36,8 +36,8 @@ export type Resolved = {
 }
 
 /**
- * The repository as other slices call it: the four operations of the platform's artifact service.
- * Coordinates are text in Maven's form (`g:a:v`, `g:a:extension:v`, `g:a:extension:classifier:v`).
+ * The repository's API for other slices, which backs the platform's artifact service. Coordinates
+ * are strings in Maven's form (`g:a:v`, `g:a:extension:v`, `g:a:extension:classifier:v`).
  */
 export class ArtifactService {
   readonly #parts: ServiceParts
@@ -47,8 +47,8 @@ export class ArtifactService {
   }
 
   /**
-   * Stores an artifact; durable and readable when it resolves with ok. Sending the same bytes again
-   * is no error.
+   * Stores an artifact. It is durable and readable once the promise resolves with ok. Deploying the
+   * same bytes again succeeds.
    */
   async deploy(
     repository: string,
@@ -71,7 +71,9 @@ export class ArtifactService {
     return upload.ok ? upload.value.receive(content) : upload
   }
 
-  /** Without a repository the artifact may be in any of the hosted ones. */
+  /**
+   * Opens an artifact for reading. Searches all hosted repositories if `repository` is undefined.
+   */
   async resolve(
     repository: string | undefined,
     coordinates: string,
@@ -83,7 +85,7 @@ export class ArtifactService {
     const use = { principal: caller, isDownload: true }
     const file = await (repository === undefined
       ? reader.file(repositories.allHosted(), path.value, use)
-      : this.#file(repository, path.value, use))
+      : this.#findFile(repository, path.value, use))
     if (!file.ok && file.error.kind === 'not-found' && repository === undefined) {
       const detail = `no repository has ${coordinates}; store it with: aether deploy <jar>`
       return err(refusal('not-found', detail))
@@ -96,13 +98,13 @@ export class ArtifactService {
     return ok({ sizeBytes, sha256: sums.sha256, bytes })
   }
 
-  /** Loads the resolver when it is first needed. */
+  /** Resolves a class path. The dependency resolver is loaded on first use. */
   async classPath(query: ClassPathQuery): Promise<Result<ResolvedClassPath, Refusal>> {
     const { classPathOf } = await import('./dependencies/repository-class-path.ts')
     return classPathOf(query, this.#parts)
   }
 
-  /** As `MetadataReader.versions`. */
+  /** Lists the versions of an artifact. See `MetadataReader.versions`. */
   async versions(
     repository: string,
     groupId: string,
@@ -115,7 +117,10 @@ export class ArtifactService {
     return found.ok ? this.#parts.reader.versions(found.value, artifact, which) : found
   }
 
-  /** The artifactIds of a group, ascending, including those whose files were all deleted. */
+  /**
+   * Lists the artifactIds of a group in ascending order, including artifacts whose files were all
+   * deleted.
+   */
   async artifacts(
     repository: string,
     groupId: string,
@@ -132,30 +137,37 @@ export class ArtifactService {
   ): Promise<Result<boolean, Refusal>> {
     const path = pathOf(coordinates)
     if (!path.ok) return path
-    const file = await this.#file(repository, path.value, { principal: caller, isDownload: false })
+    const file = await this.#findFile(repository, path.value, {
+      principal: caller,
+      isDownload: false,
+    })
     if (file.ok) return ok(true)
     return file.error.kind === 'not-found' || file.error.isAwaited ? ok(false) : file
   }
 
-  async #file(name: string, path: ArtifactPath, use: Use): Promise<Result<FoundFile, Refusal>> {
+  async #findFile(name: string, path: ArtifactPath, use: Use): Promise<Result<FoundFile, Refusal>> {
     const caller = use.principal
     const { repositories, reader } = this.#parts
     const found = findReadable(repositories, caller, name, path.coordinates)
     const file = found.ok ? await reader.file(found.value, path, use) : found
     if (file.ok) return file
-    const why = await withoutHiddenBlock(this.#parts, caller, { name, layout: path }, file.error)
-    return err(redact(repositories, caller, { name, layout: path }, why))
+    const target = { name, layout: path }
+    const visibleError = await withoutHiddenBlock(this.#parts, caller, target, file.error)
+    return err(redact(repositories, caller, target, visibleError))
   }
 }
 
-/** The caller when the node itself reads. */
+/** Principal for reads by the node itself. */
 const PLATFORM = createPrincipal({
   name: 'aether',
   isAnonymous: false,
   permissions: [{ action: 'read' }],
 })
 
-/** Keeps the given coordinates, since the path alone could be split in another way. */
+/**
+ * Parses coordinates into a path. The result keeps the given coordinates, because the path alone
+ * could be split into classifier and extension differently.
+ */
 function pathOf(text: string): Result<ArtifactPath, Refusal> {
   const parsed = parseCoordinates(text)
   if (!parsed.ok) return err(refusal('invalid', parsed.error.detail))

@@ -1,15 +1,24 @@
-/** Decides when the index is compared with all records, and by which node. Pure. */
+/**
+ * Decides when a sweep (a comparison of the search index with all records) is due, and which node
+ * runs it. Pure.
+ */
 
-/** One entry of the index. Nodes are named by their `serverId`, which changes with each start. */
+/**
+ * Sweep state that all nodes share, stored as one entry of the index. Nodes are identified by their
+ * `serverId`, which changes with each start.
+ */
 export type SweepState = {
-  /** Nodes that have changed artifacts. One that stops removes itself if it has indexed all. */
+  /**
+   * Nodes that have changed artifacts. A node removes itself at shutdown if it has indexed all its
+   * changes.
+   */
   readonly writers: readonly string[]
   /** The latest sweep. */
   readonly sweep?: {
     readonly by: string
     readonly startMs: number
     readonly isDone: boolean
-    /** As in `Situation`, when it began. */
+    /** Values of `SweepConditions` at the start of the sweep. */
     readonly restore: string | undefined
     readonly hasSilentNodes: boolean
   }
@@ -18,32 +27,39 @@ export type SweepState = {
 export type Situation = {
   readonly self: string
   readonly nowMs: number
-  /** The nodes that have answered, this one included. */
+  /** Nodes that have responded, including this node. */
   readonly alive: ReadonlySet<string>
-  /** They are down, or run a release that deploys without indexing. */
+  /** Whether any node is down, or runs a release that deploys without indexing. */
   readonly hasSilentNodes: boolean
-  /** Changes with a restore of a backup, which writes records past the indexer. */
+  /** Restore state. It changes when a backup is restored, which bypasses the indexer. */
   readonly restore: string | undefined
   readonly hasDroppedChanges: boolean
 }
 
-/** For what nothing else notices, such as deploys while an older version was installed. */
+/**
+ * Interval of routine sweeps. They catch changes that nothing else detects, such as deploys made
+ * while an older version was installed.
+ */
 const INTERVAL_MS = 24 * 60 * 60_000
 
-/** The state in which this node sweeps; undefined when no sweep is due, or another node does it. */
-export function claimSweep(state: SweepState, now: Situation): SweepState | undefined {
-  const { self, nowMs, alive, hasSilentNodes, restore } = now
+/**
+ * Returns the new state in which this node owns the sweep. Returns undefined if no sweep is due, or
+ * if another node is running one.
+ */
+export function claimSweep(state: SweepState, conditions: Situation): SweepState | undefined {
+  const { self, nowMs, alive, hasSilentNodes, restore } = conditions
   const { sweep } = state
-  if (sweep !== undefined && !sweep.isDone && sweep.by !== self && alive.has(sweep.by)) return
+  const isUnfinished = sweep !== undefined && !sweep.isDone
+  if (isUnfinished && sweep.by !== self && alive.has(sweep.by)) return undefined
   const writers = state.writers.filter((writer) => alive.has(writer))
-  const isDue =
-    sweep === undefined ||
-    !sweep.isDone ||
-    writers.length < state.writers.length ||
-    now.hasDroppedChanges ||
-    sweep.restore !== restore ||
-    (sweep.hasSilentNodes && !hasSilentNodes) ||
-    nowMs - sweep.startMs >= INTERVAL_MS
-  if (!isDue) return undefined
+  const hasLostWriter = writers.length < state.writers.length
+  if (!hasLostWriter && !isSweepDue(sweep, conditions)) return undefined
   return { writers, sweep: { by: self, startMs: nowMs, isDone: false, restore, hasSilentNodes } }
+}
+
+function isSweepDue(latest: SweepState['sweep'], conditions: Situation): boolean {
+  if (latest === undefined || !latest.isDone) return true
+  if (conditions.hasDroppedChanges || latest.restore !== conditions.restore) return true
+  const haveNodesReturned = latest.hasSilentNodes && !conditions.hasSilentNodes
+  return haveNodesReturned || conditions.nowMs - latest.startMs >= INTERVAL_MS
 }

@@ -1,4 +1,4 @@
-/** What a version is found by. Pure. */
+/** Computes the search terms under which a version is indexed. Pure. */
 import { hash } from 'node:crypto'
 import { utf8 } from '../../base/bytes.ts'
 import type { MapOperation } from '../../base/port.ts'
@@ -17,21 +17,32 @@ import {
   type Term,
 } from './index-store.ts'
 
-/** With these limits the terms of a version fit into one value. A SNAPSHOT's newest files count. */
+/**
+ * Limits that let all terms of a version fit into one map value. If a SNAPSHOT has more files, the
+ * newest are indexed.
+ */
 const FILES_MAX = 2_000
 const DEPENDENCIES_MAX = 500
 const DEPENDENCY_TERMS_LENGTH_MAX = 120_000
 
-/** Each posting repeats the places. Longer lists name whole repositories in place of groups. */
+/**
+ * Maximum length of a posting's places: the repositories and groupIds of the parents and BOMs that
+ * the POM uses. Every posting repeats them, so a longer list is reduced to repository names.
+ */
 const PLACES_LENGTH_MAX = 120
 
-/** No part has a colon or a property that is undefined. The version may be a range, or missing. */
+/**
+ * Coordinates that can be indexed: no part contains a colon or an unresolved property. The version
+ * may be a range or empty.
+ */
 const INDEXABLE = /^(?=.{0,200}$)[\w.-]+:[\w.-]+:[\w.,+()[\] -]*$/
 
-/** Changes with the files of a version, but not with their use. */
+/**
+ * Returns a hash that changes when the files of a version change, but not when they are downloaded.
+ */
 export function fingerprintOf(records: readonly FileRecord[]): string {
   const parts = records.map(({ sums, timeMs }) => `${sums.sha256}${timeMs}`)
-  // Versions that release 0.6.0 has indexed have no archetype term, and so must count as changed.
+  // Release 0.6.0 did not index the archetype term, so its archetypes must count as changed.
   if (isArchetype(records)) parts.push(ARCHETYPE_TERM)
   return hash('sha1', parts.join(), 'hex').slice(0, 16)
 }
@@ -47,11 +58,11 @@ export function checksumTerms(records: readonly FileRecord[]): Term[] {
   )
 }
 
-/** Each value is `places:scope`. */
+/** Returns a term for each dependency that has a version. Each value is `places:scope`. */
 export function dependencyTerms(key: ArtifactKey, pom: PlacedPom | undefined): Term[] {
   if (pom === undefined) return []
   const places = formatPlaces(key, pom)
-  const terms = needsOf(pom)
+  const terms = requirementsOf(pom)
     .filter(({ version }) => version !== '')
     .map(
       (it): Term => [
@@ -59,20 +70,26 @@ export function dependencyTerms(key: ArtifactKey, pom: PlacedPom | undefined): T
         `${places}:${it.scope}`,
       ],
     )
-  return fitting(terms)
+  return truncateTerms(terms)
 }
 
-/** For the latest version of an artifact. Each value is `places:scope:version:required version`. */
+/**
+ * Returns the dependency terms for the latest version of an artifact. Each value is
+ * `places:scope:version:required version`.
+ */
 export function latestDependencyTerms(key: ArtifactKey, pom: PlacedPom | undefined): Term[] {
   if (pom === undefined) return []
   const places = formatPlaces(key, pom)
-  const terms = needsOf(pom).map(({ groupId, artifactId, version, scope }): Term => {
+  const terms = requirementsOf(pom).map(({ groupId, artifactId, version, scope }): Term => {
     return [dependencyTerm(groupId, artifactId), `${places}:${scope}:${pom.version}:${version}`]
   })
-  return fitting(terms)
+  return truncateTerms(terms)
 }
 
-/** What a reader must be allowed to read, besides the artifact, to be shown such a posting. */
+/**
+ * Parses the places in a posting's value. To see the posting, a caller needs read permission for
+ * these places and for the artifact.
+ */
 export function placesIn(value: string): { repository: string; groupId: string | undefined }[] {
   const [places = ''] = value.split(':')
   return (places === '' ? [] : places.split(',')).map((place) => {
@@ -87,12 +104,16 @@ function formatPlaces(
 ): string {
   const { groupId } = idsOf(artifactDirectory)
   const others = places.filter((it) => it.repository !== repository || it.groupId !== groupId)
-  const listOf = (names: string[]) => [...new Set(names)].sort().join()
-  const groups = listOf(others.map((it) => `${it.repository}/${encodeURIComponent(it.groupId)}`))
-  return groups.length <= PLACES_LENGTH_MAX ? groups : listOf(others.map((it) => it.repository))
+  const joinDistinct = (names: string[]) => [...new Set(names)].sort().join()
+  const groups = joinDistinct(
+    others.map((it) => `${it.repository}/${encodeURIComponent(it.groupId)}`),
+  )
+  return groups.length <= PLACES_LENGTH_MAX
+    ? groups
+    : joinDistinct(others.map((it) => it.repository))
 }
 
-function fitting(terms: readonly Term[]): Term[] {
+function truncateTerms(terms: readonly Term[]): Term[] {
   let length = 0
   return terms.filter(([term, value]) => {
     length += term.length + value.length
@@ -100,7 +121,8 @@ function fitting(terms: readonly Term[]): Term[] {
   })
 }
 
-function needsOf(pom: EffectivePom): readonly (Gav & { readonly scope: string })[] {
+/** Returns the POM's parent, dependencies and imported BOMs, if they can be indexed. */
+function requirementsOf(pom: EffectivePom): readonly (Gav & { readonly scope: string })[] {
   const all = [
     ...(pom.parent === undefined ? [] : [{ ...pom.parent, scope: 'parent' }]),
     ...pom.dependencies.map((it) => ({ ...it, scope: /^\w{1,16}$/.exec(it.scope)?.[0] ?? '' })),
@@ -112,14 +134,18 @@ function needsOf(pom: EffectivePom): readonly (Gav & { readonly scope: string })
     .slice(0, DEPENDENCIES_MAX)
 }
 
-/** What turns the postings of `before` into those of `after`. Of equal terms the first counts. */
+/**
+ * Returns the operations that turn the postings of `before` into the postings of `after`. If a term
+ * occurs twice, its first value wins.
+ */
 export function postingChanges(
   key: ArtifactKey,
   version: string,
   { before, after }: { readonly before: readonly Term[]; readonly after: readonly Term[] },
   isRebuilt: boolean,
 ): MapOperation[] {
-  const [old, current] = [new Map(before.toReversed()), new Map(after.toReversed())]
+  const old = new Map(before.toReversed())
+  const current = new Map(after.toReversed())
   const operations: MapOperation[] = []
   for (const [term, value] of current) {
     if (!isRebuilt && old.get(term) === value) continue

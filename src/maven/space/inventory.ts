@@ -1,6 +1,7 @@
 /**
- * Adds up what the repositories, stages, trash and build caches store. It reads a line for each
- * artifact and each deleted version, and the records only of what the search index leaves out.
+ * Sums the sizes of repositories, stages, trash and build caches. It reads one catalog line per
+ * artifact and one trash item per deleted version. File records are read only where the search
+ * index does not cover them.
  */
 import type { SpaceKind } from '../../api-types/space.ts'
 import type { Pace } from '../../base/pace.ts'
@@ -36,17 +37,20 @@ export type Size = {
 
 export type Inventory = {
   readonly sizes: readonly Size[]
-  /** The largest first. */
+  /** The largest artifacts, in descending order of size. */
   readonly largest: readonly CatalogEntry[]
 }
 
-/** Fits on a screen below the repositories. Browsing shows the size of every other artifact. */
+/**
+ * Number of artifacts listed, which fits on a screen below the repositories. Browsing shows the
+ * size of any other artifact.
+ */
 const LARGEST_MAX = 10
 
-/** Reading this many items of the trash takes about a millisecond. */
+/** Trash items read between two pauses, which takes about a millisecond. */
 const ITEMS_PER_STEP = 250
 
-/** Rejects when the signal aborts. */
+/** Measures all sizes. The promise rejects if the signal aborts. */
 export async function takeInventory(
   parts: InventoryParts,
   signal: AbortSignal,
@@ -66,11 +70,11 @@ export async function takeInventory(
     { kind: 'trash', pieces: trashSizes(parts) },
   ]
   const sizes = [...indexed.value.sizes]
-  for (const { pieces, ...source } of sources) {
+  for (const { pieces: stream, ...source } of sources) {
     let bytes = 0
-    for await (const piece of pieces) {
-      if (!piece.ok) return piece
-      bytes += piece.value
+    for await (const partialSize of stream) {
+      if (!partialSize.ok) return partialSize
+      bytes += partialSize.value
       await pause()
     }
     sizes.push({ ...source, bytes })
@@ -126,7 +130,8 @@ async function* trashSizes({ store }: InventoryParts): Stream<number> {
   for await (const found of itemsIn(store)) {
     if (!found.ok) return yield found
     bytes += found.value.item.bytes
-    if (++count % ITEMS_PER_STEP > 0) continue
+    count += 1
+    if (count % ITEMS_PER_STEP > 0) continue
     yield ok(bytes)
     bytes = 0
   }

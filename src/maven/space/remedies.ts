@@ -1,4 +1,7 @@
-/** What reduces each size. As it is printed, no command deletes a file that was deployed. Pure. */
+/**
+ * Suggests a command or setting that reduces each reported size. No command deletes a deployed file
+ * when it is run exactly as printed. Pure.
+ */
 import { shellWord } from '../../base/shell-word.ts'
 import { isSnapshot } from '../model/version.ts'
 import { idsOf } from '../policy/access/scope.ts'
@@ -13,11 +16,11 @@ export function remedyOfSize(
 ): string {
   switch (kind) {
     case 'hosted':
-      return cleanupOf(repositories, repositories.hostedOrRemoved(name))
+      return cleanupRemedy(repositories, repositories.hostedOrRemoved(name))
     case 'proxy':
-      return change(repositories, name, 'storage_bytes_max')
+      return settingRemedy(repositories, name, 'storage_bytes_max')
     case 'cache':
-      return change(repositories, name, 'size')
+      return settingRemedy(repositories, name, 'size')
     case 'removed':
       return `aether repo evict ${shellWord(name)}`
     case 'stages':
@@ -32,7 +35,8 @@ export function remedyOfArtifact(repositories: Repositories, artifact: CatalogEn
   const found = repositories.find(name)
   if (!found.ok) return remedyOfSize(repositories, { ...artifact, kind: 'removed' })
   const hosted = found.value.type === 'hosted' ? found.value : undefined
-  if (hosted && isSnapshot(latest) && keepsAllBuilds(hosted)) return cleanupOf(repositories, hosted)
+  if (hosted && isSnapshot(latest) && keepsAllBuilds(hosted))
+    return cleanupRemedy(repositories, hosted)
   const version = hosted && versions > 0 ? ':<version>' : ''
   const quotedTarget = shellWord(artifactName(artifact)) + version
   return `aether delete ${quotedTarget} --repository ${shellWord(name)} --dry-run`
@@ -45,20 +49,23 @@ export function artifactName({ artifactDirectory, versions }: CatalogEntry): str
   return `${groupId}:${artifactId}`
 }
 
-function cleanupOf(repositories: Repositories, repository: HostedRepository): string {
+function cleanupRemedy(repositories: Repositories, repository: HostedRepository): string {
   const { name } = repository
   if (repository.versions === 'snapshot' && keepsAllBuilds(repository)) {
-    return change(repositories, name, 'snapshot_builds_max')
+    return settingRemedy(repositories, name, 'snapshot_builds_max')
   }
   if (hasRules(repository)) return `aether repo cleanup ${shellWord(name)} --dry-run`
-  return change(repositories, name, 'keep_versions')
+  return settingRemedy(repositories, name, 'keep_versions')
 }
 
 function keepsAllBuilds({ snapshotBuildsMax }: HostedRepository): boolean {
   return !snapshotBuildsMax
 }
 
-/** The flags that change each setting. Those of cleanup rules only show what they would remove. */
+/**
+ * Flags that change each setting. Cleanup rules get `--dry-run`, which only shows what they would
+ * remove.
+ */
 const FLAGS = {
   storage_bytes_max: '--storage-bytes-max <size>',
   size: '--size <size>',
@@ -66,8 +73,15 @@ const FLAGS = {
   keep_versions: '--keep-versions 10 --dry-run',
 }
 
-/** Only its node's settings can change a declared repository. */
-function change(repositories: Repositories, name: string, setting: keyof typeof FLAGS): string {
+/**
+ * Returns the instruction for changing a setting. A repository that is declared in `aether.toml`
+ * can be changed only there.
+ */
+function settingRemedy(
+  repositories: Repositories,
+  name: string,
+  setting: keyof typeof FLAGS,
+): string {
   if (repositories.isDeclared(name)) return `set ${setting} in aether.toml`
   const quotedFlags = FLAGS[setting]
   return `aether repo set ${shellWord(name)} ${quotedFlags}`

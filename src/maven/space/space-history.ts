@@ -1,6 +1,7 @@
 /**
- * Earlier measurements, which all nodes share: one entry for each hour, thinned to one for each day.
- * They are in the space of the search index, since a backup is restored to other disks.
+ * History of space measurements, shared by all nodes: one entry per hour, later thinned to one per
+ * day. It is stored in the search index's map space, which backups omit, because the history does
+ * not apply to the disks that a backup is restored to.
  */
 import { decodeJson, encodeJson } from '../../base/json.ts'
 import { type MapOperation, type MapSpace, OPERATIONS_MAX } from '../../base/port.ts'
@@ -22,7 +23,10 @@ const PARTITION_KEY = 'space-history'
 const HOUR_MS = 3_600_000
 const DAY_MS = 24 * HOUR_MS
 
-/** Two days in detail and a quarter by days. Both count samples, so no wrong clock deletes any. */
+/**
+ * Retention: two days of hourly samples and three months of daily samples. Both limits count
+ * samples instead of time, so a wrong clock cannot delete any.
+ */
 const HOURLY_SAMPLES_MAX = 48
 const DAILY_SAMPLES_MAX = 90
 
@@ -35,7 +39,7 @@ export class SpaceHistory {
     this.#space = space
   }
 
-  /** Returns the samples, the oldest first. */
+  /** Returns the samples, oldest first. */
   async read(): Promise<Result<readonly Sample[], Refusal>> {
     const found = await scanAll(this.#space, PARTITION_KEY, '')
     if (!found.ok) return err(storeRefusal(found.error))
@@ -43,14 +47,15 @@ export class SpaceHistory {
   }
 
   /**
-   * Adds the sample, unless its hour has one that is as complete. A write that fails, as on a full
-   * disk, leaves a gap.
+   * Adds the sample, unless `history` has an equally complete sample for the same hour. A failed
+   * write, for example on a full disk, leaves a gap.
    */
-  async add(sample: Sample, known: readonly Sample[]): Promise<void> {
+  async add(sample: Sample, history: readonly Sample[]): Promise<void> {
     const sortKey = keyOf(sample)
-    const rival = known.find((it) => keyOf(it) === sortKey)
-    if (rival !== undefined && (rival.sizes !== undefined || sample.sizes === undefined)) return
-    const deletes = surplusOf([...known.filter((it) => it !== rival), sample])
+    const existing = history.find((it) => keyOf(it) === sortKey)
+    const addsSizes = existing?.sizes === undefined && sample.sizes !== undefined
+    if (existing !== undefined && !addsSizes) return
+    const deletes = expiredSamples([...history.filter((it) => it !== existing), sample])
       .slice(0, OPERATIONS_MAX - 1)
       .map((it): MapOperation => ({ kind: 'delete', sortKey: keyOf(it) }))
     await this.#store.write(this.#space, PARTITION_KEY, [
@@ -60,7 +65,7 @@ export class SpaceHistory {
   }
 }
 
-function surplusOf(samples: readonly Sample[]): Sample[] {
+function expiredSamples(samples: readonly Sample[]): Sample[] {
   const older = samples.slice(0, -HOURLY_SAMPLES_MAX)
   const days = Map.groupBy(older, ({ timeMs }) => Math.floor(timeMs / DAY_MS))
   const daily = Array.from(days.values(), (day) => day.find(({ sizes }) => sizes) ?? day[0])
@@ -68,7 +73,7 @@ function surplusOf(samples: readonly Sample[]): Sample[] {
   return older.filter((sample) => !kept.has(sample))
 }
 
-/** Sorts by time. */
+/** Returns the sort key of the sample's hour, padded so that keys sort by time. */
 function keyOf({ timeMs }: Sample): string {
   return String(Math.floor(timeMs / HOUR_MS)).padStart(9, '0')
 }

@@ -21,19 +21,25 @@ type Parts = Omit<InventoryParts, 'searchSpace' | 'caches'> & {
   readonly jobs: Jobs
 }
 
-/** The history has a sample for each hour. */
+/** Measurement interval. The history stores one sample per hour. */
 const INTERVAL_MS = 60 * 60_000
 
-/** Leaves the time after a start to builds, and to the index's first check. */
+/** Delay of the first measurement, which lets builds and the first index check go first. */
 const FIRST_RUN_MS = 60_000
 
-/** Scrapes renew an older measurement, so only a node that is monitored measures this often. */
+/**
+ * Age at which a metrics scrape triggers a new measurement. Only monitored nodes measure this
+ * often.
+ */
 const SCRAPED_INTERVAL_MS = 10 * 60_000
 
-/** Metrics outlast a sweep of the index or a failed run, but then show nothing instead of old sizes. */
-const SHOWN_MS_MAX = 3 * INTERVAL_MS
+/**
+ * Maximum age of the report in the metrics. It bridges an index sweep or a failed run. After that
+ * the metrics are absent instead of stale.
+ */
+const REPORT_AGE_MS_MAX = 3 * INTERVAL_MS
 
-/** Measures what takes the space: hourly for the history, for the metrics, and on request. */
+/** Measures space usage: hourly for the history, for metrics scrapes, and on request. */
 export class SpaceMonitor {
   readonly #parts: Parts & InventoryParts
   readonly #refreshIndex: SearchParts['refresh']
@@ -41,9 +47,9 @@ export class SpaceMonitor {
   readonly #job: Job
   readonly #measurements = new SingleFlight<Result<SpaceReport, Refusal>>()
   readonly #closing = new AbortController()
-  /** The latest report for which the index was complete. */
-  #complete: SpaceReport | undefined
-  /** When the latest measurement began. Until the first, when this service started. */
+  /** Latest report that was measured with a complete index. */
+  #latestCompleteReport: SpaceReport | undefined
+  /** Start time of the latest measurement, or of this service before the first measurement. */
   #attemptedMs: number
 
   constructor(
@@ -62,7 +68,7 @@ export class SpaceMonitor {
       failure: 'the used space could not be measured',
       backOff: { firstMs: FIRST_RUN_MS, maxMs: SCRAPED_INTERVAL_MS },
     })
-    showSpace(parts.metrics, () => this.#forScrape())
+    showSpace(parts.metrics, () => this.#reportForScrape())
   }
 
   open(): void {
@@ -73,7 +79,10 @@ export class SpaceMonitor {
     this.#closing.abort()
   }
 
-  /** Concurrent callers share a measurement, which includes every write before their call. */
+  /**
+   * Measures the used space. Concurrent callers share a measurement, which includes every write
+   * made before their call.
+   */
   measure(): Promise<Result<SpaceReport, Refusal>> {
     return this.#measurements.of('', () => this.#measure())
   }
@@ -90,23 +99,29 @@ export class SpaceMonitor {
     const measurement = { ...inventory.value, timeMs: store.nowMs(), isIndexing, disks }
     await this.#history.add(sampleOf(measurement), history.value)
     const report = reportOf(measurement, history.value, repositories)
-    if (!isIndexing) this.#complete = { ...report, history: [] }
+    if (!isIndexing) this.#latestCompleteReport = { ...report, history: [] }
     return ok(report)
   }
 
-  /** A scrape never waits for a measurement, which needs other nodes. */
-  #forScrape(): SpaceReport | undefined {
+  /**
+   * Returns the cached report, and starts a new measurement if one is due. A scrape never waits for
+   * the measurement, which depends on other nodes.
+   */
+  #reportForScrape(): SpaceReport | undefined {
     const ageOf = (timeMs: number) => Math.abs(this.#parts.store.nowMs() - timeMs)
     if (ageOf(this.#attemptedMs) >= SCRAPED_INTERVAL_MS) {
       this.#attemptedMs = this.#parts.store.nowMs()
       this.#job.wake()
     }
-    const report = this.#complete
-    return report && ageOf(report.measuredMs) < SHOWN_MS_MAX ? report : undefined
+    const report = this.#latestCompleteReport
+    return report && ageOf(report.measuredMs) < REPORT_AGE_MS_MAX ? report : undefined
   }
 }
 
-/** The getter is called for each request, since the service may be started again. */
+/**
+ * Defines the admin method for the space report. `monitor` is called for each request, because the
+ * service may be restarted.
+ */
 export function spaceMethod(monitor: () => SpaceMonitor): AdminMethod {
   return defineAdminMethod(getSpace, () => monitor().measure())
 }

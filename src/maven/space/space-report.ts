@@ -1,4 +1,7 @@
-/** Makes the report of a measurement: growth and forecasts from the history, and remedies. Pure. */
+/**
+ * Builds the space report from a measurement. Adds remedies, and derives growth and forecasts from
+ * the history. Pure.
+ */
 import type { DiskForecast, Growth, SpaceKind, SpaceReport } from '../../api-types/space.ts'
 import { GROWTH_PERIOD_MS_MIN } from '../../api-types/space-text.ts'
 import { type DiskSpace, uploadFloorBytes } from '../../base/disk-shortage.ts'
@@ -17,7 +20,10 @@ export type Measurement = Inventory & {
 
 const DAY_MS = 86_400_000
 
-/** With one sample a day this finds one that is a week old, so each weekday counts once. */
+/**
+ * Longest period for growth rates. With daily samples it selects a week-old sample, so each weekday
+ * counts once.
+ */
 const GROWTH_PERIOD_MS_MAX = 8 * DAY_MS
 
 export function sampleOf({ timeMs, isIndexing, sizes, disks }: Measurement): Sample {
@@ -42,7 +48,7 @@ export function reportOf(
     growthOf(earlier, now, ({ sizes }) => sizes && sumOf(sizes.filter(matches)))
   const consumers = sizes.map((size) => {
     const { kind, repository, bytes } = size
-    // The nodes need the jars of their services.
+    // The services repository gets no remedy, because the nodes need its jars.
     const canShrink = bytes > 0 && repository !== UNINDEXED
     return {
       ...size,
@@ -68,11 +74,14 @@ export function reportOf(
     largestArtifacts,
     disks: forecasts,
     unmeasuredNodes: disks.flatMap(({ node, space }) => (space === undefined ? node : [])),
-    history: [...earlier, now].map(pointOf),
+    history: [...earlier, now].map(historyPointOf),
   }
 }
 
-/** Compares `now` with the oldest sample of the period for which `bytesIn` knows a size. */
+/**
+ * Returns the growth between `now` and the oldest sample in the growth period for which `bytesIn`
+ * returns a size.
+ */
 function growthOf(
   earlier: readonly Sample[],
   now: Sample,
@@ -106,7 +115,7 @@ function limitOf({ settings }: Repositories, { repository = '' }: Size): number 
   return found?.type === 'cache' ? found.size : undefined
 }
 
-function pointOf({ timeMs, sizes, disks }: Sample): SpaceReport['history'][number] {
+function historyPointOf({ timeMs, sizes, disks }: Sample): SpaceReport['history'][number] {
   const bytesByKind: Partial<Record<SpaceKind, number>> = {}
   for (const { kind, bytes } of sizes ?? []) bytesByKind[kind] = (bytesByKind[kind] ?? 0) + bytes
   return {

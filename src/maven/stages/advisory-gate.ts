@@ -43,7 +43,10 @@ const HOW_TO_CHECK =
   "If dependencies are missing, make the server fetch them: empty your local cache, then build against the repository 'public'. " +
   'If dependencies are private, use a token that can read them. To accept an incomplete check, add --allow-unchecked.'
 
-/** Without `failOn` findings are warnings, which neither fail a publication nor delay it long. */
+/**
+ * Checks the modules against the advisories. Without `failOn`, findings are only warnings, and the
+ * check has a time limit so that it does not hold up the publication.
+ */
 export async function checkAdvisories(
   parts: GateParts,
   request: GateRequest,
@@ -82,14 +85,17 @@ async function checkModules(
   const faults = reports.flatMap(({ failure }) => failure ?? [])
   const warnings = reports.flatMap(({ warning }) => warning ?? [])
   const gaps = reports.flatMap(({ gap }) => gap ?? [])
-  if (failOn === undefined || allowUnchecked || gaps.length === 0)
-    return ok({ faults, warnings: [...warnings, ...gaps] })
+  const areGapsAllowed = failOn === undefined || allowUnchecked
+  if (areGapsAllowed || gaps.length === 0) return ok({ faults, warnings: [...warnings, ...gaps] })
   return ok({ faults: [...faults, ...gaps, HOW_TO_CHECK], warnings })
 }
 
 type ModuleReport = Readonly<Record<'failure' | 'warning' | 'gap', string | undefined>>
 
-/** As in `aether advisories check`, a finding that only a file's name suggests does not fail. */
+/**
+ * Sorts a module's findings into failures, warnings and gaps. As in `aether advisories check`, a
+ * finding that is based only on a file name is never a failure.
+ */
 function reportOn(name: string, checked: Checked, { failOn }: StageChecks): ModuleReport {
   const { findings, probable = [], doubts, worstGap } = checked
   const failing = findings.filter((it) => failOn && isAtLeast(it.advisory.severity, failOn))
@@ -105,7 +111,7 @@ function reportOn(name: string, checked: Checked, { failOn }: StageChecks): Modu
   }
 }
 
-/** Groups all files of the stage by version. Those outside any version are checked by directory. */
+/** Groups all files of the stage by version. Files outside any version are grouped by directory. */
 function subjectsOf(
   store: ArtifactStore,
   stage: string,

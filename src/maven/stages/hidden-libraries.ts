@@ -47,9 +47,9 @@ async function warningFor(
   const ids = idsOf(artifactDirectory)
   const visible = hidden.filter(({ name }) => principal.may('read', { repository: name, ...ids }))
   for (const { name } of visible) {
-    const isUsed = await hasCopies(store, { repository: name, artifactDirectory })
-    if (!isUsed.ok) return isUsed
-    if (!isUsed.value) continue
+    const isCached = await hasCopies(store, { repository: name, artifactDirectory })
+    if (!isCached.ok) return isCached
+    if (!isCached.value) continue
     return ok(
       `Builds currently download ${target.name} through the proxy '${name}'. Once the stage is published, builds can no longer download the upstream versions of this library. To keep those versions available, publish and then have an administrator run: ${shareCommand(target.name, name)}`,
     )

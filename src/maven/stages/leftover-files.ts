@@ -1,4 +1,4 @@
-/** Finds what an earlier run of a build has left in a stage. Pure. */
+/** Finds files that an earlier run of a build left in a stage. Pure. */
 import { showCount } from '../../base/text.ts'
 import { type ModulePlan, moduleName } from '../lifecycle/publication/module-plan.ts'
 import type { FileRecord } from '../store/record.ts'
@@ -6,8 +6,8 @@ import type { Findings } from './version-checks.ts'
 
 type Files = ReadonlyMap<string, FileRecord>
 
-/** Enough to recognize which part of the build did not run again. */
-const NAMED_MAX = 10
+/** Names listed in a warning: enough to recognize which part of the build did not run again. */
+const LISTED_NAMES_MAX = 10
 
 const START_OVER = 'Unless that is intended, drop the stage and run the build again.'
 
@@ -24,7 +24,8 @@ function staleSignatures(files: Files): readonly string[] {
   return [...files].flatMap(([path, file]) => {
     const signature = files.get(`${path}.asc`)
     if (signature === undefined || !file.redeployed?.isChanged) return []
-    const isStale = countOf(signature) < countOf(file) && lastUploadMs(signature) <= file.timeMs
+    const isStale =
+      redeployCountOf(signature) < redeployCountOf(file) && lastUploadMs(signature) <= file.timeMs
     return isStale
       ? `${path}.asc is left over from an earlier run, and does not match the current file. ` +
           'Deploy the signature again.'
@@ -32,38 +33,43 @@ function staleSignatures(files: Files): readonly string[] {
   })
 }
 
-/** The files with the most uploads belong to the latest run, which began with the first of them. */
+/**
+ * Warns about files that the latest run did not upload again. The files with the most uploads
+ * belong to that run, and the earliest of these uploads marks its start.
+ */
 function notRedeployed(files: Files): readonly string[] {
-  // A client may also repeat a single upload, after a lost response.
-  const count = [...files]
+  // Only changed files and POMs count, because a client may retry one upload after a lost response.
+  const maxCount = [...files]
     .filter(([path, { redeployed }]) => redeployed?.isChanged || path.endsWith('.pom'))
-    .reduce((most, [, file]) => Math.max(most, countOf(file)), 0)
+    .reduce((most, [, file]) => Math.max(most, redeployCountOf(file)), 0)
   const startMs = [...files.values()]
-    .filter((file) => countOf(file) >= count)
+    .filter((file) => redeployCountOf(file) >= maxCount)
     .reduce((first, file) => Math.min(first, lastUploadMs(file)), Infinity)
-  const left = [...files].filter(
-    ([, file]) => countOf(file) < count && lastUploadMs(file) <= startMs,
+  const leftovers = [...files].filter(
+    ([, file]) => redeployCountOf(file) < maxCount && lastUploadMs(file) <= startMs,
   )
-  if (left.length === 0) return []
-  const names = left.slice(0, NAMED_MAX).map(([path]) => path.slice(path.lastIndexOf('/') + 1))
-  const list = names.join(', ') + (left.length > NAMED_MAX ? ' and more' : '')
+  if (leftovers.length === 0) return []
+  const names = leftovers
+    .slice(0, LISTED_NAMES_MAX)
+    .map(([path]) => path.slice(path.lastIndexOf('/') + 1))
+  const list = names.join(', ') + (leftovers.length > LISTED_NAMES_MAX ? ' and more' : '')
   return [
-    `${showCount(left.length, 'file')} may be left over from an earlier run: ${list}. ${START_OVER}`,
+    `${showCount(leftovers.length, 'file')} may be left over from an earlier run: ${list}. ${START_OVER}`,
   ]
 }
 
 function otherVersions(plans: readonly ModulePlan[]): readonly string[] {
   const versions = plans.filter(({ version }) => version !== undefined)
   const byArtifact = Map.groupBy(versions, ({ artifactDirectory }) => artifactDirectory)
-  const several = [...byArtifact.values()].find((each) => each.length > 1)
-  if (several === undefined) return []
-  const names = several.slice(0, NAMED_MAX).map(moduleName).join(' and ')
+  const duplicates = [...byArtifact.values()].find((each) => each.length > 1)
+  if (duplicates === undefined) return []
+  const names = duplicates.slice(0, LISTED_NAMES_MAX).map(moduleName).join(' and ')
   return [
     `The stage has several versions of the same artifact: ${names}. One version may be left over from an earlier run. ${START_OVER}`,
   ]
 }
 
-function countOf({ redeployed }: FileRecord): number {
+function redeployCountOf({ redeployed }: FileRecord): number {
   return redeployed?.count ?? 0
 }
 

@@ -1,4 +1,4 @@
-/** Finds what was released past a stage while it was open, from the audit log. */
+/** Searches the audit log for releases that bypassed a stage while it was open. */
 import type { OutsideReleases } from '../../api-types/stages.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { AuditEvent, AuditRecorder, Principal } from '../../slice/index.ts'
@@ -12,7 +12,7 @@ import { OLD_NODE } from '../repositories/version-guard.ts'
 
 type Release = OutsideReleases['releases'][number]
 
-/** The largest known builds have 2,000 modules. */
+/** Maximum number of releases returned. The largest known builds have 2,000 modules. */
 const RELEASES_MAX = 5_000
 
 export async function findOutsideReleases(
@@ -25,7 +25,7 @@ export async function findOutsideReleases(
   const oldestFirst = () => [...found.values()].reverse()
   for await (const page of audit.eventsSince(stage.openedMs)) {
     if (!page.ok) return err(storeRefusal(page.error))
-    for (const event of page.value.filter((each) => isOfRun(each, stage, principal))) {
+    for (const event of page.value.filter((each) => belongsToRun(each, stage, principal))) {
       const release = releaseOf(event)
       if (release !== undefined) found.set(`${release.repository} ${release.artifact}`, release)
       if (found.size >= RELEASES_MAX) return ok({ releases: oldestFirst(), hasMore: true })
@@ -34,13 +34,23 @@ export async function findOutsideReleases(
   return ok({ releases: oldestFirst(), hasMore: false })
 }
 
-/** Accepts the events of the caller, and of the names that may upload to its stage. */
-function isOfRun({ by, artifact }: AuditEvent, stage: StageRecord, principal: Principal): boolean {
+/**
+ * Reports whether the event was caused by the caller, or by a name that may upload to the stage. In
+ * the second case the caller must be allowed to read the artifact.
+ */
+function belongsToRun(
+  { by, artifact }: AuditEvent,
+  stage: StageRecord,
+  principal: Principal,
+): boolean {
   if (by === principal.name) return true
   return stage.with.includes(by) && principal.may('read', artifact)
 }
 
-/** Skips the action `publish`, which belongs to other stages. */
+/**
+ * Returns the release that an event deployed or promoted. Ignores `publish` events, which belong to
+ * other stages.
+ */
 function releaseOf({ action, artifact }: AuditEvent): Release | undefined {
   if (artifact === undefined || (action !== 'deploy' && action !== 'promote')) return undefined
   const { repository, path, groupId, artifactId, version } = artifact

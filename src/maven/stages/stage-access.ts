@@ -1,4 +1,4 @@
-/** Who may do what with a stage. Its id is no secret, and allows nothing. */
+/** Access rules for stages. A stage id is not a secret, and grants no permission. */
 
 import { err, type Result } from '../../base/result.ts'
 import { shellWord } from '../../base/shell-word.ts'
@@ -8,9 +8,13 @@ import { findWritable } from '../policy/access/writable.ts'
 import type { HostedRepository, Repositories } from '../repositories/repository.ts'
 import type { StageRecord } from '../repositories/stage-store.ts'
 
-/** Whether the principal may fill, publish and drop it. Each file needs its own right as well. */
+/**
+ * Reports whether the principal may upload to, publish and drop the stage. Each file also requires
+ * its own permission.
+ */
 export function mayManage(principal: Principal, stage: StageRecord): boolean {
   const { name, nameReusedMs = -Infinity } = principal
+  // The name may have belonged to someone else when the stage was opened.
   if (stage.openedMs <= nameReusedMs) return principal.may('administer')
   return name === stage.openedBy || stage.with.includes(name) || principal.may('administer')
 }
@@ -37,7 +41,7 @@ export function findDestination(
   return err(refusal('policy', detail))
 }
 
-/** The principal with its rights on the destination as its rights on the stage. */
+/** Returns a principal whose permissions on the destination repository also apply to the stage. */
 export function inStage(principal: Principal, { name, destination }: HostedRepository): Principal {
   return {
     ...principal,
@@ -56,7 +60,7 @@ export function noSuchStage(id: string): Result<never, Refusal> {
   return err({ ...refusal('not-found', detail), summary: 'there is no such stage' })
 }
 
-/** Why a stage takes and serves no files, as a clause. */
+/** Returns a clause that explains why the stage neither accepts nor serves files. */
 export function notOpen({ id, state, outcome }: StageRecord): string {
   return state === 'publishing'
     ? `stage ${id} is being published`

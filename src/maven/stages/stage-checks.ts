@@ -1,4 +1,4 @@
-/** Everything that speaks against publishing a stage, all at once. */
+/** Runs all checks before a stage is published, and collects every error in one pass. */
 
 import type { StageChecks, StageFault } from '../../api-types/stages.ts'
 import { ok, type Result } from '../../base/result.ts'
@@ -61,7 +61,7 @@ export async function checkStage(
   const versions = joinParts(modules).flatMap(({ artifactDirectory, version }) =>
     version === undefined ? [] : { artifactDirectory, version },
   )
-  const [plans, needs, unknown, room] = await Promise.all([
+  const [plans, needs, unknownModules, quotaCheck] = await Promise.all([
     mapModules(modules, (module) => planModule(parts, request, module)),
     needsOfRelease(
       { stored: new StoredNeeds(parts).addStages([from]), repositories: parts.repositories },
@@ -74,25 +74,25 @@ export async function checkStage(
       },
     ),
     findUnknownModules(parts.store, from.name, versions),
-    // The files count against the quota already, but it may have been lowered since.
+    // The files already count against the quota, but the quota may have been lowered since.
     parts.admission.checkRoom(to, 0),
   ])
   if (!plans.ok) return plans
   if (!needs.ok) return needs
-  if (!unknown.ok) return unknown
-  if (!room.ok && room.error.kind !== 'quota') return room
+  if (!unknownModules.ok) return unknownModules
+  if (!quotaCheck.ok && quotaCheck.error.kind !== 'quota') return quotaCheck
   const advisories = await checkAdvisories(parts, { ...request, principal })
   if (!advisories.ok) return advisories
   const contents = await checkContents(parts, request, plans.value)
   if (!contents.ok) return contents
   const { levels, missing, snapshots, unread } = needs.value
   const faults = [
-    ...faultsIn('incomplete', contents.value.faults),
+    ...faultsOfKind('incomplete', contents.value.faults),
     ...plans.value.flatMap((plan) => faultsOf(plan, to.name)),
-    ...faultsIn('rule', room.ok ? [] : [room.error.detail]),
-    ...faultsIn('missing', missing),
-    ...faultsIn('snapshot', allowSnapshots ? [] : snapshots),
-    ...faultsIn('advisory', advisories.value.faults),
+    ...faultsOfKind('rule', quotaCheck.ok ? [] : [quotaCheck.error.detail]),
+    ...faultsOfKind('missing', missing),
+    ...faultsOfKind('snapshot', allowSnapshots ? [] : snapshots),
+    ...faultsOfKind('advisory', advisories.value.faults),
   ]
   return ok({
     modules: plans.value.map((plan) => {
@@ -100,7 +100,7 @@ export async function checkStage(
     }),
     faults: [...new Map(faults.map((fault) => [fault.detail, fault])).values()],
     warnings: [
-      ...unknown.value.map(
+      ...unknownModules.value.map(
         (parent) =>
           `${moduleName(parent)} declares modules that may be missing from the stage: ${parent.modules.join(', ')}.`,
       ),
@@ -112,19 +112,19 @@ export async function checkStage(
   })
 }
 
-/** Finds what the destination would accept, but what breaks the builds of consumers. */
+/** Finds problems that the destination would accept, but that break the builds of consumers. */
 async function checkContents(
   parts: CheckParts,
   { from, principal, modules }: CheckRequest,
   plans: readonly ModulePlan[],
 ): Promise<Result<Findings, Refusal>> {
-  const whole = joinParts(modules)
-  const artifacts = whole.flatMap(({ version, artifactDirectory }) =>
+  const wholeVersions = joinParts(modules)
+  const artifacts = wholeVersions.flatMap(({ version, artifactDirectory }) =>
     version === undefined ? [] : artifactDirectory,
   )
   const unlisted = new Set(plans.filter(({ incomplete }) => incomplete).map(moduleName))
   const [versions, hidden] = await Promise.all([
-    mapModules(whole, (module) => {
+    mapModules(wholeVersions, (module) => {
       const isUnlisted = unlisted.has(moduleName(module))
       return checkVersion(parts.store, from.name, { ...module, isUnlisted })
     }),
@@ -139,24 +139,27 @@ async function checkContents(
   })
 }
 
-/** Any file of a version counts as the version, so of two stages only one can win. */
+/**
+ * Returns the errors of one module. Any existing file of the version counts as a conflict, so only
+ * one of two competing stages can be published.
+ */
 function faultsOf(plan: ModulePlan, destination: string): readonly StageFault[] {
   const { version, presence, refusals, clashes } = plan
   const name = moduleName(plan)
-  const remove = `aether delete ${shellWord(name)} --modules --repository ${shellWord(destination)}`
-  const exists = `'${destination}' already has ${name}. Release a new version. If nobody uses the existing version, an administrator can delete it: ${remove}`
+  const deleteCommand = `aether delete ${shellWord(name)} --modules --repository ${shellWord(destination)}`
+  const existsMessage = `'${destination}' already has ${name}. Release a new version. If nobody uses the existing version, an administrator can delete it: ${deleteCommand}`
   const isTaken = version !== undefined && presence !== 'absent'
   return [
-    ...faultsIn(
+    ...faultsOfKind(
       'rule',
       refusals.map(({ needed, detail }) =>
         needed === undefined ? detail : `It needs permission to ${describePermission(needed)}.`,
       ),
     ),
-    ...faultsIn('exists', isTaken ? [exists] : clashes.map(({ detail }) => detail)),
+    ...faultsOfKind('exists', isTaken ? [existsMessage] : clashes.map(({ detail }) => detail)),
   ]
 }
 
-function faultsIn(kind: StageFault['kind'], details: readonly string[]): readonly StageFault[] {
+function faultsOfKind(kind: StageFault['kind'], details: readonly string[]): readonly StageFault[] {
   return details.map((detail) => ({ kind, detail }))
 }

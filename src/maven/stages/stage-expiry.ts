@@ -17,17 +17,23 @@ export type ExpiryParts = CompletionParts &
 
 const DAY_MS = 24 * 60 * 60_000
 
-/** Long enough for a release candidate to be tested by hand. */
+/** Lifetime of an open stage: long enough to test a release candidate by hand. */
 const OPEN_DAYS = 14
 
-/** So long a client can learn what became of a stage. No upload that has begun lasts longer. */
-const REMEMBERED_MS = DAY_MS
+/**
+ * Time for which a finished stage is kept, so that clients can query its outcome. No upload in
+ * progress lasts longer.
+ */
+const RETENTION_MS = DAY_MS
 
 export function expiresMs({ openedMs }: StageRecord): number {
   return openedMs + OPEN_DAYS * DAY_MS
 }
 
-/** Drops forgotten stages, and deletes what ended ones have left. Two nodes at once are harmless. */
+/**
+ * Drops abandoned stages, and deletes the files of finished stages. Two nodes can safely run it
+ * concurrently.
+ */
 export class StageExpiry {
   readonly #parts: ExpiryParts
 
@@ -43,15 +49,17 @@ export class StageExpiry {
     if (!stages.ok) return stages
     for (const stage of stages.value.filter((each) => !isUnderWay(each))) {
       if (signal.aborted) break
-      const isOld = this.#parts.store.reachedMs() - (stage.endedMs ?? 0) >= REMEMBERED_MS
-      const done = isOld ? await this.#forget(stage) : await this.empty(stage)
+      const isOld = this.#parts.store.reachedMs() - (stage.endedMs ?? 0) >= RETENTION_MS
+      const done = isOld ? await this.#deleteStage(stage) : await this.empty(stage)
       if (!done.ok) return done
     }
-    // An older `artifact-repo` may run again once no stage is under way.
+    // Update the minimum version: an older `artifact-repo` may run once no stage is in progress.
     return guard.change(undefined, async () => ok(undefined))
   }
 
-  /** The stages as they are after those that have expired or come from a backup were dropped. */
+  /**
+   * Drops open stages that have expired or were restored from a backup. Returns the updated stages.
+   */
   async dropOutdated(
     stages: readonly StageRecord[],
   ): Promise<Result<readonly StageRecord[], Refusal>> {
@@ -61,27 +69,30 @@ export class StageExpiry {
     const current: StageRecord[] = []
     for (const stage of stages) {
       const isRestored = stage.restoreState !== restoreState.value
-      if (stage.state !== 'open' || !(isRestored || store.reachedMs() >= expiresMs(stage))) {
+      const isOutdated =
+        stage.state === 'open' && (isRestored || store.reachedMs() >= expiresMs(stage))
+      if (!isOutdated) {
         current.push(stage)
         continue
       }
       const outcome = isRestored
         ? 'it was restored from a backup and may be incomplete'
         : `it was not published within ${OPEN_DAYS} days`
-      let isByUs = false
+      let isDroppedHere = false
       const dropped = await stageStore.update(stage.id, ({ state }) => {
-        isByUs = state === 'open'
-        return isByUs ? { state: 'dropped', endedMs: store.nowMs(), outcome } : undefined
+        isDroppedHere = state === 'open'
+        return isDroppedHere ? { state: 'dropped', endedMs: store.nowMs(), outcome } : undefined
       })
       if (!dropped.ok) return dropped
       const subject = stageName(stage.id)
-      if (isByUs) audit.enqueue({ by: SERVER, action: 'drop-stage', subject, detail: outcome })
+      if (isDroppedHere)
+        audit.enqueue({ by: SERVER, action: 'drop-stage', subject, detail: outcome })
       if (dropped.value !== undefined) current.push(dropped.value)
     }
     return ok(current)
   }
 
-  /** Deletes the files of a stage that has ended. */
+  /** Deletes the files of a published or dropped stage. */
   async empty(stage: StageRecord): Promise<Result<unknown, Refusal>> {
     if (stage.isEmptied) return ok(undefined)
     const deleted = await this.#deleteFiles(stage)
@@ -90,13 +101,17 @@ export class StageExpiry {
       : deleted
   }
 
-  async #forget(stage: StageRecord): Promise<Result<unknown, Refusal>> {
+  async #deleteStage(stage: StageRecord): Promise<Result<unknown, Refusal>> {
     const files = await this.#deleteFiles(stage)
-    const directories = files.ok ? await deleteDirectories(this.#parts, stageName(stage.id)) : files
+    if (!files.ok) return files
+    const directories = await deleteDirectories(this.#parts, stageName(stage.id))
     return directories.ok ? this.#parts.stageStore.remove(stage.id) : directories
   }
 
-  /** The bytes of a published stage go on counting against the quota, as those of its copies. */
+  /**
+   * Deletes the stage's files. A published stage releases no quota, because its bytes now count as
+   * the copies in the destination.
+   */
   #deleteFiles({ id, repository, state }: StageRecord): Promise<Result<void, Refusal>> {
     const { quota, ...unlimited } = this.#parts.repositories.hostedOrRemoved(repository)
     const destination = state === 'published' || !quota ? unlimited : { ...unlimited, quota }

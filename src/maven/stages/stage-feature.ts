@@ -1,4 +1,7 @@
-/** The admin methods behind `aether stage`, and the jobs that finish what requests have left. */
+/**
+ * The admin methods behind `aether stage`, and the jobs that expire stages and finish interrupted
+ * publications.
+ */
 import {
   dropStage,
   listOutsideReleases,
@@ -16,12 +19,12 @@ import { isUnderWay } from '../repositories/stage-store.ts'
 import { StageExpiry } from './stage-expiry.ts'
 import { Stages, type StagesParts } from './stages.ts'
 
-/** A run without a publication is one read. */
+/** Interval of the recovery job. A run costs one read if there is no publication. */
 const RECOVERY_INTERVAL_MS = 5_000
 
 const EXPIRY_INTERVAL_MS = 10 * 60_000
 
-/** The jobs run until the owner of `jobs` closes it. */
+/** Creates the stage feature. Its jobs run until the owner of `jobs` closes them. */
 export function stageFeature(parts: Omit<StagesParts, 'onEnded'> & { readonly jobs: Jobs }) {
   const { jobs } = parts
   const expiry: Job = jobs.add({

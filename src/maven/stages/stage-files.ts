@@ -18,7 +18,10 @@ export type StageFileParts = {
   readonly removal: Removal
 }
 
-/** Their records are in memory together, some 100 MB. The largest known builds have 30,000. */
+/**
+ * Maximum number of files in a stage. All their records are held in memory, about 100 MB. The
+ * largest known builds have 30,000 files.
+ */
 const FILES_MAX = 100_000
 
 export async function* modulesIn(
@@ -51,7 +54,9 @@ export async function readModules(
   return ok(modules)
 }
 
-/** Equal for two readings of a stage unless a file has come, changed or been hidden. */
+/**
+ * Returns a fingerprint of the stage that changes when a file is added, replaced or quarantined.
+ */
 export function fingerprintOf(store: ArtifactStore, modules: readonly SourceModule[]): string {
   const lines = modules.flatMap(({ files }) =>
     files.map((entry) => {
@@ -62,7 +67,9 @@ export function fingerprintOf(store: ArtifactStore, modules: readonly SourceModu
   return lines.join('\n')
 }
 
-/** Deletes all files for good. The directories stay, so that a late upload can be found. */
+/**
+ * Permanently deletes all files. Directories are kept, so that a late upload can still be found.
+ */
 export function deleteFiles(
   { store, tree, removal }: StageFileParts,
   repository: HostedRepository,
@@ -82,7 +89,10 @@ export function deleteFiles(
   })
 }
 
-/** The deepest go first, so that an interrupted run finds the rest. */
+/**
+ * Deletes the stage's directories, deepest first, so that the rest can be found after an
+ * interruption.
+ */
 export async function deleteDirectories(
   { store, tree }: StageFileParts,
   name: string,
@@ -107,9 +117,10 @@ async function deleteAll(
 ): Promise<Result<void, Refusal>> {
   for await (const page of pagesIn(store[space], partitionKey, prefix)) {
     if (!page.ok) return page
-    const left = page.value.map(({ sortKey }): MapOperation => ({ kind: 'delete', sortKey }))
-    while (left.length > 0) {
-      const written = await store.write(store[space], partitionKey, left.splice(0, OPERATIONS_MAX))
+    const deletes = page.value.map(({ sortKey }): MapOperation => ({ kind: 'delete', sortKey }))
+    while (deletes.length > 0) {
+      const batch = deletes.splice(0, OPERATIONS_MAX)
+      const written = await store.write(store[space], partitionKey, batch)
       if (!written.ok) return err(storeRefusal(written.error))
     }
   }

@@ -42,22 +42,25 @@ export type StagesParts = PublisherParts &
   CheckParts &
   ExpiryParts & {
     readonly context: Pick<InlineContext, 'cluster'>
-    /** Has `StageExpiry` run soon. */
+    /** Schedules a run of `StageExpiry`. */
     readonly onEnded: () => void
   }
 
 type Call = Pick<AdminCall, 'principal' | 'from' | 'progress' | 'audit'>
-type Answer<T> = Promise<Result<T, AdminRefusal>>
+type StageResult<T> = Promise<Result<T, AdminRefusal>>
 
-/** Far more than builds run at once. A job that opens stages and never ends them stops here. */
-const UNDER_WAY_MAX = 1_000
+/**
+ * Maximum number of unfinished stages. It is far above the number of concurrent builds, and stops a
+ * job that opens stages without finishing them.
+ */
+const UNFINISHED_STAGES_MAX = 1_000
 
 const OLDER_NODES = refusal(
   'policy',
   'Stages require Aether 0.5.0 or later on all nodes. Some nodes are down or run an older version. See aether cluster status.',
 )
 
-/** The command line then falls back to a plain stage. */
+/** Response when stage runs are unsupported. The command line then falls back to a plain stage. */
 const RUNS_UNSUPPORTED = {
   status: 501,
   title: 'Not supported yet',
@@ -72,7 +75,10 @@ const CONTENDED = err(
   ),
 )
 
-/** Each is a whole check, which an upload or another publication has outdated. */
+/**
+ * Maximum attempts to publish. A concurrent upload or publication causes a retry, which repeats all
+ * checks.
+ */
 const ATTEMPTS_MAX = 8
 
 /** Opens, shows, publishes and drops stages. */
@@ -85,31 +91,37 @@ export class Stages {
     this.#expiry = new StageExpiry(parts)
   }
 
-  async open(repository: string, named: readonly string[], call: Call): Answer<Stage> {
+  async open(repository: string, sharedWith: readonly string[], call: Call): StageResult<Stage> {
     const destination = this.#findStageable(repository, call.principal)
-    return destination.ok ? this.#add({ repository: destination.value }, named, call) : destination
+    return destination.ok
+      ? this.#add({ repository: destination.value }, sharedWith, call)
+      : destination
   }
 
-  /** Opens a stage for a marked build. Without `repository`, its first upload chooses one. */
+  /**
+   * Opens a stage for a build that marks its uploads (`aether stage run`). Without `repository`,
+   * the first upload chooses the destination.
+   */
   async openRun(
     repository: string | undefined,
-    named: readonly string[],
+    sharedWith: readonly string[],
     call: Call,
-  ): Answer<StageRun> {
+  ): StageResult<StageRun> {
     const { repositories, context } = this.#parts
     const destinations = repositories
       .names()
       .filter((name) => this.#findStageable(name, call.principal).ok)
     const isUnbound = repository === undefined
     const found = this.#findStageable(repository ?? DEFAULT_DESTINATION, call.principal)
-    if (!found.ok && (!isUnbound || destinations.length === 0)) return found
+    const canChooseLater = isUnbound && destinations.length > 0
+    if (!found.ok && !canChooseLater) return found
     if ((await context.cluster?.supports('stage-runs')) !== true) return err(RUNS_UNSUPPORTED)
     const name = found.ok ? found.value : DEFAULT_DESTINATION
-    const added = await this.#add({ repository: name, isRun: true, isUnbound }, named, call)
+    const added = await this.#add({ repository: name, isRun: true, isUnbound }, sharedWith, call)
     return added.ok ? ok({ ...added.value, destinations }) : added
   }
 
-  async outsideReleases(id: string, principal: Principal): Answer<OutsideReleases> {
+  async outsideReleases(id: string, principal: Principal): StageResult<OutsideReleases> {
     const found = await this.#find(id, principal)
     return found.ok ? findOutsideReleases(this.#parts.audit, found.value.stage, principal) : found
   }
@@ -127,16 +139,20 @@ export class Stages {
 
   async #add(
     destination: Pick<StageRecord, 'repository' | 'isRun' | 'isUnbound'>,
-    named: readonly string[],
+    sharedWith: readonly string[],
     call: Call,
-  ): Answer<Stage> {
+  ): StageResult<Stage> {
     const { store, stageStore, guard, context } = this.#parts
     if ((await context.cluster?.supports('stages')) !== true) return err(OLDER_NODES)
     const all = await stageStore.all()
     if (!all.ok) return all
-    if (all.value.filter(isUnderWay).length >= UNDER_WAY_MAX) {
+    if (all.value.filter(isUnderWay).length >= UNFINISHED_STAGES_MAX) {
       const next = 'Drop any abandoned stages. To list them: aether stage list'
-      return err({ kind: 'policy', detail: `${UNDER_WAY_MAX} stages are open already.`, next })
+      return err({
+        kind: 'policy',
+        detail: `${UNFINISHED_STAGES_MAX} stages are open already.`,
+        next,
+      })
     }
     const restoreState = await new Completion(this.#parts).restoreState()
     if (!restoreState.ok) return restoreState
@@ -145,24 +161,30 @@ export class Stages {
       ...destination,
       state: 'open',
       openedBy: call.principal.name,
-      // Grants call a token `token:ci`, and a principal calls it `ci`.
-      with: [...new Set(named.map((each) => each.replace(/^token:/, '')))],
+      // Grants refer to a token as `token:ci`, but its principal is named `ci`.
+      with: [...new Set(sharedWith.map((each) => each.replace(/^token:/, '')))],
       openedMs: store.nowMs(),
       restoreState: restoreState.value,
     }
     const version = stage.isRun ? WITH_STAGE_RUNS : WITH_STAGES
     const added = await guard.change(version, () => stageStore.add(stage))
-    if (!added.ok)
-      return stage.isRun && added.error.kind === 'policy' ? err(RUNS_UNSUPPORTED) : added
+    if (!added.ok) {
+      const isUnsupportedRun = stage.isRun && added.error.kind === 'policy'
+      return isUnsupportedRun ? err(RUNS_UNSUPPORTED) : added
+    }
     const detail = `for ${stage.isUnbound ? 'the repository that the build deploys to' : stage.repository}`
     await call.audit(stageName(stage.id), { detail })
     return ok(viewOf(stage))
   }
 
-  async list(principal: Principal, isWanted: (stage: StageRecord) => boolean): Answer<Stage[]> {
+  async list(
+    principal: Principal,
+    isWanted: (stage: StageRecord) => boolean,
+  ): StageResult<Stage[]> {
     const all = await this.#parts.stageStore.all()
-    const own = all.ok ? all.value.filter((stage) => mayManage(principal, stage)) : []
-    const current = all.ok ? await this.#current(own) : all
+    if (!all.ok) return all
+    const own = all.value.filter((stage) => mayManage(principal, stage))
+    const current = await this.#refresh(own)
     if (!current.ok) return current
     const wanted = current.value.filter(isWanted).sort((a, b) => b.openedMs - a.openedMs)
     const views = await mapModules(wanted, async (stage) => {
@@ -173,31 +195,31 @@ export class Stages {
     return views.ok ? ok([...views.value]) : views
   }
 
-  async show(id: string, checks: StageChecks, call: Call): Answer<ShownStage> {
+  async show(id: string, checks: StageChecks, call: Call): StageResult<ShownStage> {
     const found = await this.#find(id, call.principal)
     if (!found.ok) return found
     const { stage } = found.value
-    if (stage.state !== 'open') return ok({ ...endedViewOf(stage), faults: [] })
-    // The caller may have no permission for the default destination.
-    if (stage.isUnbound) return ok({ ...endedViewOf(stage), faults: [EMPTY] })
+    if (stage.state !== 'open') return ok({ ...summaryViewOf(stage), faults: [] })
+    // Skip the checks, because the caller may have no permission for the default destination.
+    if (stage.isUnbound) return ok({ ...summaryViewOf(stage), faults: [EMPTY] })
     const checked = await this.#check(stage, checks, call)
     if (!checked.ok) return checked
     return ok({ ...contentsOf(stage, checked.value), faults: checked.value.faults })
   }
 
-  publish(id: string, checks: StageChecks, call: Call): Answer<PublishedStage> {
+  publish(id: string, checks: StageChecks, call: Call): StageResult<PublishedStage> {
     const attempt = async () => {
       const found = await this.#findSettled(id, call.principal)
       if (!found.ok) return found
       const { stage } = found.value
-      if (stage.state === 'published') return ok(endedViewOf(stage))
+      if (stage.state === 'published') return ok(summaryViewOf(stage))
       if (stage.state !== 'open') return err(refusal('policy', `The ${notOpen(stage)}.`))
       return this.#publish(found.value, checks, call)
     }
     return retryOnConflict(CONTENDED, attempt, ATTEMPTS_MAX)
   }
 
-  drop(id: string, call: Call): Answer<Stage> {
+  drop(id: string, call: Call): StageResult<Stage> {
     const { stageStore, store, onEnded } = this.#parts
     return retryOnConflict(CONTENDED, async () => {
       const found = await this.#findSettled(id, call.principal)
@@ -206,12 +228,13 @@ export class Stages {
       const dropped = await stageStore.update(id, ({ state }) =>
         state === 'open' ? { state: 'dropped', endedMs: store.nowMs(), outcome } : undefined,
       )
-      if (!dropped.ok || dropped.value === undefined) return dropped.ok ? noSuchStage(id) : dropped
+      if (!dropped.ok) return dropped
+      if (dropped.value === undefined) return noSuchStage(id)
       const stage = dropped.value
       if (stage.state === 'publishing') return 'conflict'
       if (stage.state === 'published') return err(cannotDrop(stage))
       if (found.value.stage.state === 'open') await call.audit(stageName(id))
-      // The next build may need the room at once.
+      // Delete the files before responding, because the next build may need the quota immediately.
       const emptied = await this.#expiry.empty(stage)
       onEnded()
       return emptied.ok ? ok(viewOf(stage)) : emptied
@@ -224,9 +247,9 @@ export class Stages {
     if (!checked.ok) return checked
     const { modules, faults, sources, actor } = checked.value
     if (faults.length > 0) {
-      // Another request may have published this very stage meanwhile.
-      const now = await stageStore.read(stage.id)
-      if (now.ok && now.value?.stage.state !== 'open') return 'conflict'
+      // The errors may mean that another request has published this stage in the meantime.
+      const reread = await stageStore.read(stage.id)
+      if (reread.ok && reread.value?.stage.state !== 'open') return 'conflict'
       return err(faultsProblem(stage, faults, checks))
     }
     const contents = contentsOf(stage, checked.value)
@@ -243,15 +266,16 @@ export class Stages {
           version,
         ),
       ],
-      // An upload that ends from now on is refused. One that has ended before must be in the plan.
+      // Uploads that finish from here on are rejected. Every earlier upload must be in the plan.
       confirm: async () => {
-        const now = await readModules(this.#parts, stageName(stage.id))
-        return now.ok ? ok(fingerprintOf(store, now.value) === fingerprintOf(store, sources)) : now
+        const reread = await readModules(this.#parts, stageName(stage.id))
+        if (!reread.ok) return reread
+        return ok(fingerprintOf(store, reread.value) === fingerprintOf(store, sources))
       },
       onProgress: call.progress,
     })
-    if (!published.ok || published.value === 'conflict')
-      return published.ok ? 'conflict' : published
+    if (!published.ok) return published
+    if (published.value === 'conflict') return 'conflict'
     onEnded()
     const detail = `${showCount(modules.length, 'module')} in ${stage.repository}`
     await call.audit(stageName(stage.id), { detail })
@@ -282,24 +306,28 @@ export class Stages {
 
   async #find(id: string, principal: Principal): Promise<Result<StoredStage, Refusal>> {
     const found = await this.#parts.stageStore.read(id)
-    if (!found.ok || found.value === undefined) return found.ok ? noSuchStage(id) : found
+    if (!found.ok) return found
+    if (found.value === undefined) return noSuchStage(id)
     const { stage, version } = found.value
     if (!mayManage(principal, stage)) return err(notNamed(principal, stage))
-    const current = await this.#current([stage])
+    const current = await this.#refresh([stage])
     return current.ok ? ok({ stage: current.value[0] ?? stage, version }) : current
   }
 
-  async #current(stages: readonly StageRecord[]) {
+  /** Drops outdated stages, and schedules the deletion of files that finished stages still hold. */
+  async #refresh(stages: readonly StageRecord[]) {
     const current = await this.#expiry.dropOutdated(stages)
-    if (current.ok && current.value.some((stage) => !isUnderWay(stage) && !stage.isEmptied))
-      this.#parts.onEnded()
+    if (!current.ok) return current
+    const hasLeftovers = current.value.some((stage) => !isUnderWay(stage) && !stage.isEmptied)
+    if (hasLeftovers) this.#parts.onEnded()
     return current
   }
 
-  /** As `#find`, after the latest publication of the stage has ended. */
+  /** Finds the stage like `#find`, but first waits for its latest publication to finish. */
   async #findSettled(id: string, principal: Principal): Promise<Result<StoredStage, Refusal>> {
     const publisher = new Publisher(this.#parts)
-    for (let awaited: string | undefined; ; ) {
+    let awaited: string | undefined
+    for (;;) {
       const found = await this.#find(id, principal)
       const latest = found.ok ? found.value.stage.publication?.id : undefined
       if (latest === undefined || latest === awaited) return found
@@ -326,12 +354,16 @@ function viewOf(stage: StageRecord, artifact = stage.publication?.artifact): Sta
   }
 }
 
-function endedViewOf(stage: StageRecord): PublishedStage {
-  const { files, bytes } = (stage.state !== 'dropped' && stage.publication) || NOTHING
+function summaryViewOf(stage: StageRecord): PublishedStage {
+  const publication = stage.state === 'dropped' ? undefined : stage.publication
+  const { files, bytes } = publication ?? NOTHING
   return { ...viewOf(stage), files, bytes, artifacts: [], warnings: [] }
 }
 
-/** Needed modules come first, so the first one is mostly the build's parent. */
+/**
+ * Returns the stage with its modules. Dependencies are listed first, so the first module is usually
+ * the build's parent POM.
+ */
 function contentsOf(stage: StageRecord, { modules, warnings }: CheckedStage): PublishedStage {
   const artifacts = modules
     .toSorted((a, b) => (a.level || Infinity) - (b.level || Infinity) || 0)

@@ -26,7 +26,7 @@ export type StagedUpload = {
   readonly stage: StageRecord
   readonly principal: Principal
   readonly layout: LayoutPath
-  /** The repository that the build has addressed; undefined for the stage's own URL. */
+  /** Repository to which the build sent the upload. Undefined if it used the stage's own URL. */
   readonly addressed: HostedRepository | undefined
 }
 
@@ -41,7 +41,10 @@ export class UploadRouter {
     this.#parts = parts
   }
 
-  /** Returns the stage's private repository, or the addressed repository for what is no release. */
+  /**
+   * Returns the stage's private repository, or the addressed repository if the file is not part of
+   * a release.
+   */
   async route(upload: StagedUpload): Promise<Result<HostedRepository, Refusal>> {
     const { stage, principal, addressed } = upload
     if (addressed === undefined) {
@@ -54,8 +57,8 @@ export class UploadRouter {
   }
 
   /**
-   * Rejects a stored upload unless the stage is still open. Publishing closes the stage before it
-   * last reads the files, so it has every confirmed file.
+   * Rejects a stored upload unless the stage is still open. Publishing closes the stage before its
+   * final read of the files, so it includes every confirmed file.
    */
   async confirm(id: string): Promise<Refusal | undefined> {
     const stage = await this.find(id)
@@ -77,9 +80,9 @@ export class UploadRouter {
     if (isSnapshot(versionOfFile(file)?.version ?? '')) return ok(false)
     if (withCoordinates(file) !== undefined) return ok(true)
     const isDestination = addressed.name === stage.repository
-    // A file without coordinates may go to another repository, as a project's site does.
+    // A file without coordinates, such as a project site, may go to another repository.
     if (file.kind !== 'metadata') return ok(isDestination || stage.isUnbound === true)
-    // Metadata follows its files, which may have been SNAPSHOTs.
+    // Metadata is staged only if its files were. They may have been SNAPSHOTs.
     return isDestination ? this.#parts.tree.has(stageName(stage.id), file.directory) : ok(false)
   }
 

@@ -11,19 +11,22 @@ import { contentOf, fileOfKind, type VersionFile } from '../read/stored-versions
 import { isQuarantined } from '../store/record.ts'
 import type { ArtifactStore } from '../store/store.ts'
 
-/** Each list has sentences. */
+/** Errors and warnings of a check, as complete sentences. */
 export type Findings = { readonly faults: readonly string[]; readonly warnings: readonly string[] }
 
-/** `isFatal`: no build publishes a version like this on purpose. */
+/** A missing or damaged part of a version. `isFatal` means that no build does this on purpose. */
 type Gap = { readonly clause: string; readonly isFatal: boolean }
 
-const READ = ['parent', 'version', 'packaging', 'properties', 'distributionManagement']
+const POM_ELEMENTS = ['parent', 'version', 'packaging', 'properties', 'distributionManagement']
 
 const JAR_PACKAGINGS = ['jar', 'bundle', 'ejb', 'maven-plugin', 'maven-archetype']
 
-const FLATTEN = 'Add flatten-maven-plugin to the build, so that it deploys the real version.'
+const FLATTEN_ADVICE = 'Add flatten-maven-plugin to the build, so that it deploys the real version.'
 
-/** Checks a whole version. `isUnlisted`: neither its files nor uploaded metadata complete it. */
+/**
+ * Checks all files of a version. `isUnlisted` means that neither its files nor uploaded metadata
+ * mark it as complete.
+ */
 export async function checkVersion(
   store: ArtifactStore,
   stageName: string,
@@ -33,14 +36,15 @@ export async function checkVersion(
   const pomFile = fileOfKind(files, 'pom')
   const bytes = pomFile && (await readDescriptor(store, pomFile))
   if (bytes?.ok === false) return bytes
-  const options = { root: 'project', bytesMax: POM_BYTES_MAX, children: READ }
+  const options = { root: 'project', bytesMax: POM_BYTES_MAX, children: POM_ELEMENTS }
   const parsed = bytes?.value && parseXml(bytes.value, options)
   const pom = parsed?.ok ? parsed.value : undefined
   const name = moduleName(module)
   const faults = pom === undefined ? [] : unresolvedVersion(module, pom)
   const gap = damageIn(store, module) ?? gapOf(module, files, pom)
   if (gap === undefined) return ok({ faults, warnings: [] })
-  // Uploaded metadata says that the build has deployed all that it meant to.
+  // Uploaded metadata shows that the build deployed everything it meant to. A gap in such a version
+  // is only a warning, unless it is fatal.
   if (gap.isFatal || module.isUnlisted) {
     const fault = `${name} is not complete in '${stageName}': ${gap.clause}.`
     return ok({ faults: [...faults, fault], warnings: [] })
@@ -58,7 +62,7 @@ function gapOf(
   files: readonly VersionFile[],
   pom: XmlElement | undefined,
 ): Gap | undefined {
-  // Ivy's layout and loose files need no POM.
+  // Files in Ivy's layout and files outside any layout need no POM.
   if (files.length === 0) return undefined
   if (fileOfKind(files, 'pom') === undefined)
     return { clause: `its POM ${baseNameOf(module)}.pom is missing`, isFatal: false }
@@ -72,7 +76,8 @@ function gapOf(
   const hasVariants = kinds.some(
     ({ classifier }) => classifier && !/^(?:sources|javadoc)$/.test(classifier),
   )
-  const isFatal = pom !== undefined && /^[jwe]ar$/.test(extension) && !hasVariants
+  const isJavaArchive = /^[jwe]ar$/.test(extension)
+  const isFatal = pom !== undefined && isJavaArchive && !hasVariants
   return { clause: `its main file ${baseNameOf(module)}.${extension} is missing`, isFatal }
 }
 
@@ -80,26 +85,26 @@ function gapOf(
 function unresolvedVersion(module: SourceModule, pom: XmlElement): readonly string[] {
   const name = moduleName(module)
   const [parent] = childrenOf(pom, 'parent')
-  const ofParent = textOf(parent, 'version')
-  if (ofParent?.includes('${')) {
+  const parentVersion = textOf(parent, 'version')
+  if (parentVersion?.includes('${')) {
     return [
-      `${name} declares its parent's version as ${ofParent}, which consumers cannot resolve. ` +
-        `${FLATTEN}`,
+      `${name} declares its parent's version as ${parentVersion}, which consumers cannot resolve. ` +
+        `${FLATTEN_ADVICE}`,
     ]
   }
-  const written = textOf(pom, 'version')
-  if (!written?.includes('${')) return []
+  const declared = textOf(pom, 'version')
+  if (!declared?.includes('${')) return []
   const [properties] = childrenOf(pom, 'properties')
-  const resolved = written.replace(
+  const resolved = declared.replace(
     /\$\{([^}]+)\}/g,
     (whole, key: string) => childrenOf(properties, key)[0]?.text.trim() ?? whole,
   )
   const mayBeDefinedElsewhere =
-    resolved.includes('${') && (parent !== undefined || resolved !== written)
+    resolved.includes('${') && (parent !== undefined || resolved !== declared)
   if (resolved === module.version || mayBeDefinedElsewhere) return []
   return [
-    `The POM of ${name} declares the version ${written}. ` +
-      `Builds will not read that value as ${module.version}, which is the version being published. ${FLATTEN}`,
+    `The POM of ${name} declares the version ${declared}. ` +
+      `Builds will not read that value as ${module.version}, which is the version being published. ${FLATTEN_ADVICE}`,
   ]
 }
 

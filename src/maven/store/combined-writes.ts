@@ -6,43 +6,53 @@ import {
 } from '../../base/port.ts'
 import type { ArtifactStore } from './store.ts'
 
-type Outcome = ReturnType<ArtifactStore['write']>
+type WriteResult = ReturnType<ArtifactStore['write']>
 
-/** Writes that go out as one. */
+/** Writes that are sent as a single write. */
 type Group = {
   readonly operations: MapOperation[]
-  readonly written: Outcome
+  readonly written: WriteResult
   writes: number
   sizeBytes: number
 }
 
 /**
- * Makes one write of those that come together for one partition key, such as the files of an
- * artifact in an import. After a conflict each is tried alone, so each has its own outcome.
+ * Merges concurrent writes to one partition key into a single write, such as the files of an
+ * artifact during an import. After a conflict each write is retried separately, so that it gets its
+ * own result.
  */
 export class CombinedWrites {
   readonly #store: ArtifactStore
   readonly #gather: () => Promise<void>
-  /** By partition key. */
+  /** Groups that still accept writes, by partition key. */
   readonly #open = new Map<string, Group>()
 
-  /** `gather` resolves when the writes that belong with a first one have had time to come. */
+  /**
+   * `gather` is called for the first write of a group, and resolves once related writes have had
+   * time to arrive.
+   */
   constructor(store: ArtifactStore, gather: () => Promise<void>) {
     this.#store = store
     this.#gather = gather
   }
 
-  /** As `ArtifactStore.write`. All calls name the same space. */
-  async write(space: MapSpace, partitionKey: string, operations: readonly MapOperation[]): Outcome {
+  /** Writes like `ArtifactStore.write`. All calls must use the same `space`. */
+  async write(
+    space: MapSpace,
+    partitionKey: string,
+    operations: readonly MapOperation[],
+  ): WriteResult {
     const open = this.#open.get(partitionKey)
-    const added = operations.filter((each) => !open?.operations.some((it) => isSameCheck(it, each)))
-    const group = open && hasRoom(open, added) ? open : this.#begin(space, partitionKey)
+    const added = operations.filter(
+      (operation) => !open?.operations.some((queued) => isSameCheck(queued, operation)),
+    )
+    const group = open && canJoin(open, added) ? open : this.#begin(space, partitionKey)
     group.operations.push(...(group === open ? added : operations))
     group.writes += 1
     group.sizeBytes += sizeOf(operations)
     const written = await group.written
-    const isShared = !written.ok && written.error.kind === 'conflict' && group.writes > 1
-    return isShared ? this.#store.write(space, partitionKey, operations) : written
+    const isSharedConflict = !written.ok && written.error.kind === 'conflict' && group.writes > 1
+    return isSharedConflict ? this.#store.write(space, partitionKey, operations) : written
   }
 
   #begin(space: MapSpace, partitionKey: string): Group {
@@ -56,15 +66,21 @@ export class CombinedWrites {
   }
 }
 
-/** All files of a version check that nobody has reserved it. */
+/**
+ * Reports whether both operations check that the same entry is absent. Such duplicates occur
+ * because every file of a version checks that the version is not reserved.
+ */
 function isSameCheck(a: MapOperation, b: MapOperation): boolean {
-  const isAbsence = ({ kind, condition }: MapOperation) =>
+  const checksAbsence = ({ kind, condition }: MapOperation) =>
     kind === 'check' && condition === 'absent'
-  return a.sortKey === b.sortKey && isAbsence(a) && isAbsence(b)
+  return a.sortKey === b.sortKey && checksAbsence(a) && checksAbsence(b)
 }
 
-/** Two writes of one entry stay apart, since the condition of the second must see the first. */
-function hasRoom(group: Group, added: readonly MapOperation[]): boolean {
+/**
+ * Reports whether the operations can join the group. Two writes to one entry are never merged,
+ * because the condition of the second write must see the result of the first.
+ */
+function canJoin(group: Group, added: readonly MapOperation[]): boolean {
   return (
     group.operations.length + added.length <= OPERATIONS_MAX &&
     group.sizeBytes + sizeOf(added) <= WRITE_BYTES_MAX &&
@@ -72,7 +88,7 @@ function hasRoom(group: Group, added: readonly MapOperation[]): boolean {
   )
 }
 
-/** A character of a key has three bytes at most. */
+/** Returns an upper bound of the size in bytes. A key character takes at most three bytes. */
 function sizeOf(operations: readonly MapOperation[]): number {
   return operations.reduce(
     (sum, each) => sum + 3 * each.sortKey.length + (each.kind === 'put' ? each.value.length : 0),

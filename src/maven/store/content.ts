@@ -8,14 +8,14 @@ import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
 import { ReadFailure } from './read-failure.ts'
 import type { Sums } from './record.ts'
 
-/** Where a file's bytes are: in memory, or in the blob store. */
+/** Location of a file's bytes: in memory, or in the blob store. */
 export type Source =
   | { readonly kind: 'inline'; readonly bytes: Uint8Array }
   | { readonly kind: 'blob'; readonly digest: Digest }
 
 /**
- * The checksums that clients upload and ask for, of bytes in memory. SHA-512 is computed when it is
- * first needed.
+ * Computes the checksums that clients upload and request. SHA-512 is left out, and computed when it
+ * is first needed.
  */
 export function sumsOf(bytes: Uint8Array): Sums {
   return {
@@ -25,7 +25,10 @@ export function sumsOf(bytes: Uint8Array): Sums {
   }
 }
 
-/** A checksum in hex: a known one, or computed from the bytes, which is as slow as reading them. */
+/**
+ * Returns a checksum in hex. If `sums` does not have it, it is computed by reading the whole
+ * content.
+ */
 export async function checksumOf(
   blobs: BlobStore,
   source: Source,
@@ -39,21 +42,24 @@ export async function checksumOf(
   return read.ok ? ok(sum.digest('hex')) : read
 }
 
-/** All bytes, or those of a range; read-only. Only for what is known to be small. */
+/**
+ * Reads the content, or a range of it, into memory. Use it only for small content, and do not
+ * modify the result.
+ */
 export async function bytesOf(
   blobs: BlobStore,
   source: Source,
   range?: ByteRange,
 ): Promise<Result<Uint8Array, Refusal>> {
-  if (source.kind === 'inline') return ok(partOf(source.bytes, range))
+  if (source.kind === 'inline') return ok(sliceRange(source.bytes, range))
   const pieces: Uint8Array[] = []
   const read = await eachPiece(blobs, source, (piece) => pieces.push(piece.slice()), range)
   return read.ok ? ok(concat(pieces)) : read
 }
 
 /**
- * A record without readable bytes is damage, never "not found": Maven would take the file from
- * elsewhere.
+ * Converts a blob read error into a `Refusal`. A record without readable bytes is reported as
+ * corrupt, never as "not found", which would make Maven take the file from elsewhere.
  */
 export function readRefusal(error: Missing | Corrupt | Unavailable): Refusal {
   switch (error.kind) {
@@ -67,8 +73,8 @@ export function readRefusal(error: Missing | Corrupt | Unavailable): Refusal {
 }
 
 /**
- * The pieces in order; each is valid only until the next one is asked for. Throws a refusal's
- * detail when damaged.
+ * Yields the content piece by piece. Each piece is valid only until the next piece is requested.
+ * Throws a `ReadFailure` if the content cannot be read.
  */
 export async function* pieces(
   blobs: BlobStore,
@@ -76,7 +82,7 @@ export async function* pieces(
   range?: ByteRange,
 ): AsyncGenerator<Uint8Array> {
   if (source.kind === 'inline') {
-    yield partOf(source.bytes, range)
+    yield sliceRange(source.bytes, range)
     return
   }
   const reader = await blobs.get(source.digest, range)
@@ -93,11 +99,11 @@ export async function* pieces(
   }
 }
 
-function partOf(bytes: Uint8Array, range: ByteRange | undefined): Uint8Array {
+function sliceRange(bytes: Uint8Array, range: ByteRange | undefined): Uint8Array {
   return range === undefined ? bytes : bytes.subarray(range.start, range.end)
 }
 
-/** Waits for each visit before it reads on. */
+/** Calls `visit` for each piece, and awaits it before reading the next piece. */
 export async function eachPiece(
   blobs: BlobStore,
   source: Source,

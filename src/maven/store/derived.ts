@@ -1,4 +1,4 @@
-/** Caches a value derived from an artifact's facts until these change. */
+/** Caches values that are derived from an artifact's facts, until the facts change. */
 export class Derived<Value> {
   readonly #values = new WeakMap<object, Map<string, Value>>()
 

@@ -10,23 +10,26 @@ import type { PartitionKey } from './partition-key.ts'
 import { bodyKey, decodeRecord, type FileRecord, isFileKey, isMarkKey } from './record.ts'
 import type { ArtifactStore, Entry, WriteError } from './store.ts'
 
-/** An entry as it was read, and its new sort key, which must be free. Undefined removes it. */
+/**
+ * An entry as it was read, and its new sort key, which must be unused. If `to` is undefined, the
+ * entry is deleted.
+ */
 export type Move = { readonly entry: Entry; readonly to: string | undefined }
 
-/** Files and their size. */
+/** A number of files and their total size. */
 export type Amount = { readonly files: number; readonly bytes: number }
 
 export const NOTHING: Amount = { files: 0, bytes: 0 }
 
 /**
- * A small file takes four operations: its record and its body are each deleted and put. Four more
- * are left for what goes with the write, such as its event.
+ * Maximum moves in one write. A small file takes four operations, because its record and its body
+ * are each deleted and put. Four more are left for additions to the write, such as its audit event.
  */
 export const MOVES_PER_WRITE = OPERATIONS_MAX / 4 - 1
 
 /**
- * One write that makes all moves, if no entry has changed. A blob reference moves with its record,
- * so a crash can neither lose nor duplicate it.
+ * Returns the operations of one write that performs all moves, provided that no entry has changed.
+ * A blob reference moves with its record, so a crash can neither lose nor duplicate it.
  */
 export async function moveOperations(
   store: ArtifactStore,
@@ -35,16 +38,17 @@ export async function moveOperations(
 ): Promise<Result<readonly MapOperation[], Refusal>> {
   const prepared = await Promise.all(moves.map((move) => operationsFor(store, partitionKey, move)))
   const operations: MapOperation[] = []
-  for (const some of prepared) {
-    if (!some.ok) return err(storeRefusal(some.error))
-    operations.push(...some.value)
+  for (const result of prepared) {
+    if (!result.ok) return err(storeRefusal(result.error))
+    operations.push(...result.value)
   }
   return ok(operations)
 }
 
-/** Releases the blobs of the records that the moves have removed. Call it after their write. */
+/** Releases the blobs of the records that the moves deleted. Call it after the write. */
 export async function releaseRemoved(store: ArtifactStore, moves: readonly Move[]): Promise<void> {
-  const removed = moves.flatMap(({ entry, to }) => (to === undefined && recordIn(entry)) || [])
+  const deletes = moves.filter(({ to }) => to === undefined)
+  const removed = deletes.flatMap(({ entry }) => recordIn(entry) ?? [])
   await Promise.all(removed.map((record) => store.release(record)))
 }
 
@@ -61,12 +65,12 @@ async function operationsFor(
   if (to === undefined) return ok(operations)
   const body = await store.artifacts.get(partitionKey, bodyKey(sortKey))
   if (!body.ok) return body
-  // Without a body the record has changed too, and its condition fails.
+  // If the body is missing, the record has changed too, so its condition fails the write.
   if (body.value) operations.push({ kind: 'put', sortKey: bodyKey(to), value: body.value.value })
   return ok(operations)
 }
 
-/** Undefined for a mark. */
+/** Decodes the entry's file record. Returns undefined for a version mark. */
 export function recordIn({ sortKey, value }: Entry): FileRecord | undefined {
   return isMarkKey(sortKey) ? undefined : decodeRecord(value)
 }
@@ -81,8 +85,9 @@ export function addAmounts(a: Amount, b: Amount): Amount {
 }
 
 /**
- * Splits a version into batches of `size`. The first has what builds find the version by: its
- * mark, POM and main file. It is removed first and added last, so that no build sees a part.
+ * Splits the entries of a version into batches of `size`. The first batch has the entries by which
+ * builds find the version: its mark, POM and main file. Callers remove that batch first and add it
+ * last, so that no build sees a partial version.
  */
 export function essentialsFirst<T>(
   values: readonly T[],
@@ -90,14 +95,15 @@ export function essentialsFirst<T>(
   size: number,
 ): (readonly T[])[] {
   const sorted = values
-    .map((value) => ({ value, rank: rankOf(keyOf(value)) }))
-    .sort((a, b) => a.rank - b.rank)
+    .map((value) => ({ value, precedence: precedenceOf(keyOf(value)) }))
+    .sort((a, b) => a.precedence - b.precedence)
     .map(({ value }) => value)
   const count = Math.ceil(sorted.length / size)
   return Array.from({ length: count }, (_, at) => sorted.slice(at * size, (at + 1) * size))
 }
 
-function rankOf(sortKey: string): number {
+/** Returns 0 for a mark, 1 for a POM or `.module` file, 2 for the main file, and 3 otherwise. */
+function precedenceOf(sortKey: string): number {
   if (!isFileKey(sortKey)) return 0
   const layout = parseLayout(sortKey)
   if (layout.kind !== 'artifact') return 3
@@ -110,7 +116,7 @@ export function describeAmount({ files, bytes }: Amount): string {
   return `${showCount(files, 'file')}, ${showBytes(bytes)}`
 }
 
-/** The keys that exist, with their values. */
+/** Reads the entries with the given sort keys, and skips keys that do not exist. */
 export async function readEntries(
   store: ArtifactStore,
   partitionKey: PartitionKey,

@@ -13,14 +13,17 @@ import {
 } from './record.ts'
 import type { Entry } from './store.ts'
 
-/** What an entry means: a file, a version that is complete or reserved, or nothing. */
+/**
+ * A decoded map entry. It describes a file, marks a version as complete or reserved, or does
+ * neither.
+ */
 export type FactEntry = {
   readonly sortKey: string
   readonly file?: FileFact | undefined
   readonly mark?: VersionMark
 }
 
-/** Interprets an entry below an artifact's directory. Without a value it was deleted. */
+/** Decodes an entry below an artifact's directory. An entry without a value was deleted. */
 export function factEntryOf(
   artifactDirectory: string,
   { sortKey, value }: { readonly sortKey: string; readonly value?: Uint8Array | undefined },
@@ -46,12 +49,12 @@ export function versionOfKey(artifactDirectory: string, sortKey: string): string
   return marked ? baseVersionOf(marked) : undefined
 }
 
-/** The facts of those records whose names have coordinates. */
+/** Returns the facts of the records whose file names have coordinates. */
 export function factsIn(records: readonly Entry[]): readonly FileFact[] {
   return records.flatMap(({ sortKey, value }) => factOf(sortKey, decodeRecord(value)) ?? [])
 }
 
-/** Undefined for a file whose name has no coordinates. */
+/** Returns the facts of a file, or undefined if its name has no coordinates. */
 export function factOf(path: string, record: FileRecord): FileFact | undefined {
   const layout = withCoordinates(parseLayout(path))
   if (layout === undefined) return undefined

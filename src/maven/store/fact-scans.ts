@@ -36,11 +36,11 @@ export async function scanVersion(
   const partitionKey = partitionKeyOfArtifact(artifact)
   const add = (entry: Pick<Entry, 'sortKey' | 'value'>) =>
     view.dependsOn(entry.sortKey) && view.apply(factEntryOf(artifactDirectory, entry))
-  const since = await store.artifacts.version(partitionKey)
-  if (!since.ok) return err(storeRefusal(since.error))
+  const partitionVersion = await store.artifacts.version(partitionKey)
+  if (!partitionVersion.ok) return err(storeRefusal(partitionVersion.error))
   if (isSnapshot(version)) {
-    const stem = completeKey(artifactDirectory, version.slice(0, -'SNAPSHOT'.length))
-    const marks = await store.scan(partitionKey, stem, add)
+    const markPrefix = completeKey(artifactDirectory, version.slice(0, -'SNAPSHOT'.length))
+    const marks = await store.scan(partitionKey, markPrefix, add)
     if (!marks.ok) return marks
   }
   const markKeys = isSnapshot(version) ? [] : [completeKey(artifactDirectory, version)]
@@ -50,7 +50,7 @@ export async function scanVersion(
     if (found.value !== undefined) add({ sortKey, value: found.value.value })
   }
   const files = await store.scan(partitionKey, `${artifactDirectory}/${version}/`, add)
-  return files.ok ? ok({ view, version: since.value }) : files
+  return files.ok ? ok({ view, version: partitionVersion.value }) : files
 }
 
 type ScannedVersions = {
@@ -70,14 +70,15 @@ export async function scanVersions(
   const first = await store.artifacts.scan(partitionKey, prefix)
   if (!first.ok) return err(storeRefusal(first.error))
   const { entries, next, version } = first.value
-  const marks =
-    next === undefined
-      ? ok(entries.filter(({ sortKey }) => !isFileKey(sortKey)))
-      : await scanMarks(store, artifact)
+  const isSinglePage = next === undefined
+  const marks = isSinglePage
+    ? ok(entries.filter(({ sortKey }) => !isFileKey(sortKey)))
+    : await scanMarks(store, artifact)
   if (!marks.ok) return marks
-  const summaries = new Summaries(artifactDirectory, marks.value)
-  if (next === undefined) for (const entry of entries) summaries.add(entry)
-  else {
+  const summaries = new SummaryBuilder(artifactDirectory, marks.value)
+  if (isSinglePage) {
+    for (const entry of entries) summaries.add(entry)
+  } else {
     const scanned = await store.scan(partitionKey, prefix, (entry) => summaries.add(entry))
     if (!scanned.ok) return scanned
   }
@@ -96,13 +97,16 @@ async function scanMarks(
   return reserved.ok ? ok([...complete.value.entries, ...reserved.value.entries]) : reserved
 }
 
-/** Takes an artifact's entries in the order of their keys, in which a version's files are adjacent. */
-class Summaries {
+/**
+ * Builds version summaries from an artifact's entries. Entries must be added in key order, so that
+ * the files of a version are adjacent.
+ */
+class SummaryBuilder {
   entries = 0
   readonly #artifactDirectory: string
   readonly #marks: ReadonlyMap<string | undefined, readonly Entry[]>
   readonly #versions = new Map<string, VersionSummary>()
-  #open: { readonly version: string; readonly view: RecentView } | undefined
+  #current: { readonly version: string; readonly view: RecentView } | undefined
 
   constructor(artifactDirectory: string, marks: readonly Entry[]) {
     this.#artifactDirectory = artifactDirectory
@@ -114,18 +118,18 @@ class Summaries {
     this.entries++
     const version = isFileKey(entry.sortKey) ? versionOfKey(directory, entry.sortKey) : undefined
     if (version === undefined) return
-    if (this.#open?.version !== version) {
+    if (this.#current?.version !== version) {
       this.finish()
       const view = new RecentView(directory, version)
       for (const mark of this.#marks.get(version) ?? []) view.apply(factEntryOf(directory, mark))
-      this.#open = { version, view }
+      this.#current = { version, view }
     }
-    this.#open.view.apply(factEntryOf(directory, entry))
+    this.#current.view.apply(factEntryOf(directory, entry))
   }
 
   finish(): VersionList {
-    if (this.#open !== undefined) {
-      const { version, view } = this.#open
+    if (this.#current !== undefined) {
+      const { version, view } = this.#current
       const { value } = view
       if (value.files.length > 0) this.#versions.set(version, summarizeVersion(version, value))
     }

@@ -12,25 +12,31 @@ import type { Refusal } from '../model/refusal.ts'
 import { type FactEntry, versionOfKey } from './fact-entry.ts'
 import type { View } from './view-cache.ts'
 
-/** An artifact's versions that have files, by name. */
+/** Summaries of an artifact's versions that have files, by version. */
 export type VersionList = ReadonlyMap<string, VersionSummary>
 
-/** An empty view takes memory too, so that requests for unknown artifacts cannot fill a cache. */
+/**
+ * Size of an empty view. It is not zero, so that requests for unknown artifacts cannot grow a cache
+ * without limit.
+ */
 const EMPTY_SIZE = 1
 
-/** A scan that finds nothing takes as long as reading this many entries. */
+/** Fixed cost of a scan. An empty scan takes as long as reading this many entries. */
 const SCAN_COST = 10
 
-/** Fewer files are not worth reducing. */
-const REDUCED_FILES_MIN = 64
+/** Number of files below which dropping old builds is not worthwhile. */
+const DROP_AT_FILES_MIN = 64
 
-/** A version's summary takes a quarter of the memory of a file's facts. */
+/** Size of a version summary, relative to the memory for the facts of one file. */
 const SUMMARY_SIZE = 0.25
 
-/** With more changed versions, one scan of the artifact is faster than a scan of each. */
+/**
+ * Maximum number of changed versions to track. Beyond it, one scan of the artifact is faster than
+ * one scan per version.
+ */
 const CHANGED_VERSIONS_MAX = 64
 
-/** All files and marks of an artifact, or of `only` one version. */
+/** All files and marks of an artifact, or of the version `only` if that is given. */
 export class FilesView implements View<RecentFacts> {
   protected readonly artifactDirectory: string
   protected readonly files = new Map<string, FileFact>()
@@ -83,12 +89,12 @@ export class FilesView implements View<RecentFacts> {
 }
 
 /**
- * The files and marks of one version, without the old builds of a SNAPSHOT. When it is filled from
- * a scan, the marks must come first.
+ * The files and marks of one version, without old SNAPSHOT builds. A scan that fills this view must
+ * apply the marks first.
  */
 export class RecentView extends FilesView {
   readonly #version: string
-  #reduceAt = REDUCED_FILES_MIN
+  #dropAtFiles = DROP_AT_FILES_MIN
 
   constructor(artifactDirectory: string, version: string) {
     super(artifactDirectory, version)
@@ -99,32 +105,35 @@ export class RecentView extends FilesView {
     const { omittedUpTo } = this
     if (omittedUpTo !== undefined && !this.#isAdditionAfter(omittedUpTo, change)) return false
     super.apply(change)
-    if (this.files.size >= this.#reduceAt) this.#reduce()
+    if (this.files.size >= this.#dropAtFiles) this.#dropOldBuilds()
     return true
   }
 
-  /** Any other change may bring an omitted build back into the metadata. */
+  /**
+   * Reports whether the change adds to a build that is newer than `timestamp`. Any other change may
+   * bring an omitted build back into the metadata.
+   */
   #isAdditionAfter(timestamp: string, { sortKey, file, mark }: FactEntry): boolean {
     const build = file?.fileVersion ?? mark?.version
-    const isHidden = file?.quarantined && this.files.get(sortKey)?.quarantined === false
-    return build !== undefined && !isHidden && isNamedAfter(build, timestamp)
+    const isNewlyQuarantined = file?.quarantined && this.files.get(sortKey)?.quarantined === false
+    return build !== undefined && !isNewlyQuarantined && isNamedAfter(build, timestamp)
   }
 
-  #reduce(): void {
+  #dropOldBuilds(): void {
     const reduced = withoutOldBuilds(this.value, this.#version)
     const kept = new Set([...reduced.files, ...reduced.marks])
     this.omittedFiles += this.files.size - reduced.files.length
     this.omittedUpTo = reduced.omittedUpTo
     for (const [sortKey, file] of this.files) if (!kept.has(file)) this.files.delete(sortKey)
     for (const [sortKey, mark] of this.marks) if (!kept.has(mark)) this.marks.delete(sortKey)
-    this.#reduceAt = Math.max(REDUCED_FILES_MIN, 2 * this.files.size)
+    this.#dropAtFiles = Math.max(DROP_AT_FILES_MIN, 2 * this.files.size)
     this.changed()
   }
 }
 
 type ReadVersion = (version: string) => Promise<Result<RecentFacts, Refusal>>
 
-/** A summary of each version. After a change it reads only the versions concerned. */
+/** A summary of each version. After a change, only the affected versions are read again. */
 export class VersionsView implements View<VersionList> {
   readonly #artifactDirectory: string
   readonly #readVersion: ReadVersion

@@ -10,7 +10,7 @@ import type { ArtifactKey } from './partition-key.ts'
 import type { ArtifactStore } from './store.ts'
 import { ViewCache } from './view-cache.ts'
 
-/** The sizes of the caches, in facts of some 700 bytes each. */
+/** Cache sizes, counted in facts of about 700 bytes each. */
 const ALL_FILES_MAX = 25_000
 const RECENT_FILES_MAX = 40_000
 const SUMMARIES_MAX = 25_000
@@ -18,8 +18,9 @@ const SUMMARIES_MAX = 25_000
 type Facts = Promise<Result<ArtifactFacts, Refusal>>
 
 /**
- * Reads the facts of artifacts. Use the narrowest method that suffices, since a SNAPSHOT version
- * may have thousands of builds. Cached results are the same object while nothing has changed.
+ * Reads the facts of artifacts: the data about files and versions from which metadata is derived.
+ * Use the narrowest method that suffices, because a SNAPSHOT version may have thousands of builds.
+ * A cached result is the same object until the artifact changes.
  */
 export class FactSource {
   readonly #store: ArtifactStore
@@ -63,12 +64,15 @@ export class FactSource {
     const scan = () =>
       scanVersion(this.#store, artifact, version, new FilesView(artifactDirectory, version))
     if (isSnapshot(version)) return this.#all.get(artifact, version, scan)
-    // A release has few files, and they are needed only while it is deployed or deleted.
+    // Releases are not cached: they have few files, which are needed only during a deploy or
+    // delete.
     const scanned = await scan()
     return scanned.ok ? scanned.value.view.complete() : scanned
   }
 
-  /** Returns the same without the old builds of a SNAPSHOT that `withoutOldBuilds` omits. */
+  /**
+   * Returns the files and marks of one version, without old SNAPSHOT builds (`withoutOldBuilds`).
+   */
   recent(
     repository: string,
     artifactDirectory: string,
@@ -81,7 +85,9 @@ export class FactSource {
     )
   }
 
-  /** Returns the facts of `recent` if they include `build`, and otherwise those of `ofVersion`. */
+  /**
+   * Returns the result of `recent` if it includes `build`, and otherwise the result of `ofVersion`.
+   */
   async including(key: ArtifactKey, version: string, build: string | undefined): Facts {
     const { repository, artifactDirectory } = key
     const recent = await this.recent(repository, artifactDirectory, version)
@@ -89,7 +95,10 @@ export class FactSource {
     return this.ofVersion(repository, artifactDirectory, version)
   }
 
-  /** Adds the files of other versions that decide how the names of a version's files are split. */
+  /**
+   * Adds files of other versions whose classifier and extension a client has stated. They determine
+   * how ambiguous file names in `facts` are split.
+   */
   async withStatedKinds(
     { repository, artifactDirectory }: ArtifactKey,
     facts: ArtifactFacts,

@@ -7,12 +7,12 @@ import type { StoredFile } from './store.ts'
  */
 export type FoundFile = {
   readonly kind: 'stored'
-  /** The member that has it. */
+  /** Repository that holds the file. For a group, this is the member. */
   readonly repository: string
   readonly place: RecordKey
   readonly stored: StoredFile
-  /** The file can no longer be replaced. */
+  /** Whether the file is immutable from now on. */
   readonly isFinal: boolean
-  /** The file was fetched from an upstream for this request. */
+  /** Set if the file was fetched from an upstream for this request. */
   readonly isFetched?: true
 }

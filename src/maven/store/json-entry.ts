@@ -9,7 +9,7 @@ const CONTENDED = err(
   refusal('unavailable', 'Too many requests are changing this repository. Try again.'),
 )
 
-/** One entry of the map that holds JSON, and that several nodes change. */
+/** A map entry that holds JSON, and that several nodes may update concurrently. */
 export class JsonEntry<T> {
   readonly #store: ArtifactStore
   readonly #space: MapSpace
@@ -30,8 +30,8 @@ export class JsonEntry<T> {
   }
 
   /**
-   * Writes what `change` makes of the value, unless that is undefined, and resolves with the value
-   * afterwards. `change` is called again when another write came first.
+   * Writes the result of `change`, unless it is undefined, and returns the entry's new value.
+   * `change` is called again after a write conflict.
    */
   update(change: (value: T | undefined) => T | undefined): Promise<Result<T | undefined, Refusal>> {
     const sortKey = this.#sortKey

@@ -1,14 +1,15 @@
 /**
- * Which repositories have releases of an artifact. It lets a group serve a file of a later member
- * without proving that the earlier ones lack it.
+ * Records which repositories have releases of an artifact. With it, a group can serve a file from a
+ * later member without first proving that the earlier members do not have it.
  *
  * 1. A repository is added before its first release of the artifact is written, and never removed.
- * 2. When an artifact has several, every node in contact is told before that write. A replica may
- *    lag, and `~/.m2` would keep the bytes of the wrong member.
- * 3. Older versions and restores write files without this. So the index speaks for a repository
- *    only once `LocationBackfill` has walked it in the current `Hosting.generation`.
+ * 2. If an artifact is in several repositories, all reachable nodes are notified before that write.
+ *    Otherwise a lagging replica could serve the wrong member's file, and `~/.m2` would keep it.
+ * 3. Older versions and restores write files without updating the index. The index is therefore
+ *    trusted for a repository only after `LocationBackfill` has walked that repository in the
+ *    current `Hosting.generation`.
  *
- * The index never decides that a file is missing.
+ * The index is never used to conclude that a file is missing.
  */
 import { boundedMap } from '../../base/bounded-map.ts'
 import { text } from '../../base/bytes.ts'
@@ -23,44 +24,52 @@ export type LocationIndexParts = {
   readonly store: ArtifactStore
   readonly map: DistributedMap
   readonly hosting: Pick<Hosting, 'generation'> | undefined
-  /** Has all nodes in contact call `learn`. */
+  /** Calls `learn` on all reachable nodes. */
   readonly announce: (locations: ArtifactLocations) => Promise<void>
 }
 
-/** The first `artifact-repo` that writes the index. */
+/** First version of `artifact-repo` that writes the index. */
 const WITH_LOCATIONS = '0.5.0'
 
-/** The sort keys: of an artifact's directory, and of a repository that has been walked. */
+/**
+ * Sort keys. The first is stored under an artifact directory, and the second under the name of a
+ * backfilled repository.
+ */
 const REPOSITORIES_KEY = 'repositories'
 const GENERATION_KEY = 'generation'
 
-/** Artifacts in each cache, of some hundred bytes each. */
-const REMEMBERED_MAX = 20_000
+/** Maximum number of artifacts in each cache, at a few hundred bytes each. */
+const CACHED_ARTIFACTS_MAX = 20_000
 
 export class LocationIndex {
-  /** Called when the index is asked about a repository that has yet to be walked. */
+  /** Called when the index is queried for a repository that has not been backfilled yet. */
   onIncomplete: (() => void) | undefined
   readonly #parts: LocationIndexParts
   readonly #space: MapSpace
   readonly #decoded = new WeakMap<Versioned, readonly string[]>()
-  /** What other nodes have told this one; its replica may not have it yet. */
-  readonly #announced = boundedMap<string, readonly string[]>(REMEMBERED_MAX)
-  /** The files of a new artifact come together, and share one write. */
-  readonly #added = boundedMap<string, Promise<Result<void, Refusal>>>(REMEMBERED_MAX)
-  /** The generation in which each repository is known to have been walked. */
-  readonly #walked = new Map<string, string>()
+  /** Locations announced by other nodes, which the local replica may not have yet. */
+  readonly #announced = boundedMap<string, readonly string[]>(CACHED_ARTIFACTS_MAX)
+  /**
+   * Pending and successful adds. The files of a new artifact arrive together, and share one write.
+   */
+  readonly #added = boundedMap<string, Promise<Result<void, Refusal>>>(CACHED_ARTIFACTS_MAX)
+  /** Generation in which each repository is known to have been backfilled. */
+  readonly #backfilled = new Map<string, string>()
 
   constructor(parts: LocationIndexParts) {
     this.#parts = parts
     this.#space = parts.map.space('locations')
   }
 
-  /** Undefined while files may be written that the index does not learn of. */
+  /** Current generation. Undefined while files may be written without updating the index. */
   get generation(): string | undefined {
     return this.#parts.hosting?.generation?.(WITH_LOCATIONS)
   }
 
-  /** The repositories of an artifact, without asking another node. Undefined if they are unknown. */
+  /**
+   * Returns the repositories of an artifact from local data only, or undefined if they are not
+   * known locally.
+   */
   known(artifactDirectory: string): readonly string[] | undefined {
     const entry = this.#space.peek(artifactDirectory, REPOSITORIES_KEY)
     if (entry === undefined) return undefined
@@ -73,13 +82,15 @@ export class LocationIndex {
     return announced !== undefined && announced.length > stored.length ? announced : stored
   }
 
-  /** The same, confirmed by a majority. */
+  /** Returns the repositories of an artifact, as confirmed by a majority. */
   async read(artifactDirectory: string): Promise<Result<readonly string[], Refusal>> {
     const stored = await this.#entryOf(artifactDirectory).read()
     return stored.ok ? ok(stored.value ?? []) : stored
   }
 
-  /** False if the repository has no release of the artifact with these `locations`. */
+  /**
+   * Returns false only if `locations` proves that the repository has no release of the artifact.
+   */
   mayHave(repository: string, locations: readonly string[] | undefined): boolean {
     if (locations === undefined || locations.includes(repository)) return true
     if (this.isWalked(repository)) return false
@@ -87,7 +98,9 @@ export class LocationIndex {
     return true
   }
 
-  /** Call it before a release is written. Idempotent. */
+  /**
+   * Adds the repository to the artifact's locations. Call it before writing a release. Idempotent.
+   */
   async add(repository: string, artifactDirectory: string): Promise<Result<void, Refusal>> {
     const key = `${repository}/${artifactDirectory}`
     const adding = this.#added.get(key) ?? this.addUncached(repository, artifactDirectory)
@@ -101,24 +114,24 @@ export class LocationIndex {
     }
   }
 
-  /** Takes what another node announces. Lists only grow, so the longer one is the later. */
+  /** Records another node's announcement. Lists only grow, so the longer list is the newer. */
   learn({ artifactDirectory, repositories }: ArtifactLocations): void {
     const known = this.#announced.get(artifactDirectory) ?? []
     if (repositories.length > known.length) this.#announced.set(artifactDirectory, repositories)
   }
 
-  /** Whether all releases of the repository are in the index, as far as this node knows. */
+  /** Reports whether local data shows that all releases of the repository are in the index. */
   isWalked(repository: string): boolean {
     const { generation } = this
     if (generation === undefined) return false
-    if (this.#walked.get(repository) === generation) return true
+    if (this.#backfilled.get(repository) === generation) return true
     const entry = this.#space.peek(repository, GENERATION_KEY)
     if (entry === undefined || JSON.parse(text(entry.value)) !== generation) return false
-    this.#walked.set(repository, generation)
+    this.#backfilled.set(repository, generation)
     return true
   }
 
-  /** Runs `walk` unless some node has completed it in this generation. */
+  /** Runs `walk`, unless any node has already completed it in this generation. */
   async walkOnce(
     repository: string,
     walk: () => Promise<Result<unknown, Refusal>>,
@@ -134,11 +147,14 @@ export class LocationIndex {
       const written = await entry.update(() => generation)
       if (!written.ok) return written
     }
-    this.#walked.set(repository, generation)
+    this.#backfilled.set(repository, generation)
     return ok(undefined)
   }
 
-  /** Announces also what it finds written, since the writer may have died before it did. */
+  /**
+   * Adds the repository like `add`, but bypasses the cache. An existing entry is announced too,
+   * because its writer may have crashed before announcing it.
+   */
   async addUncached(repository: string, artifactDirectory: string): Promise<Result<void, Refusal>> {
     const stored = await this.#entryOf(artifactDirectory).update((known = []) =>
       known.includes(repository) ? undefined : [...known, repository],

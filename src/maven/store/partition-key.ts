@@ -1,23 +1,23 @@
 import type { LayoutPath } from '../model/layout.ts'
 
 /**
- * `<repository>/<directory>`. All records of an artifact share one, so one write can change
- * several.
+ * `<repository>/<directory>`. All records of an artifact share a partition key, so one write can
+ * change several records.
  */
 export type PartitionKey = string & { readonly __brand: 'PartitionKey' }
 
-/** The files that one repository stores with `artifactDirectory`. */
+/** Identifies an artifact in one repository. */
 export type ArtifactKey = { readonly repository: string; readonly artifactDirectory: string }
 
-/** Where the record of a file is. */
+/** Location of a file's record in the map. */
 export type RecordKey = { readonly partitionKey: PartitionKey; readonly path: string }
 
-/** `''` is the repository's root. */
+/** Returns the partition key of a directory. `''` is the repository's root. */
 export function partitionKeyOf(repository: string, directory: string): PartitionKey {
   return `${repository}/${directory}` as PartitionKey
 }
 
-/** No repository has a slash in its name. */
+/** Splits a partition key at its first slash. Repository names contain no slash. */
 export function parsePartitionKey(key: PartitionKey): ArtifactKey {
   const slash = key.indexOf('/')
   return { repository: key.slice(0, slash), artifactDirectory: key.slice(slash + 1) }

@@ -1,13 +1,13 @@
 /**
- * Conditions on uploads and removals (RFC 9110 §13.1.1, §13.1.2), with which several writers can
- * share a file. No build tool sends any.
+ * Conditional uploads and deletes (RFC 9110 §13.1.1, §13.1.2), which let several writers update one
+ * file safely. Build tools do not send these headers.
  */
 import { err, ok, type Result } from '../../base/result.ts'
 import { namesEtag } from '../model/conditional-request.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import { type FileRecord, isQuarantined } from './record.ts'
 
-/** The request's headers as they came; at least one of them did. */
+/** The unparsed request headers. At least one is present. */
 export type Precondition = {
   readonly ifMatch: string | undefined
   readonly ifNoneMatch: string | undefined
@@ -18,21 +18,23 @@ type Headers = {
   readonly 'if-none-match'?: string | undefined
 }
 
-/** Called for every upload, of which nearly none has one. */
+/**
+ * Returns the request's precondition. It allocates nothing for the usual upload, which has none.
+ */
 export function preconditionOf(headers: Headers): Precondition | undefined {
   const { 'if-match': ifMatch, 'if-none-match': ifNoneMatch } = headers
   return ifMatch === undefined && ifNoneMatch === undefined ? undefined : { ifMatch, ifNoneMatch }
 }
 
 /**
- * `*`, or ETags with their quotes. Anything else is refused: ignoring it would overwrite what the
- * client meant to protect.
+ * Valid header values: `*`, or a list of quoted ETags. Anything else is rejected, because ignoring
+ * it would overwrite the file that the client meant to protect.
  */
 const ETAGS = /^(?:\*|(?:W\/)?"[^"]*"(?: *, *(?:W\/)?"[^"]*")*)$/
 
 /**
- * Refuses unless the condition holds for `record`. A quarantined file counts as absent, since
- * nobody can read it.
+ * Returns an error unless the precondition holds for `record`. A quarantined file counts as absent,
+ * because nobody can read it.
  */
 export function checkPrecondition(
   { ifMatch, ifNoneMatch }: Precondition,
@@ -53,7 +55,10 @@ export function checkPrecondition(
   return ok(undefined)
 }
 
-/** For requests that change something else than the one file that their path names. */
+/**
+ * Returns the error for a precondition on a request that changes anything other than the single
+ * file at its path.
+ */
 export function notConditional(): Refusal {
   return refusal(
     'invalid',

@@ -1,6 +1,6 @@
 import type { Origin } from './record.ts'
 
-/** When a file was stored here, and the `Last-Modified` of its upstream. */
+/** The time at which a file was stored here, and the upstream's `Last-Modified` header. */
 export type FileTimes = { readonly timeMs: number; readonly lastModified?: string | undefined }
 
 export function timesOf({
@@ -13,7 +13,10 @@ export function timesOf({
   return { timeMs, lastModified: origin?.lastModified }
 }
 
-/** The upstream's time, unless that is missing, unreadable, or later than the file was here. */
+/**
+ * Returns the upstream's `Last-Modified` time. Falls back to the time at which the file was stored
+ * if the header is missing, invalid or later than that.
+ */
 export function publishedMs({ timeMs, lastModified }: FileTimes): number {
   return lastModified === undefined ? timeMs : Math.min(timeMs, Date.parse(lastModified) || timeMs)
 }

@@ -1,6 +1,6 @@
 /**
- * Streams whose next reads begin while a value is being processed. A job that reads a whole
- * repository would otherwise spend most of its time waiting for the disk or another node.
+ * Streams that prefetch the next values while the current value is processed. A job that reads a
+ * whole repository would otherwise spend most of its time waiting for the disk or another node.
  */
 import { ok, type Result } from '../../base/result.ts'
 import type { Refusal } from '../model/refusal.ts'
@@ -8,38 +8,46 @@ import type { ArtifactKey } from './partition-key.ts'
 import type { Tree } from './tree.ts'
 import type { Stream } from './walk.ts'
 
-/** Half of the threads for files, so that downloads find a free one. */
+/**
+ * Number of prefetched reads: half of the file I/O threads, so that downloads find a free thread.
+ */
 const READS_AHEAD = 8
 
 type Values<T> = Stream<T> | Iterable<Result<T, Refusal>>
 
-/** The result of `read` for each value, in their order. No read outlives the stream. */
+/**
+ * Yields the result of `read` for each value, in order. All reads settle before the stream ends.
+ */
 export async function* mapAhead<T, U>(
   values: Values<T>,
   read: (value: T) => Promise<Result<U, Refusal>>,
 ): Stream<U> {
-  const begun: Promise<Result<U, Refusal>>[] = []
+  const inFlight: Promise<Result<U, Refusal>>[] = []
   try {
     for await (const value of values) {
       const reading = value.ok ? read(value.value) : Promise.resolve(value)
-      // A rejection is passed on when its turn comes.
+      // Avoid an unhandled rejection. The error is thrown when this read is awaited.
       reading.catch(() => {})
-      begun.push(reading)
-      const oldest = begun.length > READS_AHEAD ? await begun.shift() : undefined
+      inFlight.push(reading)
+      if (inFlight.length <= READS_AHEAD) continue
+      const oldest = await inFlight.shift()
       if (oldest?.ok === false) return yield oldest
       if (oldest !== undefined) yield oldest
     }
-    for (const reading of begun) {
+    for (const reading of inFlight) {
       const result = await reading
       if (!result.ok) return yield result
       yield result
     }
   } finally {
-    await Promise.allSettled(begun)
+    await Promise.allSettled(inFlight)
   }
 }
 
-/** The stream of each value in turn. Only the first value of the next streams is read ahead. */
+/**
+ * Concatenates the streams that `open` returns. Only the first value of each upcoming stream is
+ * prefetched.
+ */
 export async function* flatMapAhead<T, U>(
   values: Values<T>,
   open: (value: T) => Stream<U>,
@@ -48,9 +56,9 @@ export async function* flatMapAhead<T, U>(
     const iterator = open(value)[Symbol.asyncIterator]()
     return ok({ iterator, first: await iterator.next() })
   }
-  for await (const begun of mapAhead(values, begin)) {
-    if (!begun.ok) return yield begun
-    const { iterator, first } = begun.value
+  for await (const started of mapAhead(values, begin)) {
+    if (!started.ok) return yield started
+    const { iterator, first } = started.value
     for (let next = first; !next.done; next = await iterator.next()) {
       if (!next.value.ok) return yield next.value
       yield next.value

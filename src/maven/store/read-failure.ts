@@ -1,13 +1,13 @@
-/** Carries a refusal through code that can only throw: an iteration, or a source of POMs. */
+/** Carries a `Refusal` through code that can only throw, such as an iterator or a POM source. */
 import { err, ok, type Result } from '../../base/result.ts'
 import type { Refusal } from '../model/refusal.ts'
 
 export class ReadFailure extends Error {
   readonly refusal: Refusal
 
-  constructor(why: Refusal) {
-    super(why.detail)
-    this.refusal = why
+  constructor(reason: Refusal) {
+    super(reason.detail)
+    this.refusal = reason
   }
 }
 
@@ -16,7 +16,7 @@ export function orThrow<T>(read: Result<T, Refusal>): T {
   throw new ReadFailure(read.error)
 }
 
-/** Turns a `ReadFailure` back into a value. */
+/** Awaits the promise, and converts a thrown `ReadFailure` into an error result. */
 export async function orRefusal<T>(reading: Promise<T>): Promise<Result<T, Refusal>> {
   try {
     return ok(await reading)

@@ -4,7 +4,10 @@ import type { RecordKey } from './partition-key.ts'
 import { bodyKey, encodeRecord, type FileRecord } from './record.ts'
 import type { StoredFile } from './store.ts'
 
-/** Writes the record with its body, if the existing one is still there. */
+/**
+ * Returns the operations that write a record and its inline body. They fail if the stored record is
+ * not `existing`.
+ */
 export function recordOperations(
   place: RecordKey,
   record: FileRecord,

@@ -1,19 +1,19 @@
 /**
- * How one artifact's files are stored in the map. All its keys share a partition key, so a file,
- * its inline body and the checksums that arrived before it change in one write.
+ * Storage format of an artifact's files in the map. All keys of an artifact share a partition key,
+ * so one write can change a file, its inline body and the checksums that arrived before it.
  *
- *     <path>                       the file's record
- *     body:<path>                  its bytes, when they are at most INLINE_BODY_BYTES_MAX
- *     claims:<path>                the checksums that were uploaded before their file
- *     evicted:<path>               those of a fetched file that was evicted
- *     <artifact>/complete:<version>  the mark: when a client's metadata last named this version
- *     <artifact>/reserved:<version>  a publication holds this version; empty for other files
- *     prepared:<id>:<version>:<path>  a record that appears when that publication is decided
- *     trash:<id>:<version>:<key>   a deleted record or mark; its body has `body:` before all that
- *     event:<source>:<sequence>    what a write has yet to tell the audit log
- *     removal:<path>               whether a release or its file was last removed deliberately
+ *     <path>                          the file's record
+ *     body:<path>                     the file's bytes, up to INLINE_BODY_BYTES_MAX
+ *     claims:<path>                   checksums that were uploaded before their file
+ *     evicted:<path>                  checksums of a fetched file that was evicted
+ *     <artifact>/complete:<version>   mark: when uploaded metadata last listed this version
+ *     <artifact>/reserved:<version>   a publication's reservation; no version for other files
+ *     prepared:<id>:<version>:<path>  a record that is hidden until its publication commits
+ *     trash:<id>:<version>:<key>      a deleted record or mark; its body is at `body:trash:…`
+ *     event:<source>:<sequence>       audit events that the audit log may not have yet
+ *     removal:<path>                  whether the last removal of a release or file was deliberate
  *
- * No path contains a colon, so the kinds cannot be mixed up.
+ * Paths contain no colon, so the kinds of keys cannot collide.
  */
 import { assert } from '../../base/assert.ts'
 import { text, utf8 } from '../../base/bytes.ts'
@@ -23,13 +23,14 @@ import type { FileKind } from '../model/coordinates.ts'
 import type { VersionMark } from '../model/file-fact.ts'
 
 /**
- * Small bodies live in the map: one durable write instead of a blob, its manifest and the record.
+ * Maximum size of a body that is stored in the map. It then takes one durable write, instead of
+ * writing a blob, its manifest and the record.
  */
 export const INLINE_BODY_BYTES_MAX = 64 * 1_024
 
 /**
- * One stored file. `timeMs` is when it was accepted, in milliseconds since 1970: here, or by the
- * server from which it was imported.
+ * Metadata of one stored file. `timeMs` is the Unix time at which the file was accepted, by this
+ * server or by the server from which it was imported.
  */
 export type FileRecord = {
   readonly sizeBytes: number
@@ -39,73 +40,78 @@ export type FileRecord = {
   /** Algorithms whose uploaded checksum file matched. */
   readonly verified: readonly ChecksumAlgorithm[]
   /**
-   * Algorithms whose uploaded checksum file did not match: not empty means quarantined, hidden from
-   * readers.
+   * Algorithms whose uploaded checksum file did not match. If there are any, the file is
+   * quarantined: hidden from readers.
    */
   readonly mismatched: readonly ChecksumAlgorithm[]
-  /** The principal that uploaded it; only it may replace a quarantined file. */
+  /** Principal that uploaded the file. Only the publisher may replace a quarantined file. */
   readonly publisher: string
-  /**
-   * The packaging that a POM names; absent for other files and for a POM that could not be read.
-   */
+  /** Packaging that a POM declares. Absent for other files and for unreadable POMs. */
   readonly packaging?: string
   /**
-   * The reference that keeps its bytes in the blob store; absent when they are inline, and in
-   * records of early versions.
+   * Reference that keeps the file's bytes in the blob store. Absent for inline files, and in
+   * records written by early releases.
    */
   readonly reference?: BlobReference
   /**
-   * The server chose this timestamp and build number for an upload under the literal SNAPSHOT name.
+   * Set if the file was uploaded under the literal SNAPSHOT name, and the server assigned its
+   * timestamp and build number.
    */
   readonly assigned?: true
   /**
-   * Classifier and extension as the publisher named them, for a file of a SNAPSHOT whose name can
+   * Classifier and extension as the publisher stated them. Set for a SNAPSHOT file whose name can
    * be split in several ways.
    */
   readonly kind?: FileKind
-  /** Where it was fetched, for a file that nobody deployed. */
+  /** Upstream from which the file was fetched. Absent for deployed files. */
   readonly origin?: Origin
-  /** An administrator or a bundle has brought this copy of an upstream's file. */
+  /** Set if an administrator or a bundle imported this copy of an upstream file. */
   readonly isBrought?: true
   /**
-   * When a client last got such a file, to within some hours; absent until the first time after
-   * that.
+   * Time of the last download of a proxy's cached file, accurate to a few hours. Absent until a
+   * download is recorded.
    */
   readonly usedMs?: number
-  /** Somebody else than its publisher has downloaded it while it could still be replaced. */
+  /** Set if someone other than the publisher downloaded the file while it was still replaceable. */
   readonly isDownloaded?: true
-  /** Present for a file that has brought its history from elsewhere. */
+  /** Present if the file was imported with its history from another server. */
   readonly imported?: Imported
-  /** The publication of several modules that has added it. */
+  /** Id of the multi-module publication that added the file. */
   readonly publication?: string | undefined
-  /** Only in a stage, for a file that was uploaded more than once. */
+  /** Present for a file in a stage that was uploaded more than once. */
   readonly redeployed?: Redeployed | undefined
 }
 
-/** How often and when last a file was uploaded again, and whether ever with other bytes. */
+/** Repeated uploads of a file: their number, the latest time, and whether any changed the bytes. */
 type Redeployed = { readonly count: number; readonly timeMs: number; readonly isChanged: boolean }
 
-/** When a file came here, and its last download before that: 0 for never, absent if unknown. */
+/**
+ * Time of a file's import, and of its last download before the import. `downloadedMs` is 0 for
+ * never, and absent if unknown.
+ */
 export type Imported = { readonly timeMs: number; readonly downloadedMs?: number | undefined }
 
 /**
- * What a proxy repository said of a file. `checkedMs` is when it last confirmed that the file is
- * current.
+ * Upstream response data for a fetched file. `checkedMs` is when the upstream last confirmed that
+ * the file is current.
  */
 export type Origin = {
   readonly url: string
   readonly checkedMs: number
   readonly etag?: string | undefined
   readonly lastModified?: string | undefined
-  /** The file's URL, if the upstream redirected into another proxy, whose rules then apply too. */
+  /**
+   * Final URL, if the upstream redirected to another proxy's upstream. That proxy's rules apply
+   * too.
+   */
   readonly redirectedTo?: string | undefined
-  /** The failing members that a group skipped to fetch the file. Their rules apply too. */
+  /** Failing group members that were skipped to fetch the file. Their rules apply too. */
   readonly standsInFor?: readonly string[] | undefined
 }
 
 /**
- * SHA-1 and SHA-256 are computed while a file streams in, MD5 too of a small one; the others when
- * first needed.
+ * Checksums of a file. SHA-1 and SHA-256 are computed during the upload, and so is MD5 for a small
+ * file. The other checksums are computed when they are first needed.
  */
 export type Sums = {
   readonly sha256: Digest
@@ -126,32 +132,36 @@ export function earlySumsKey(path: string): string {
 }
 
 /**
- * The checksums of a fetched file that was evicted: it must be the same when it is fetched again.
+ * Returns the key for the checksums of an evicted file. The file must match them when it is fetched
+ * again.
  */
 export function evictedKey(path: string): string {
   return `evicted:${path}`
 }
 
-/** Among the artifact's files, so that one scan reads both. */
+/**
+ * Returns the key of a version's mark. It sorts among the artifact's files, so that one scan reads
+ * both.
+ */
 export function completeKey(artifactDirectory: string, version: string): string {
   return `${artifactDirectory}/${COMPLETE_MARK}${version}`
 }
 
 /**
- * The version that a sort key below `artifactDirectory` marks as complete; undefined for a file's
- * path.
+ * Returns the version that a sort key below `artifactDirectory` marks as complete, or undefined for
+ * other keys.
  */
 export function completeVersion(artifactDirectory: string, sortKey: string): string | undefined {
   const name = sortKey.slice(artifactDirectory.length + 1)
   return name.startsWith(COMPLETE_MARK) ? name.slice(COMPLETE_MARK.length) : undefined
 }
 
-/** Whether a sort key below an artifact's directory is a file's path. */
+/** Reports whether a sort key below an artifact's directory is a file path. */
 export function isFileKey(sortKey: string): boolean {
   return !sortKey.includes(':')
 }
 
-/** Whether a sort key is that of a mark, in the trash or not. */
+/** Reports whether a sort key belongs to a version mark, including a mark in the trash. */
 export function isMarkKey(sortKey: string): boolean {
   return /\/complete:[^/:]*$/.test(sortKey)
 }
@@ -166,12 +176,15 @@ export function decodeMark(version: string, bytes: Uint8Array): VersionMark {
   return { version, timeMs: Number(text(bytes)) }
 }
 
-/** With `hides`, version lists leave the version out. */
+/** A publication's lock on a version. If `hides` is true, version lists omit the version. */
 export type Reservation = { readonly publication: string; readonly hides: boolean }
 
 const RESERVED = 'reserved:'
 
-/** Among the artifact's files, so that one scan reads both. */
+/**
+ * Returns the key of a module's reservation. It sorts among the artifact's files, so that one scan
+ * reads both.
+ */
 export function reservationKey(module: {
   readonly artifactDirectory: string
   readonly version: string | undefined
@@ -179,13 +192,19 @@ export function reservationKey(module: {
   return `${module.artifactDirectory}/${RESERVED}${module.version ?? ''}`
 }
 
-/** The version that a sort key below `artifactDirectory` reserves; undefined for other keys. */
+/**
+ * Returns the version that a sort key below `artifactDirectory` reserves, or undefined for other
+ * keys.
+ */
 export function reservedVersion(artifactDirectory: string, sortKey: string): string | undefined {
   const start = artifactDirectory.length + 1
   return sortKey.startsWith(RESERVED, start) ? sortKey.slice(start + RESERVED.length) : undefined
 }
 
-/** With `format`, versions before 0.5.0 take it for the record of a file outside the layout. */
+/**
+ * Encodes a reservation. It includes `format`, so that releases before 0.5.0 can decode it as the
+ * record of a file outside the layout.
+ */
 export function encodeReservation(reservation: Reservation): Uint8Array {
   return utf8(JSON.stringify({ format: FORMAT, ...reservation }))
 }
@@ -195,7 +214,10 @@ export function decodeReservation(bytes: Uint8Array): Reservation {
   return { publication, hides }
 }
 
-/** Hidden until the publisher replaces it or sends the right checksum. */
+/**
+ * Reports whether the file is hidden because of a checksum mismatch. It stays hidden until the
+ * publisher replaces it or sends the right checksum.
+ */
 export function isQuarantined(record: FileRecord): boolean {
   return record.mismatched.length > 0
 }
@@ -206,7 +228,7 @@ export function encodeRecord(record: FileRecord): Uint8Array {
   return utf8(JSON.stringify({ format: FORMAT, ...record }))
 }
 
-/** The record of bytes that `encodeRecord` made; the store has verified them already. */
+/** Decodes the output of `encodeRecord`. The store has already verified the bytes. */
 export function decodeRecord(bytes: Uint8Array): FileRecord {
   const { format, ...record } = JSON.parse(text(bytes)) as FileRecord & { readonly format: number }
   assert(format === FORMAT, `a file record has format ${format}; expected format ${FORMAT}`)

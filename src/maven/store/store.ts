@@ -42,34 +42,36 @@ export type StoreParts = {
   readonly newRequestId: () => RequestId
 }
 
-/** A record as it was read: `version` is what a conditional write must find unchanged. */
+/** A record as it was read. `version` is the condition for a write that replaces it. */
 export type StoredFile = { readonly record: FileRecord; readonly version: Version }
 
 export type WriteError = Conflict | Unavailable | OutcomeUnknown | NoSpace
 
-/** A record, or a stored body without one. */
-type Kept = Pick<FileRecord, 'sums'> & { readonly reference?: BlobReference }
+/** Holder of a blob reference: a record, or a stored body that has no record. */
+type BlobHolder = Pick<FileRecord, 'sums'> & { readonly reference?: BlobReference }
 
-/** The checksums that came before a file, and the condition that no further one has come. */
+/** Checksums that arrived before their file, and the write condition that they are unchanged. */
 export type HeldSums = { readonly earlySums: EarlySums; readonly condition: Condition }
 
 /**
- * The artifact records, typed. An unchanged record gives the same `StoredFile` object, so that
- * derived values can be cached with it.
+ * Typed access to artifact records. An unchanged record yields the same `StoredFile` object, so
+ * that it can be the cache key for derived values.
  */
 export class ArtifactStore {
   readonly artifacts: MapSpace
   readonly tree: MapSpace
-  /** What is known of closed sites, and what bundles have said besides their files. */
+  /** Data about air-gapped sites, and the information that bundles carry besides files. */
   readonly mirror: MapSpace
   readonly blobs: BlobStore
   readonly #parts: StoreParts
   readonly #clock: DeletionClock
-  /** Called after every successful write to the artifacts; concurrent writes in any order. */
+  /**
+   * Called after each successful write to `artifacts`. Concurrent writes are reported in any order.
+   */
   onWritten:
     | ((partitionKey: PartitionKey, operations: readonly MapOperation[], written: Written) => void)
     | undefined
-  /** The same, and also when it is unknown whether the write has happened. */
+  /** Called after each write to `artifacts` that has succeeded or whose outcome is unknown. */
   onChanged: ((partitionKey: PartitionKey, operations: readonly MapOperation[]) => void) | undefined
   readonly #decoded = new WeakMap<Versioned, StoredFile>()
 
@@ -82,17 +84,20 @@ export class ArtifactStore {
     this.blobs = parts.blobs
   }
 
-  /** The time for records: this node's clock, unless that is found wrong. */
+  /** Returns the time to store in records: this node's clock, unless that is found to be wrong. */
   nowMs(): number {
     return this.#clock.stampMs()
   }
 
-  /** This machine's own clock, for what must not happen early although it deletes nothing. */
+  /**
+   * Returns this machine's clock. Use it for deadlines that must not pass early, but delete
+   * nothing.
+   */
   wallMs(): number {
     return this.#parts.clock.nowMs()
   }
 
-  /** The time by which ages decide a deletion; 0 while it is unknown. */
+  /** Returns the time that decides age-based deletions, or 0 while that time is unknown. */
   reachedMs(): number {
     return this.#clock.reachedMs()
   }
@@ -101,29 +106,29 @@ export class ArtifactStore {
     return this.#parts.newRequestId()
   }
 
-  /** The record at exactly this path; undefined when there is none. */
+  /** Reads the record at exactly this path. Returns undefined if there is none. */
   async file(place: RecordKey): Promise<Result<StoredFile | undefined, Refusal>> {
     const found = await this.artifacts.get(place.partitionKey, place.path)
     if (!found.ok) return err(storeRefusal(found.error))
     return ok(found.value === undefined ? undefined : this.decode(found.value))
   }
 
-  /** The same from the local replica, without asking other nodes. It may be outdated. */
+  /** Reads a record from the local replica, without contacting other nodes. It may be stale. */
   known({ partitionKey, path }: RecordKey): StoredFile | undefined {
     const found = this.artifacts.peek(partitionKey, path)
     return found && this.decode(found)
   }
 
   /**
-   * The local copy of a small file's bytes. They belong to the record only if `known` returns it
-   * too, since one write made both.
+   * Reads a small file's bytes from the local replica. They match `stored` only if `peekFile`
+   * returns that record too, because one write stores both.
    */
   knownBody(place: RecordKey, stored: StoredFile): Uint8Array | undefined {
     if (this.known(place) !== stored) return undefined
     const body = this.artifacts.peek(place.partitionKey, bodyKey(place.path))
-    return body === undefined || compareWriteVersions(body.version, stored.version) > 0
-      ? undefined
-      : body.value
+    if (body === undefined) return undefined
+    const isNewerThanRecord = compareWriteVersions(body.version, stored.version) > 0
+    return isNewerThanRecord ? undefined : body.value
   }
 
   decode(versioned: Versioned): StoredFile {
@@ -135,19 +140,19 @@ export class ArtifactStore {
     return stored
   }
 
-  /** Where the bytes of this file are. */
+  /** Returns the source of the file's bytes. */
   async sourceOf(place: RecordKey, stored: StoredFile): Promise<Result<Source, Refusal>> {
     const { record, version } = stored
     if (!record.inline) return ok({ kind: 'blob', digest: record.sums.sha256 })
     const local = this.artifacts.peek(place.partitionKey, bodyKey(place.path))
-    // Mostly one write has made both, so the local record need not be read.
+    // Usually the body has the record's write version, so the local record need not be read.
     if (local && isSameVersion(local.version, version))
       return ok({ kind: 'inline', bytes: local.value })
-    const known = this.knownBody(place, stored)
-    if (known !== undefined) return ok({ kind: 'inline', bytes: known })
+    const localBody = this.knownBody(place, stored)
+    if (localBody !== undefined) return ok({ kind: 'inline', bytes: localBody })
     const found = await this.artifacts.get(place.partitionKey, bodyKey(place.path))
     if (!found.ok) return err(storeRefusal(found.error))
-    // The record and its body are one write: only a change between our two reads separates them.
+    // A record and its body are written together, so they differ only after a concurrent change.
     if (found.value === undefined || compareWriteVersions(found.value.version, version) > 0) {
       return err(refusal('unavailable', 'Another request is changing this file. Try again.'))
     }
@@ -155,8 +160,8 @@ export class ArtifactStore {
   }
 
   /**
-   * Replaces the record by the result of `change`, and tries again if another write came first.
-   * Does nothing without a record, or when `change` returns undefined.
+   * Replaces the record with the result of `change`, and retries after a write conflict. Does
+   * nothing if there is no record, or if `change` returns undefined.
    */
   async changeFile(
     place: RecordKey,
@@ -177,8 +182,8 @@ export class ArtifactStore {
   }
 
   /**
-   * When a client's metadata last named this version of the file's artifact, and the condition that
-   * this is unchanged.
+   * Reads a version's mark, which records when uploaded metadata last listed the version. Also
+   * returns the write condition that the mark is unchanged.
    */
   async mark(
     { partitionKey }: RecordKey,
@@ -190,13 +195,13 @@ export class ArtifactStore {
     return ok({ mark: found.value && decodeMark(version, found.value.value), condition })
   }
 
-  /** The same from the local replica. */
+  /** Reads a version's mark from the local replica. */
   knownMark({ partitionKey }: RecordKey, version: string): VersionMark | undefined {
     const found = this.artifacts.peek(partitionKey, markKey(partitionKey, version))
     return found && decodeMark(version, found.value)
   }
 
-  /** The checksums that arrived before the file. */
+  /** Reads the checksums that arrived before the file. */
   async earlySums({ partitionKey, path }: RecordKey): Promise<Result<HeldSums, Refusal>> {
     const found = await this.artifacts.get(partitionKey, earlySumsKey(path))
     if (!found.ok) return err(storeRefusal(found.error))
@@ -205,18 +210,17 @@ export class ArtifactStore {
   }
 
   /**
-   * Releases the blob of a record that was durably removed, or of a body that was not recorded. If
-   * this fails, the bytes only take up space for a while.
+   * Releases the blob of a durably removed record, or of a body that never got a record. A failure
+   * only wastes space for a while.
    */
-  async release({ sums, reference }: Kept): Promise<void> {
+  async release({ sums, reference }: BlobHolder): Promise<void> {
     if (reference !== undefined) await this.blobs.release(sums.sha256, reference)
   }
 
   /**
    * Maps `read` over all entries whose sort key begins with `prefix`. Pages are processed as they
-   * come, so that other requests are served in between and memory is freed. `version` is the
-   * partition key's at the first page; if it is still the same, the entries are one consistent
-   * state.
+   * arrive, which frees memory and lets other requests run in between. `version` is the partition
+   * key's version at the first page. If it is still current, the entries are a consistent snapshot.
    */
   async scan<T>(
     partitionKey: PartitionKey,
@@ -238,8 +242,8 @@ export class ArtifactStore {
   }
 
   /**
-   * Writes with a new request id. An unknown outcome is final: the map has already retried for as
-   * long as that is safe.
+   * Writes with a new request id. Do not retry after an unknown outcome: the map has already
+   * retried for as long as that is safe.
    */
   async write(
     space: MapSpace,

@@ -10,57 +10,64 @@ import { parentOf } from '../model/selector.ts'
 import { partitionKeyOf } from './partition-key.ts'
 import type { ArtifactStore, Entry } from './store.ts'
 
-/** Cached: entries that are known to exist (none is ever removed), and lists of plugins. */
-const KNOWN_MAX = 20_000
+/**
+ * Size of each cache: plugin lists, and directory entries known to exist, which are never removed.
+ */
+const CACHE_ENTRIES_MAX = 20_000
 
-/** Plugin prefixes of a group are kept beside its children; no file name contains a colon. */
+/**
+ * Key prefix of a group's plugins, which are stored beside its subdirectories. File names contain
+ * no colon, so the keys cannot collide.
+ */
 const PLUGIN_PREFIX = 'plugin:'
 
 /**
- * Read at a time: the files of a version fit, and a directory of thousands is not read to find its
- * first child.
+ * Entries per page: enough for the files of a version, but few enough that finding the first child
+ * of a huge directory is cheap.
  */
 const PAGE_ENTRIES = 100
 
-/** Entries have no value, only a key. */
-const NOTHING = new Uint8Array()
+/** Value of a directory entry, which consists only of its key. */
+const EMPTY_VALUE = new Uint8Array()
 
 /**
- * The directories above the artifacts, in the space `tree`: partition key `repository/directory`,
- * one entry `name/` for each directory below it. The files of a directory are listed from the
- * records. Entries are written before the first file below them and never removed, so no removal
- * can race with an upload; listings leave out directories without files.
+ * The directory tree above the artifacts, in the map space `tree`. The partition key
+ * `repository/directory` has one entry `name/` per subdirectory. Files are listed from their
+ * records instead. An entry is written before the first file below it and is never removed, so no
+ * removal can race with an upload. Listings omit directories without files.
  */
 export class Tree {
   readonly #store: ArtifactStore
-  readonly #known = boundedMap<string, true>(KNOWN_MAX)
-  /** The files of a new directory come together, and share the write of its entry. */
+  readonly #known = boundedMap<string, true>(CACHE_ENTRIES_MAX)
+  /** Writes in flight. The files of a new directory arrive together, and share one write. */
   readonly #adding = new Map<string, Promise<Result<void, Refusal>>>()
-  /** Most directories have none, and every request for metadata needs to know. */
-  readonly #plugins = boundedMap<string, KnownPlugins>(KNOWN_MAX)
+  /** Cached plugin lists. Most are empty, but every metadata request needs one. */
+  readonly #plugins = boundedMap<string, KnownPlugins>(CACHE_ENTRIES_MAX)
 
   constructor(store: ArtifactStore) {
     this.#store = store
   }
 
-  /** Makes a directory findable from the root; durable when it resolves. Idempotent. */
+  /** Adds a directory and all its ancestors, durably. Idempotent. */
   async add(repository: string, directory: string): Promise<Result<void, Refusal>> {
     const missing: Promise<Result<void, Refusal>>[] = []
-    let above = ''
+    let parentPath = ''
     for (const name of directory.split('/')) {
-      const parent = partitionKeyOf(repository, above)
+      const parent = partitionKeyOf(repository, parentPath)
       const sortKey = `${name}/`
-      const entry = nameOf(parent, sortKey)
+      const entry = cacheKeyOf(parent, sortKey)
       if (name !== '' && !this.#known.has(entry)) {
-        missing.push(this.#adding.get(entry) ?? this.#beginToAdd(parent, sortKey))
+        missing.push(this.#adding.get(entry) ?? this.#startAdding(parent, sortKey))
       }
-      above = above === '' ? name : `${above}/${name}`
+      parentPath = parentPath === '' ? name : `${parentPath}/${name}`
     }
     for (const added of await Promise.all(missing)) if (!added.ok) return added
     return ok(undefined)
   }
 
-  /** Whether there ever was a file below a directory. Much cheaper than reading its files. */
+  /**
+   * Reports whether a directory has ever held a file. This is much cheaper than reading its files.
+   */
   async has(repository: string, directory: string): Promise<Result<boolean, Refusal>> {
     const slash = directory.lastIndexOf('/')
     const parent = partitionKeyOf(repository, directory.slice(0, Math.max(0, slash)))
@@ -68,43 +75,40 @@ export class Tree {
     return found.ok ? ok(found.value !== undefined) : err(storeRefusal(found.error))
   }
 
-  /**
-   * The names of the first `limit` directories below a directory (`''` is the root), in the order
-   * of their bytes.
-   */
+  /** Returns the names of the first `limit` subdirectories, in byte order. `''` is the root. */
   async directories(
     repository: string,
     directory: string,
     limit = Number.POSITIVE_INFINITY,
   ): Promise<Result<string[], Refusal>> {
     const names: string[] = []
-    const listed = await this.#each(partitionKeyOf(repository, directory), '', ({ sortKey }) => {
+    const partitionKey = partitionKeyOf(repository, directory)
+    const listed = await this.#visitUntil(partitionKey, '', ({ sortKey }) => {
       if (sortKey.endsWith('/')) names.push(sortKey.slice(0, -1))
       return names.length >= limit
     })
     return listed.ok ? ok(names) : listed
   }
 
-  /** The same as far as they are asked for, beginning behind the directory `name`. */
+  /** Yields the subdirectory names that follow `name`, and reads pages on demand. */
   async *directoriesAfter(
     repository: string,
     directory: string,
     name: string | undefined,
   ): AsyncGenerator<Result<string, Refusal>> {
     const options = { limit: PAGE_ENTRIES, ...(name !== undefined && { after: `${name}/` }) }
-    for await (const page of scanPages(
-      this.#store.tree,
-      partitionKeyOf(repository, directory),
-      '',
-      options,
-    )) {
+    const partitionKey = partitionKeyOf(repository, directory)
+    for await (const page of scanPages(this.#store.tree, partitionKey, '', options)) {
       if (!page.ok) return yield err(storeRefusal(page.error))
-      for (const { sortKey } of page.value)
+      for (const { sortKey } of page.value) {
         if (sortKey.endsWith('/')) yield ok(sortKey.slice(0, -1))
+      }
     }
   }
 
-  /** The plugins of a group. If several have the same prefix, the last one deployed has it. */
+  /**
+   * Returns the plugins of a group. If several have the same prefix, the last deployed plugin wins.
+   */
   async plugins(
     repository: string,
     directory: string,
@@ -115,7 +119,7 @@ export class Tree {
     const known = this.#plugins.get(partitionKey)
     if (known !== undefined && isSameVersion(known.version, version.value)) return ok(known.plugins)
     const entries: Entry[] = []
-    const listed = await this.#each(partitionKey, PLUGIN_PREFIX, (entry) => {
+    const listed = await this.#visitUntil(partitionKey, PLUGIN_PREFIX, (entry) => {
       entries.push(entry)
       return undefined
     })
@@ -145,7 +149,7 @@ export class Tree {
     return this.#put(partitionKeyOf(repository, directory), sortKey, utf8(value))
   }
 
-  /** The prefix of the artifact in `artifactDirectory`; undefined unless it is a plugin. */
+  /** Returns the plugin prefix of an artifact, or undefined if it is not a plugin. */
   async plugin(
     repository: string,
     artifactDirectory: string,
@@ -170,8 +174,8 @@ export class Tree {
     return written.ok ? ok(undefined) : err(storeRefusal(written.error))
   }
 
-  #beginToAdd(partitionKey: string, sortKey: string): Promise<Result<void, Refusal>> {
-    const name = nameOf(partitionKey, sortKey)
+  #startAdding(partitionKey: string, sortKey: string): Promise<Result<void, Refusal>> {
+    const name = cacheKeyOf(partitionKey, sortKey)
     const added = this.#addChild(partitionKey, sortKey).finally(() => this.#adding.delete(name))
     this.#adding.set(name, added)
     return added
@@ -181,10 +185,10 @@ export class Tree {
     const found = await this.#store.tree.get(partitionKey, sortKey)
     if (!found.ok) return err(storeRefusal(found.error))
     if (found.value === undefined) {
-      const added = await this.#put(partitionKey, sortKey, NOTHING)
+      const added = await this.#put(partitionKey, sortKey, EMPTY_VALUE)
       if (!added.ok) return added
     }
-    this.#known.set(nameOf(partitionKey, sortKey), true)
+    this.#known.set(cacheKeyOf(partitionKey, sortKey), true)
     return ok(undefined)
   }
 
@@ -199,7 +203,7 @@ export class Tree {
   }
 
   /** Visits entries in order until `visit` returns true. */
-  async #each(
+  async #visitUntil(
     partitionKey: string,
     prefix: string,
     visit: (entry: Entry) => boolean | undefined,
@@ -215,7 +219,7 @@ export class Tree {
 
 type KnownPlugins = { readonly version: Version; readonly plugins: readonly PluginPrefix[] }
 
-function nameOf(partitionKey: string, sortKey: string): string {
+function cacheKeyOf(partitionKey: string, sortKey: string): string {
   return `${partitionKey}/${sortKey}`
 }
 

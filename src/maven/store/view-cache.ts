@@ -8,20 +8,24 @@ import { type FactEntry, factEntryOf } from './fact-entry.ts'
 import { type ArtifactKey, type PartitionKey, partitionKeyOf } from './partition-key.ts'
 import type { ArtifactStore } from './store.ts'
 
-/** A value that is derived from some entries of one artifact, and follows their changes. */
+/** A value that is derived from some entries of one artifact, and is updated as they change. */
 export interface View<Value> {
-  /** Its size in facts, and the number of entries that were read for it. */
+  /** Cache weight: the size in facts, and the number of entries read to build the view. */
   readonly weight: Weight
-  /** The same object while nothing has changed. Undefined if the view must `complete` it first. */
+  /**
+   * Current value, which is the same object until a change. Undefined if `complete` must run first.
+   */
   readonly value: Value | undefined
   dependsOn(sortKey: string): boolean
-  /** Returns false if the view cannot follow this change, and must be read again. */
+  /** Applies a change. Returns false if that is impossible, and the view must be read again. */
   apply(change: FactEntry): boolean
-  /** Reads whatever the changes so far have made necessary. Calls never overlap. */
+  /**
+   * Reads any data that the applied changes require, and returns the value. Calls never overlap.
+   */
   complete(): Promise<Result<Value, Refusal>>
 }
 
-/** A view, and a version of its partition key up to which it has seen every write. */
+/** A view, and the partition key version up to which it includes every write. */
 export type ReadView<Value> = { readonly view: View<Value>; readonly version: Version }
 
 type Cached<Value> = ArtifactKey & {
@@ -31,9 +35,11 @@ type Cached<Value> = ArtifactKey & {
 }
 
 /**
- * Caches views of artifacts while it knows of every write to them. An unchanged version proves that
- * there was no write. A write of this node that reports the cached version as the previous one was
- * the only write. The local replica names the entries that other nodes have written.
+ * Caches views of artifacts for as long as every write to them can be accounted for:
+ *
+ * - If the partition key's version is unchanged, there was no write.
+ * - If a write by this node reports the cached version as its predecessor, it was the only write.
+ * - Otherwise the local replica lists the entries that other nodes have written.
  */
 export class ViewCache<Value> {
   readonly #store: ArtifactStore
@@ -43,10 +49,15 @@ export class ViewCache<Value> {
 
   constructor(store: ArtifactStore, factsMax: number) {
     this.#store = store
-    this.#cache = new SampledCache({ sizeMax: factsMax, onRemoved: (it) => this.#unlist(it) })
+    this.#cache = new SampledCache({
+      sizeMax: factsMax,
+      onRemoved: (it) => this.#removeFromArtifactIndex(it),
+    })
   }
 
-  /** Returns the current value of the artifact's view that has this `name`. */
+  /**
+   * Returns the current value of the artifact's view `name`. Calls `read` if it must be rebuilt.
+   */
   async get(
     artifact: ArtifactKey,
     name: string,
@@ -65,7 +76,7 @@ export class ViewCache<Value> {
     return this.#refreshes.of(key, () => this.#refresh(artifact, key, read))
   }
 
-  /** Applies a write of this node. */
+  /** Applies a write that this node has made. */
   follow(partitionKey: PartitionKey, operations: readonly MapOperation[], written: Written): void {
     for (const cached of this.#byArtifact.get(partitionKey) ?? []) {
       if (!isSameVersion(cached.version, written.previous)) continue
@@ -91,7 +102,7 @@ export class ViewCache<Value> {
     return fresh.value.view.complete()
   }
 
-  /** Applies the writes that `follow` has not seen. Resolves with false if they are unknown. */
+  /** Applies the writes that `follow` has missed. Returns false if the view cannot be caught up. */
   async #catchUp(cached: Cached<Value>): Promise<Result<boolean, Refusal>> {
     const { artifacts } = this.#store
     const partitionKey = partitionKeyOfArtifact(cached)
@@ -109,7 +120,8 @@ export class ViewCache<Value> {
       const sortKey = wanted[at] ?? ''
       changes.push(factEntryOf(cached.artifactDirectory, { sortKey, value: entry.value?.value }))
     }
-    // This may undo later writes that `follow` has applied meanwhile, and so the version goes back.
+    // This may undo newer writes that `follow` applied in the meantime, so the version is reset
+    // too.
     return ok(this.#advance(cached, changes, to.value))
   }
 
@@ -132,7 +144,7 @@ export class ViewCache<Value> {
     this.#byArtifact.set(partitionKey, views.add(cached))
   }
 
-  #unlist(cached: Cached<Value>): void {
+  #removeFromArtifactIndex(cached: Cached<Value>): void {
     const partitionKey = partitionKeyOfArtifact(cached)
     const views = this.#byArtifact.get(partitionKey)
     views?.delete(cached)

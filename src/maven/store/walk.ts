@@ -1,4 +1,4 @@
-/** Reads repositories piece by piece, so that memory does not grow with their size. */
+/** Reads repositories incrementally, so that memory use does not grow with their size. */
 
 import type { MapSpace } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
@@ -9,16 +9,18 @@ import { isFileKey } from './record.ts'
 import type { ArtifactStore, Entry } from './store.ts'
 import type { Tree } from './tree.ts'
 
-/** Values one after the other. An error is the last one. */
+/** An asynchronous sequence of results. An error ends the stream. */
 export type Stream<T> = AsyncIterable<Result<T, Refusal>>
 
-/** The file records of one version. Without a version: the files outside Maven's layout. */
+/**
+ * The file records of one version. If `version` is undefined, the files are outside Maven's layout.
+ */
 export type VersionFiles = {
   readonly version: string | undefined
   readonly files: readonly Entry[]
 }
 
-/** The entries whose sort key begins with `prefix`, a page at a time. */
+/** Yields the entries whose sort key begins with `prefix`, one page at a time. */
 export async function* pagesIn(
   space: MapSpace,
   partitionKey: string,
@@ -29,22 +31,25 @@ export async function* pagesIn(
   }
 }
 
-/** A directory (`''` is the root) and all below it that have ever held a file. */
+/** Yields a directory (`''` is the root) and all its descendants that have ever held a file. */
 export async function* directoriesIn(
   tree: Tree,
   repository: string,
   directory: string,
 ): Stream<string> {
-  const left = [directory]
-  for (let next = left.pop(); next !== undefined; next = left.pop()) {
+  const stack = [directory]
+  for (let next = stack.pop(); next !== undefined; next = stack.pop()) {
     yield ok(next)
-    const below = await tree.directories(repository, next)
-    if (!below.ok) return yield below
-    for (const name of below.value.reverse()) left.push(next === '' ? name : `${next}/${name}`)
+    const children = await tree.directories(repository, next)
+    if (!children.ok) return yield children
+    for (const name of children.value.reverse()) stack.push(next === '' ? name : `${next}/${name}`)
   }
 }
 
-/** The files that are stored with `artifactDirectory`, by version; or those of `only` version. */
+/**
+ * Yields the files stored under `artifactDirectory`, grouped by version. `only` selects one
+ * version.
+ */
 export async function* versionsIn(
   store: ArtifactStore,
   repository: string,
@@ -55,11 +60,8 @@ export async function* versionsIn(
   const prefix = only === undefined ? base : `${base}${only}/`
   const loose: Entry[] = []
   let current: { version: string; files: Entry[] } | undefined
-  for await (const page of pagesIn(
-    store.artifacts,
-    partitionKeyOf(repository, artifactDirectory),
-    prefix,
-  )) {
+  const partitionKey = partitionKeyOf(repository, artifactDirectory)
+  for await (const page of pagesIn(store.artifacts, partitionKey, prefix)) {
     if (!page.ok) return yield page
     for (const entry of page.value.filter(({ sortKey }) => isFileKey(sortKey))) {
       const slash = entry.sortKey.indexOf('/', base.length)
@@ -79,16 +81,19 @@ export async function* versionsIn(
   if (loose.length > 0) yield ok({ version: undefined, files: loose })
 }
 
-/** The first value of a stream; undefined when it has none. */
+/** Returns the first value of a stream, or undefined if the stream is empty. */
 export async function firstOf<T>(stream: Stream<T>): Promise<Result<T | undefined, Refusal>> {
   for await (const value of stream) return value
   return ok(undefined)
 }
 
-/** Enough to share their syncs. Other clients' writes wait behind no more than these. */
-const TASKS_AT_ONCE = 32
+/**
+ * Concurrency limit: high enough for writes to share disk syncs, while other clients' writes wait
+ * behind at most this many.
+ */
+const CONCURRENT_TASKS_MAX = 32
 
-/** Does `work` for each value, several at a time, until one fails. */
+/** Runs `work` concurrently for the values of a stream, and stops at the first failure. */
 export async function forEachOf<T>(
   stream: Stream<T>,
   work: (value: T) => Promise<Result<unknown, Refusal>>,
@@ -103,13 +108,15 @@ export async function forEachOf<T>(
       if (!done.ok) failure ??= done.error
     })
     running.add(task)
-    if (running.size >= TASKS_AT_ONCE) await Promise.race(running)
+    if (running.size >= CONCURRENT_TASKS_MAX) await Promise.race(running)
   }
   await Promise.all(running)
   return failure === undefined ? ok(undefined) : err(failure)
 }
 
-/** Only the files outside Maven's layout. */
+/** Filters a stream down to the files outside Maven's layout. */
 export async function* looseFilesOf(versions: Stream<VersionFiles>): Stream<VersionFiles> {
-  for await (const each of versions) if (!each.ok || each.value.version === undefined) yield each
+  for await (const result of versions) {
+    if (!result.ok || result.value.version === undefined) yield result
+  }
 }

@@ -1,6 +1,7 @@
 /**
- * Reads all files of versions, as `model/version-membership.ts` defines them. Files with Maven names
- * are stored with their artifact, and each other file with its own directory.
+ * Reads all files of a version, as `model/version-membership.ts` defines them. Files with Maven
+ * names are stored under their artifact's partition key. Any other file is stored under the
+ * partition key of its own directory.
  */
 import { ok, type Result } from '../../base/result.ts'
 import { parseLayout } from '../model/layout.ts'
@@ -27,15 +28,15 @@ import {
 
 export type VersionParts = { readonly store: ArtifactStore; readonly tree: Tree }
 
-/** Files with Maven names come first. */
+/** All files of a version. Files with Maven names come first. */
 export type WholeVersion = { readonly version: string; readonly files: readonly Entry[] }
 
 /** The records of a version that share a partition key. */
 type VersionPart = VersionFiles & { readonly artifactDirectory: string }
 
 /**
- * Yields the versions of an artifact, or `only` one. A directory such as `reports/2024` is no
- * version: that takes a file in the layout of Maven, sbt or Ivy.
+ * Yields the versions of an artifact, or just the version `only`. A directory counts as a version
+ * only if it has a file in the layout of Maven, sbt or Ivy, so `reports/2024` does not.
  */
 export async function* wholeVersionsIn(
   parts: VersionParts,
@@ -62,7 +63,9 @@ export async function* wholeVersionsIn(
   }
 }
 
-/** Reads the files of one version. Returns none if the repository does not have it. */
+/**
+ * Reads the files of one version. The list is empty if the repository does not have the version.
+ */
 export async function readWholeVersion(
   parts: VersionParts,
   key: ArtifactKey,
@@ -72,7 +75,7 @@ export async function readWholeVersion(
   return found.ok ? ok(found.value?.files ?? []) : found
 }
 
-/** Splits a version by partition key, since one write cannot span two of them. */
+/** Splits a version by partition key, because one write cannot span two partition keys. */
 export function partsOfVersion(
   artifactDirectory: string,
   { version, files }: VersionFiles,
@@ -111,7 +114,10 @@ function ivyFoldersOf({ artifactDirectory, version }: VersionRef): readonly stri
   return folders.map((folder) => `${artifactDirectory}/${version}/${folder}`)
 }
 
-/** The tree has a version's directory only if that has held a file without a Maven name. */
+/**
+ * Lists the artifact's subdirectories in the tree. A version directory is in the tree only if it
+ * has ever held a file without a Maven name.
+ */
 async function subdirectoriesOf(
   tree: Tree,
   key: ArtifactKey | ListedDirectory,
@@ -121,7 +127,8 @@ async function subdirectoriesOf(
   if (only === undefined && 'subdirectories' in key) return ok(key.subdirectories)
   if (only === undefined) return tree.directories(repository, artifactDirectory)
   const has = await tree.has(repository, `${artifactDirectory}/${only}`)
-  return has.ok ? ok(has.value ? [only] : []) : has
+  if (!has.ok) return has
+  return ok(has.value ? [only] : [])
 }
 
 async function isSbtOrIvyVersion(
@@ -143,11 +150,8 @@ async function otherFilesOf(
   version: string,
 ): Promise<Result<readonly Entry[], Refusal>> {
   const files: (readonly Entry[])[] = []
-  for await (const directory of directoriesIn(
-    tree,
-    repository,
-    `${artifactDirectory}/${version}`,
-  )) {
+  const versionDirectory = `${artifactDirectory}/${version}`
+  for await (const directory of directoriesIn(tree, repository, versionDirectory)) {
     if (!directory.ok) return directory
     if (!isDirectoryOf({ artifactDirectory, version }, directory.value)) continue
     const found = await firstOf(looseFilesOf(versionsIn(store, repository, directory.value)))

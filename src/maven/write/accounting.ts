@@ -4,7 +4,9 @@ import type { Quotas } from '../repositories/quotas.ts'
 import { accountOf, type Member, type ProxyRepository } from '../repositories/repository.ts'
 import type { Amount } from '../store/entry-move.ts'
 
-/** What repositories hold: the quota of a hosted one, and the storage of a proxy. */
+/**
+ * Tracks stored bytes: against the quota of a hosted repository, or the storage limit of a proxy.
+ */
 export class Accounting {
   readonly #quotas: Quotas
   readonly #countCopies: (proxy: ProxyRepository, change: Amount) => void
@@ -14,7 +16,10 @@ export class Accounting {
     this.#countCopies = countCopies
   }
 
-  /** Refuses what does not fit now, and reserves nothing. A proxy evicts instead of refusing. */
+  /**
+   * Checks that `bytes` fit the quota, without reserving them. A proxy always passes, because it
+   * evicts files instead.
+   */
   async check(repository: Member, bytes: number): Promise<Result<void, Refusal>> {
     return repository.type === 'hosted'
       ? this.#quotas.check(accountOf(repository), bytes)
@@ -27,7 +32,7 @@ export class Accounting {
       : ok(undefined)
   }
 
-  /** Replaces a reservation by what a write has changed, which is negative for a removal. */
+  /** Replaces a reservation with the actual change of a write, which is negative for a removal. */
   async settle(repository: Member, change: Amount, reservedBytes = 0): Promise<void> {
     if (repository.type === 'proxy') this.#countCopies(repository, change)
     else await this.#quotas.charge(accountOf(repository), change.bytes - reservedBytes)

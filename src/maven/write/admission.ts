@@ -41,7 +41,7 @@ export type AdmissionParts = {
   readonly counter: Pick<DownloadCounter, 'noteUse'>
 }
 
-/** Who brings files into which repository. */
+/** The actor that adds files, and the repository that receives them. */
 export type Destination = { readonly actor: Actor<WayIn>; readonly repository: Member }
 
 export type NewFile = {
@@ -54,27 +54,32 @@ export type NewFile = {
 export type AdmittedWrite = {
   readonly artifactDirectory: string
   readonly files: readonly NewFile[]
-  /** Called right before the write, so that the bodies of one write are in memory at a time. */
+  /** Builds the operations just before the write, so that only one write's bodies are in memory. */
   readonly operations: () => Promise<Result<readonly MapOperation[], Refusal>>
-  /** Called unless the write has certainly not happened. Records may then refer to its blobs. */
+  /** Called if the write has happened or may have happened. Records may then refer to its blobs. */
   readonly onRecorded?: (outcome: 'written' | 'unknown') => unknown
 }
 
 export type AdmissionRequest = Destination & {
-  /** In this order. The last one has what builds find the version by. */
+  /** Writes in execution order. The last write has the files by which builds find the version. */
   readonly writes: readonly AdmittedWrite[]
-  /** For an entry point that audits whole versions. */
+  /** Data for the audit event. Required if the entry point audits whole versions. */
   readonly summary?: ChangedFiles & { readonly note: string }
   readonly writer?: AuditedWrite['writer']
 }
 
-/** `conflict`: a condition has failed. The caller may read the records, and try the rest again. */
+/**
+ * Result of an admission. `conflict` means that a write condition failed: the caller may read the
+ * records again, and retry the remaining writes.
+ */
 export type Admitted = Result<'written' | 'conflict', Refusal>
 
-/** Of one write; its events and the check for a reservation take the others. */
+/**
+ * Maximum operations in one admitted write. The other two are its events and the reservation check.
+ */
 export const ADMITTED_OPERATIONS_MAX = OPERATIONS_MAX - 2
 
-/** The one step by which files get into a repository, whichever the entry point. */
+/** The single step through which files enter a repository, from every entry point. */
 export class Admission {
   readonly #parts: AdmissionParts
 
@@ -83,16 +88,18 @@ export class Admission {
   }
 
   /**
-   * Why a file may not come in: rights, version policy and blocks. `admit` checks the same, so this
-   * is only for refusing early, such as before a body is sent.
+   * Checks permissions, version policy and blocks for one file. `admit` repeats these checks, so
+   * callers use this only to reject early, such as before a body is sent.
    */
   check(
     { actor, repository }: Destination,
     layout: LayoutPath,
     sums?: Partial<Sums>,
   ): Result<void, Refusal> {
-    const { needsDeployRight, obeysBlocks } = WAYS_IN[actor.entryPoint]
-    const denied = needsDeployRight ? checkDeploy(actor.principal, repository, layout) : undefined
+    const { needsDeployPermission, obeysBlocks } = WAYS_IN[actor.entryPoint]
+    const denied = needsDeployPermission
+      ? checkDeploy(actor.principal, repository, layout)
+      : undefined
     if (denied !== undefined) return err(denied)
     if (layout.kind === 'artifact' && !fitsXml(layout.path)) {
       return invalid('Coordinates cannot contain U+FFFE or U+FFFF, which XML does not allow.')
@@ -104,13 +111,14 @@ export class Admission {
     return blocked === undefined ? ok(undefined) : err(blocked)
   }
 
-  /** As `check`, for the quota. */
+  /** Checks the quota early, as `check` does for the other rules. */
   checkRoom(repository: Member, bytes: number): Promise<Result<void, Refusal>> {
     return this.#parts.accounting.check(repository, bytes)
   }
 
   /**
-   * Checks all files and reserves their quota before the first write, so no rule stops it midway.
+   * Writes the files. All files are checked and their quota is reserved before the first write, so
+   * that no rule stops the request halfway.
    */
   async admit(request: AdmissionRequest): Promise<Admitted> {
     const { accounting } = this.#parts
@@ -118,8 +126,9 @@ export class Admission {
     for (const { layout, record } of writes.flatMap(({ files }) => files)) {
       const allowed = this.check(request, layout, record.sums)
       if (!allowed.ok) return allowed
-      if ((record.origin === undefined) !== (repository.type === 'hosted'))
-        return err(ofOtherType(repository, layout))
+      const isDeployed = record.origin === undefined
+      const isHosted = repository.type === 'hosted'
+      if (isDeployed !== isHosted) return err(wrongRepositoryType(repository, layout))
     }
     const reserved = await accounting.reserve(repository, growthOf(writes))
     if (!reserved.ok) return reserved
@@ -137,8 +146,8 @@ export class Admission {
   }
 
   /**
-   * For the writes of a publication after its decision. It has checked the rules, and holds the
-   * reservations and the quota, so nothing refuses them.
+   * Writes the files of a committed publication. No rule is checked, because the publication has
+   * checked the rules, and already holds the reservations and the quota.
    */
   async admitDecided(
     request: AdmissionRequest & { repository: HostedRepository },
@@ -155,7 +164,9 @@ export class Admission {
     return ok('written')
   }
 
-  /** `admit` for one copy of an upstream's file. Its blob is released unless it may be recorded. */
+  /**
+   * Admits one copy of an upstream file. Releases its blob if the record was certainly not written.
+   */
   async admitCopy(
     destination: Destination,
     { layout, record, source, existing }: Copy,
@@ -174,17 +185,20 @@ export class Admission {
     return admitted
   }
 
-  /** Directories, claims and locations are durable first: no record may be missing from them. */
+  /**
+   * Stores the directories, claims and locations, and then builds the write's operations. They must
+   * be durable first, so that they cover every record.
+   */
   async #prepare(
     { actor, repository }: AdmissionRequest,
     write: AdmittedWrite,
   ): Promise<Result<readonly MapOperation[], Refusal>> {
     const { tree, claims, locations, store } = this.#parts
-    const own = repository.type === 'hosted' ? write.files.map(({ layout }) => layout) : []
+    const toClaim = repository.type === 'hosted' ? write.files.map(({ layout }) => layout) : []
     const hasRelease = !isStage(repository) && write.files.some(({ layout }) => isRelease(layout))
     const [added, claimed, located] = await Promise.all([
       tree.add(repository.name, write.artifactDirectory),
-      claims.make(own, { repository: repository.name, by: actor.name, timeMs: store.nowMs() }),
+      claims.make(toClaim, { repository: repository.name, by: actor.name, timeMs: store.nowMs() }),
       hasRelease ? locations.add(repository.name, write.artifactDirectory) : ok(undefined),
     ])
     if (!added.ok) return added
@@ -192,16 +206,20 @@ export class Admission {
     return claimed.ok ? write.operations() : claimed
   }
 
-  /** The check is a condition of the write, so it takes no time unless that fails. */
+  /**
+   * Writes unless a publication has reserved the module. The check is a condition of the write, so
+   * it costs an extra read only after a conflict.
+   */
   async #writeUnlessReserved(
     request: AdmissionRequest,
     write: AdmittedWrite,
     operations: readonly MapOperation[],
   ): Promise<Admitted> {
-    const module = reservableOf(request.repository, write)
+    const module = reservableModuleOf(request.repository, write)
     if (module === undefined) return this.#write(request, write, operations)
-    const isFree = { kind: 'check', sortKey: reservationKey(module), condition: 'absent' } as const
-    const written = await this.#write(request, write, [...operations, isFree])
+    const sortKey = reservationKey(module)
+    const notReserved = { kind: 'check', sortKey, condition: 'absent' } as const
+    const written = await this.#write(request, write, [...operations, notReserved])
     if (!written.ok || written.value === 'written') return written
     const holder = await this.#parts.reservations.holderOf(module)
     if (!holder.ok) return holder
@@ -223,7 +241,9 @@ export class Admission {
       await accounting.settle(repository, isWritten ? changeOf(write) : NOTHING, growthOf([write]))
       if (!isWritten) return
       if (!isStage(repository)) counter.noteUse(partitionKey)
-      for (const { replaces } of write.files) if (replaces) await store.release(replaces)
+      for (const { replaces } of write.files) {
+        if (replaces) await store.release(replaces)
+      }
     }
     const events = eventsOf(request, write)
     const written = await outbox.write({ partitionKey, operations, events, writer, settle })
@@ -243,14 +263,17 @@ type Copy = {
   readonly existing: StoredFile | undefined
 }
 
-/** The name has had another type before. A proxy would evict a deployed file like a copy. */
-function ofOtherType({ name, type }: Member, { path }: LayoutPath): Refusal {
+/**
+ * Returns the error for a file that comes from a repository of the same name but another type. A
+ * proxy would evict a deployed file like a cached copy.
+ */
+function wrongRepositoryType({ name, type }: Member, { path }: LayoutPath): Refusal {
   const what = type === 'hosted' ? 'an upstream file' : 'a deployed file'
   return refusal('policy', `${path} is ${what}, but '${name}' is a ${type} repository.`)
 }
 
-/** The module of a write's files, if a publication can have reserved it. */
-function reservableOf(
+/** Returns the module of a write's files, if a publication could have reserved it. */
+function reservableModuleOf(
   repository: Member,
   { artifactDirectory, files }: AdmittedWrite,
 ): ModuleKey | undefined {
@@ -270,7 +293,9 @@ function changeOf({ files }: AdmittedWrite): Amount {
     .reduce(addAmounts, NOTHING)
 }
 
-/** The bytes to reserve. What a write frees counts only when it has happened. */
+/**
+ * Returns the bytes to reserve. Bytes that a write frees are credited only after it has happened.
+ */
 function growthOf(writes: readonly AdmittedWrite[]): number {
   return writes.reduce((sum, write) => sum + Math.max(0, changeOf(write).bytes), 0)
 }
@@ -281,8 +306,8 @@ function eventsOf(
 ): readonly AuditEvent[] {
   const { audit } = WAYS_IN[actor.entryPoint]
   if (audit === undefined || isStage(repository)) return []
-  const [action, each] = audit
-  if (each === 'version') {
+  const [action, granularity] = audit
+  if (granularity === 'version') {
     assert(
       summary !== undefined,
       `cannot write the audit log entry: the ${actor.entryPoint} request has no summary of the files that it deployed`,
@@ -298,7 +323,7 @@ function eventsOf(
       { change: 'deployed', ...file },
       replaces && 'replaces a file',
     )
-    // Without `artifact` no webhook is sent: a copy is nobody's deploy.
+    // A proxy's copy is not a deploy, so omit `artifact`, which suppresses the webhook.
     return repository.type === 'hosted' ? event : { ...event, artifact: undefined }
   })
 }

@@ -1,4 +1,4 @@
-/** What the audit log and the webhooks are told of a change. Pure. */
+/** Builds the events that report a change to the audit log and the webhooks. Pure. */
 
 import type { ArtifactChange, AuditEvent } from '../../slice/index.ts'
 import { parseLayout } from '../model/layout.ts'
@@ -6,7 +6,10 @@ import { idsOf } from '../policy/access/scope.ts'
 import { type Amount, describeAmount } from '../store/entry-move.ts'
 import type { Actor } from './entry-points.ts'
 
-/** Files of one version, or outside Maven's layout. `path` is their directory, or the one file. */
+/**
+ * Changed files of one version, or files outside Maven's layout. `path` is their directory, or the
+ * path of a single file.
+ */
 export type ChangedFiles = Amount & {
   readonly repository: string
   readonly artifactDirectory: string
@@ -32,7 +35,9 @@ export function fileEvent(
   }
 }
 
-/** `note` says more, such as where the files came from. */
+/**
+ * Returns the event for a change to a whole version. `note` adds detail, such as the files' source.
+ */
 export function versionEvent(
   actor: Actor,
   action: string,

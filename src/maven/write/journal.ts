@@ -1,4 +1,4 @@
-/** The records of publications, by which any node finishes what another has begun. */
+/** Journal of publications, which lets any node finish a publication that another node began. */
 import { concat, text, utf8 } from '../../base/bytes.ts'
 import type { MapOperation } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
@@ -11,49 +11,54 @@ import { JsonEntry } from '../store/json-entry.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Actor } from './entry-points.ts'
 
-/** One attempt to make several modules appear in a repository together. */
+/** One attempt to publish several modules to a repository atomically. */
 export type Publication = {
   /** Later publications have greater ids. */
   readonly id: string
   readonly repository: string
   /**
-   * `preparing` becomes `decided` or `aborted`, and that write is the decision. `undone` was
-   * decided, but a restored backup has only a part of it.
+   * `preparing` changes to `decided` or `aborted`, and that write is the commit point. `undone`
+   * means that it was decided, but a restored backup contains only part of it.
    */
   readonly state: 'preparing' | 'decided' | 'aborted' | 'undone'
-  /** All that follows from the state is done. */
+  /** Whether all work that the state requires has been done. */
   readonly isFinished: boolean
   readonly actor: Omit<Actor<'promotion' | 'publication'>, 'principal'>
-  /** Where the files come from, for the audit log. */
+  /** Source of the files, for the audit log. */
   readonly source: string
   readonly stage?: string | undefined
-  /** The time of its files. */
+  /** Timestamp that the published files get. */
   readonly timeMs: number
-  /** When a node last said that it works on it. */
+  /** Last time at which a node confirmed that it is still working on the publication. */
   readonly renewedMs: number
-  /** `Hosting.restoreState` of the cluster that wrote this. */
+  /** `Hosting.restoreState` of the cluster that wrote this record. */
   readonly restoreState: string | undefined
 }
 
-/** A version, or without one the files of a directory that are outside Maven's layout. */
+/**
+ * A version of an artifact. If `version` is undefined, a directory's files outside Maven's layout.
+ */
 export type Module = {
   readonly artifactDirectory: string
   readonly version: string | undefined
-  /** A module needs only modules of lower levels. */
+  /** Dependency level. A module depends only on modules of lower levels. */
   readonly level: number
-  /** How many files the publication adds. */
+  /** Number of files that the publication adds. */
   readonly newFiles: number
-  /** What its audit entry says. Without files it has none. */
+  /** Amount shown in the module's audit entry. No entry is written if it has no files. */
   readonly audited: Amount
   readonly plugin: PluginPrefix | undefined
 }
 
-const HEAD = 'publication:'
+const PUBLICATION_PREFIX = 'publication:'
 
 /** The list of modules is split into values of this size. */
 const PART_BYTES = 256 * 1_024
 
-/** What one write takes, and some 20,000 modules. The largest known builds have 2,000. */
+/**
+ * Maximum number of parts: as many as fit into one write, enough for about 20,000 modules. The
+ * largest known builds have 2,000.
+ */
 const PARTS_MAX = 15
 
 export class Journal {
@@ -63,7 +68,10 @@ export class Journal {
     this.#store = store
   }
 
-  /** Resolves with false if a condition in `alongside`, which joins the write, has failed. */
+  /**
+   * Records a new publication, with the operations of `alongside` in the same write. Returns false
+   * if one of their conditions failed.
+   */
   async begin(
     publication: Publication,
     modules: readonly Module[],
@@ -80,7 +88,7 @@ export class Journal {
         return { kind: 'put', sortKey, value: list.slice(at * PART_BYTES, (at + 1) * PART_BYTES) }
       })
     const value = utf8(JSON.stringify(publication))
-    const head = { kind: 'put', sortKey: HEAD + publication.id, value } as const
+    const head = { kind: 'put', sortKey: PUBLICATION_PREFIX + publication.id, value } as const
     const written = await this.#write([head, ...parts, ...alongside])
     if (written.ok) return ok(true)
     return written.error.kind === 'conflict' ? ok(false) : err(storeRefusal(written.error))
@@ -90,19 +98,20 @@ export class Journal {
     return this.update(id, () => undefined)
   }
 
-  /** Writes the fields that `change` returns, if any. Resolves with the record afterwards. */
+  /** Writes the fields that `change` returns, if any, and returns the updated record. */
   update(
     id: string,
     change: (publication: Publication) => Partial<Publication> | undefined,
   ): Promise<Result<Publication | undefined, Refusal>> {
-    const entry = new JsonEntry<Publication>(this.#store, this.#store.tree, PUBLICATIONS, HEAD + id)
+    const sortKey = PUBLICATION_PREFIX + id
+    const entry = new JsonEntry<Publication>(this.#store, this.#store.tree, PUBLICATIONS, sortKey)
     return entry.update((before) => {
       const changed = before && change(before)
       return before && changed && { ...before, ...changed }
     })
   }
 
-  /** Has no effect once the publication is decided. */
+  /** Aborts the publication, unless it is already decided. */
   abort(id: string): Promise<Result<Publication | undefined, Refusal>> {
     return this.update(id, ({ state }) =>
       state === 'preparing' ? { state: 'aborted' } : undefined,
@@ -110,12 +119,12 @@ export class Journal {
   }
 
   async all(): Promise<Result<readonly Publication[], Refusal>> {
-    const found = await scanAll(this.#store.tree, PUBLICATIONS, HEAD)
+    const found = await scanAll(this.#store.tree, PUBLICATIONS, PUBLICATION_PREFIX)
     if (!found.ok) return err(storeRefusal(found.error))
     return ok(found.value.map(({ value }) => JSON.parse(text(value)) as Publication))
   }
 
-  /** None if the publication is removed meanwhile. */
+  /** Returns the publication's modules, or an empty list if it was removed concurrently. */
   async modules(id: string): Promise<Result<readonly Module[], Refusal>> {
     const found = await scanAll(this.#store.tree, PUBLICATIONS, partPrefixOf(id))
     if (!found.ok) return err(storeRefusal(found.error))
@@ -129,7 +138,7 @@ export class Journal {
   async remove(id: string): Promise<Result<void, Refusal>> {
     const parts = await scanAll(this.#store.tree, PUBLICATIONS, partPrefixOf(id))
     if (!parts.ok) return err(storeRefusal(parts.error))
-    const keys = [HEAD + id, ...parts.value.map(({ sortKey }) => sortKey)]
+    const keys = [PUBLICATION_PREFIX + id, ...parts.value.map(({ sortKey }) => sortKey)]
     const written = await this.#write(keys.map((sortKey) => ({ kind: 'delete', sortKey })))
     return written.ok ? ok(undefined) : err(storeRefusal(written.error))
   }

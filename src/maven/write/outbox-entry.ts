@@ -1,4 +1,4 @@
-/** How the events of one write are stored, in the partition key of its records. */
+/** Storage format of a write's events, which are kept in the same partition key as its records. */
 
 import { text, utf8 } from '../../base/bytes.ts'
 import { concurrently } from '../../base/concurrently.ts'
@@ -13,7 +13,7 @@ export type OutboxKey = { readonly partitionKey: PartitionKey; readonly sortKey:
 
 export const OUTBOX_PREFIX = 'event:'
 
-/** What the sort keys of one source's entries begin with. */
+/** Returns the sort key prefix of one source's entries. */
 export function outboxPrefix(source: string): string {
   return `${OUTBOX_PREFIX}${source}:`
 }
@@ -22,7 +22,10 @@ export function sourceOfEntry(sortKey: string): string {
   return sortKey.slice(OUTBOX_PREFIX.length, sortKey.lastIndexOf(':'))
 }
 
-/** The condition lets an entry without events rule out a write whose outcome is unknown. */
+/**
+ * Returns the operation that stores the events if the key is unused. Storing an empty list there
+ * first therefore fences off a write whose outcome is unknown.
+ */
 export function putEvents(sortKey: string, events: readonly StampedEvent[]): MapOperation {
   return { kind: 'put', sortKey, value: utf8(JSON.stringify(events)), condition: 'absent' }
 }
@@ -31,26 +34,26 @@ export function decodeEvents(value: Uint8Array): readonly StampedEvent[] {
   return JSON.parse(text(value)) as StampedEvent[]
 }
 
-/** Deletes entries, with one write for many of an artifact. Resolves with those that are left. */
+/** Deletes entries, in batches per artifact. Returns the keys that were not deleted. */
 export async function deleteEntries<Key extends OutboxKey>(
   store: ArtifactStore,
   keys: readonly Key[],
   signal: AbortSignal,
 ): Promise<readonly Key[]> {
-  const left: Key[] = []
+  const undeleted: Key[] = []
   const byArtifact = Map.groupBy(keys, ({ partitionKey }) => partitionKey)
-  await concurrently(byArtifact.entries(), WRITES_AT_ONCE, async ([partitionKey, all]) => {
+  await concurrently(byArtifact.entries(), CONCURRENT_WRITES, async ([partitionKey, all]) => {
     for (let at = 0; at < all.length; at += OPERATIONS_MAX) {
-      const some = all.slice(at, at + OPERATIONS_MAX)
-      const deletes = some.map(({ sortKey }) => ({ kind: 'delete', sortKey }) as const)
-      // After one failure the others would wait as long for the same answer.
-      const isTried = left.length === 0 && !signal.aborted
-      const isDeleted = isTried && (await store.write(store.artifacts, partitionKey, deletes)).ok
-      if (!isDeleted) left.push(...some)
+      const batch = all.slice(at, at + OPERATIONS_MAX)
+      const deletes = batch.map(({ sortKey }) => ({ kind: 'delete', sortKey }) as const)
+      // Stop after the first failure, because the other writes would wait as long and fail too.
+      const shouldTry = undeleted.length === 0 && !signal.aborted
+      const isDeleted = shouldTry && (await store.write(store.artifacts, partitionKey, deletes)).ok
+      if (!isDeleted) undeleted.push(...batch)
     }
   })
-  return left
+  return undeleted
 }
 
-/** Enough to share their syncs, and so to keep up with an import. */
-const WRITES_AT_ONCE = 32
+/** Concurrent writes: enough to share disk syncs, and so to keep up with an import. */
+const CONCURRENT_WRITES = 32

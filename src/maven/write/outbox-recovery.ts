@@ -23,35 +23,41 @@ export type OutboxRecoveryParts = {
 }
 
 type Sources = {
-  /** The listed sources that no node has reported as its own. */
-  readonly ended: readonly string[]
+  /**
+   * Listed sources that no node reported as its own. A source is one run of the service on a node.
+   */
+  readonly stopped: readonly string[]
   readonly running: readonly string[]
-  /** A node did not respond, so a source in `ended` may still be running. */
+  /** Whether any node failed to respond. If so, a source in `stopped` may still be running. */
   readonly hasSilentNodes: boolean
 }
 
 type SourceFilter = (source: string) => boolean
 
-const NO_SOURCES: Sources = { ended: [], running: [], hasSilentNodes: false }
+const NO_SOURCES: Sources = { stopped: [], running: [], hasSilentNodes: false }
 
 /**
- * In the space `tree`: an entry for each source that runs, or has ended with events in the map. No
- * repository's name has a colon.
+ * Partition key, in the space `tree`, with an entry for each source that is running or has left
+ * events in the map. Repository names contain no colon, so it cannot collide.
  */
 const SOURCES = 'outbox:'
 
-/** Nodes that start together answer each other by then. */
+/** Delay of the first recovery, by which nodes that start together can reach each other. */
 const FIRST_RUN_MS = 3_000
 const INTERVAL_MS = 60_000
 
-/** A node without a majority stops after this time, and leaves its events to the next start. */
+/**
+ * Time limit for closing. A node without a majority then stops, and leaves its events to the next
+ * start.
+ */
 const CLOSE_MS_MAX = 1_000
 
 const NOT_STORED = err(refusal('unavailable', 'The audit log is temporarily unavailable.'))
 
 /**
- * Publishes the events that a crashed node or a backup has left in the outbox. Two nodes at once
- * are harmless, and so is taking a running node for dead: a stamp makes an event repeatable.
+ * Publishes the events that a crashed node or a restored backup left in the outbox. Each event has
+ * a stamp that makes publishing it idempotent. It is therefore safe if two nodes recover
+ * concurrently, or if a running node is mistaken for dead.
  */
 export class OutboxRecovery {
   readonly #parts: OutboxRecoveryParts
@@ -59,13 +65,13 @@ export class OutboxRecovery {
    * Sources whose events were published while a node did not respond. They may add more events, so
    * they stay listed, and the search is repeated once when all nodes respond.
    */
-  #presumedEnded: ReadonlySet<string> = new Set()
+  #presumedStopped: ReadonlySet<string> = new Set()
 
   constructor(parts: OutboxRecoveryParts) {
     this.#parts = parts
   }
 
-  /** Its job runs until the owner of `jobs` closes it. */
+  /** Starts the recovery job, which runs until the owner of `jobs` closes it. */
   open(): void {
     let isRegistered = false
     const job = this.#parts.jobs.add({
@@ -82,15 +88,15 @@ export class OutboxRecovery {
     job.start(0)
   }
 
-  /** Empties this node's outbox, which spares the next start a search of all artifacts. */
+  /** Drains this node's outbox, so that the next start need not search all artifacts. */
   async close(): Promise<void> {
     const { outbox, sleep } = this.#parts
     const deadline = new AbortController()
-    const leave = async () => {
+    const drainAndUnlist = async () => {
       await outbox.drain(deadline.signal)
       if (outbox.isEmpty && !deadline.signal.aborted) await this.#setListed(outbox.source, false)
     }
-    await Promise.race([Promise.allSettled([leave()]), sleep(CLOSE_MS_MAX)])
+    await Promise.race([Promise.allSettled([drainAndUnlist()]), sleep(CLOSE_MS_MAX)])
     deadline.abort()
   }
 
@@ -98,19 +104,20 @@ export class OutboxRecovery {
     const { outbox } = this.#parts
     const sources = await this.#findSources()
     if (!sources.ok) return sources
-    const { ended, running, hasSilentNodes } = sources.value
-    const hasEnded = ended.some((it) => !(hasSilentNodes && this.#presumedEnded.has(it)))
+    const { stopped, running, hasSilentNodes } = sources.value
+    const isHandled = (source: string) => hasSilentNodes && this.#presumedStopped.has(source)
+    const hasStoppedSource = !stopped.every(isHandled)
     const { needsRecovery } = outbox
     outbox.needsRecovery = false
-    // Unlisted sources count too: a backup reads the list of sources later than their events.
+    // Include unlisted sources, because a backup reads the source list later than the events.
     const isDue = (source: string) =>
-      source === outbox.source ? needsRecovery : hasEnded && !running.includes(source)
+      source === outbox.source ? needsRecovery : hasStoppedSource && !running.includes(source)
     const published =
-      hasEnded || needsRecovery ? await this.#publishAll(isDue, signal) : ok(undefined)
+      hasStoppedSource || needsRecovery ? await this.#publishAll(isDue, signal) : ok(undefined)
     outbox.needsRecovery ||= needsRecovery && !published.ok
     if (!published.ok) return published
-    this.#presumedEnded = new Set(hasSilentNodes ? ended : [])
-    if (!hasSilentNodes) await Promise.all(ended.map((it) => this.#setListed(it, false)))
+    this.#presumedStopped = new Set(hasSilentNodes ? stopped : [])
+    if (!hasSilentNodes) await Promise.all(stopped.map((it) => this.#setListed(it, false)))
     return published
   }
 
@@ -119,18 +126,18 @@ export class OutboxRecovery {
     const listed = await scanAll(store.tree, SOURCES)
     if (!listed.ok) return err(storeRefusal(listed.error))
     const others = listed.value.map(({ sortKey }) => sortKey).filter((it) => it !== outbox.source)
-    // An older node may have taken this node for dead.
+    // List this source again: an older node may have mistaken this node for dead.
     if (others.length === listed.value.length) await this.#setListed(outbox.source, true)
-    // A node of release 0.2.0 cannot ask the others.
+    // A node of release 0.2.0 cannot query other nodes.
     if (others.length === 0 || context.hosting === undefined) {
-      return ok({ ...NO_SOURCES, ended: others })
+      return ok({ ...NO_SOURCES, stopped: others })
     }
     const restore = await context.hosting.restoreState()
     if (!restore.ok) return err(storeRefusal(restore.error))
     if (restore.value?.endsWith('running')) return ok(NO_SOURCES)
     const { reports, hasSilentNodes } = await context.cluster.indexerReports()
     const running = reports.map(({ serverId }) => sourceOfServer(serverId))
-    return ok({ ended: others.filter((it) => !running.includes(it)), running, hasSilentNodes })
+    return ok({ stopped: others.filter((it) => !running.includes(it)), running, hasSilentNodes })
   }
 
   async #publishAll(isDue: SourceFilter, signal: AbortSignal): Promise<Result<void, Refusal>> {

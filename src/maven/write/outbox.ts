@@ -25,43 +25,43 @@ export type AuditedWrite = {
   readonly partitionKey: PartitionKey
   readonly operations: readonly MapOperation[]
   readonly events: readonly AuditEvent[]
-  /** What makes the write, if not the store itself. */
+  /** Writer that performs the write. Defaults to the store. */
   readonly writer?: Pick<ArtifactStore, 'write'> | undefined
   /**
-   * Called once when it is known whether the write has happened. After an unknown outcome that is
-   * later, and never for a write without events.
+   * Called once, when it is known whether the write has happened. After an unknown outcome the call
+   * comes later, or never if the write has no events.
    */
   readonly settle: (isWritten: boolean) => Promise<unknown>
 }
 
 type Undecided = OutboxKey & Pick<AuditedWrite, 'settle'>
 
-/** The files of a module then share the write that deletes their events. */
+/** Delay before published events are deleted, so that the files of a module share one write. */
 const DELETE_AFTER_MS = 2_000
 
 const RETRY_MS = 1_000
 
-/** A write that was ruled out is under way no longer than this, even to a disk that hangs. */
+/** Lifetime of a fence. No write stays in flight for longer, even with a hanging disk. */
 const FENCE_MS = 10 * 60_000
 
-/** Some 20 MB of keys. Entries beyond them are found again by `OutboxRecovery`. */
+/** Maximum number of tracked entries, about 20 MB of keys. `OutboxRecovery` finds any others. */
 const TRACKED_MAX = 100_000
 
 /**
- * A transactional outbox. The events of a change are stored by the write that makes it, and deleted
- * when the audit log and the webhooks' queues have them. So they survive a 503 and a crash.
+ * A transactional outbox. A change's events are stored in the same write as the change, and deleted
+ * once the audit log and the webhook queues have them. They therefore survive a 503 and a crash.
  */
 export class Outbox {
-  /** Names the entries of this run of the service. */
+  /** Id of this run of the service, which prefixes the keys of its entries. */
   readonly source: string
-  /** The map has entries of this source that the outbox has lost track of. */
+  /** Set if the map has entries of this source that the outbox does not track. */
   needsRecovery = false
   readonly #parts: OutboxParts
   readonly #job: Job
   readonly #undecided = new Set<Undecided>()
-  /** Entries whose events the node has been given. */
+  /** Entries whose events were handed to the node's audit recorder. */
   #published: OutboxKey[] = []
-  /** Entries without events, oldest first. Each keeps a late write from happening. */
+  /** Fences, oldest first: entries without events that each prevent a delayed write. */
   readonly #fences: (OutboxKey & { readonly untilMs: number })[] = []
   #sequence = 0
 
@@ -91,8 +91,10 @@ export class Outbox {
     const all = hasEvents ? [...operations, putEvents(sortKey, events)] : operations
     const written = await writer.write(store.artifacts, partitionKey, all)
     if (written.ok && hasEvents) this.#publish({ partitionKey, sortKey }, events)
-    if (written.ok || written.error.kind !== 'outcome-unknown') await settle(written.ok)
-    else if (hasEvents && this.#hasRoom()) {
+    const isOutcomeKnown = written.ok || written.error.kind !== 'outcome-unknown'
+    if (isOutcomeKnown) {
+      await settle(written.ok)
+    } else if (hasEvents && this.#canTrackMore()) {
       this.#undecided.add({ partitionKey, sortKey, settle })
       this.#job.wake(RETRY_MS)
     }
@@ -100,8 +102,8 @@ export class Outbox {
   }
 
   /**
-   * Resolves with whether the audit log has all events so far. Bulk work waits for this now and
-   * then, so that the log keeps up with it.
+   * Reports whether the audit log has stored all events so far. Bulk operations await this
+   * periodically, so that the log keeps up with them.
    */
   async confirm(): Promise<boolean> {
     const state = (await this.#parts.audit.confirm?.()) ?? 'stored'
@@ -112,12 +114,10 @@ export class Outbox {
     return state === 'stored'
   }
 
-  /**
-   * Finds out what became of unknown outcomes, and deletes the entries that have done their job.
-   */
+  /** Resolves writes with unknown outcomes, and deletes published entries and expired fences. */
   async drain(signal: AbortSignal): Promise<JobResult> {
     for (const undecided of this.#undecided) {
-      if (signal.aborted || !(await this.#decide(undecided))) break
+      if (signal.aborted || !(await this.#resolveOutcome(undecided))) break
     }
     const isDeleted = await this.#deletePublished(signal)
     if (this.#fences.length > 0) this.#job.wake(FENCE_MS)
@@ -128,12 +128,15 @@ export class Outbox {
 
   #publish(key: OutboxKey, events: readonly StampedEvent[]): void {
     for (const { event, stamp } of events) this.#parts.audit.enqueue(event, stamp)
-    if (this.#hasRoom()) this.#published.push(key)
+    if (this.#canTrackMore()) this.#published.push(key)
     this.#job.wake(DELETE_AFTER_MS)
   }
 
-  /** A write that has not happened yet is ruled out, by taking the key of its events. */
-  async #decide(undecided: Undecided): Promise<boolean> {
+  /**
+   * Determines whether a write has happened. If it has not, occupying the key of its events
+   * prevents it from happening later. Returns false if the outcome is still unknown.
+   */
+  async #resolveOutcome(undecided: Undecided): Promise<boolean> {
     const { store } = this.#parts
     const { partitionKey, sortKey, settle } = undecided
     await store.write(store.artifacts, partitionKey, [putEvents(sortKey, [])])
@@ -151,16 +154,20 @@ export class Outbox {
     const { store } = this.#parts
     const published = this.#published
     const count = published.length
-    // A concurrent `confirm` that learns of dropped events replaces the list.
-    if (count > 0 && !((await this.confirm()) && published === this.#published)) return false
-    const expired = this.#fences.findLastIndex(({ untilMs }) => untilMs <= store.nowMs()) + 1
-    const due = [...published.splice(0, count), ...this.#fences.splice(0, expired)]
-    const left = await deleteEntries(store, due, signal)
-    for (const key of left) this.#published.push(key)
-    return left.length === 0
+    if (count > 0) {
+      const isStored = await this.confirm()
+      // A concurrent `confirm` replaces the list if it finds that events were dropped.
+      if (!isStored || published !== this.#published) return false
+    }
+    const expiredCount = this.#fences.findLastIndex(({ untilMs }) => untilMs <= store.nowMs()) + 1
+    const due = [...published.splice(0, count), ...this.#fences.splice(0, expiredCount)]
+    const undeleted = await deleteEntries(store, due, signal)
+    for (const key of undeleted) this.#published.push(key)
+    return undeleted.length === 0
   }
 
-  #hasRoom(): boolean {
+  /** Reports whether another entry can be tracked. If not, sets `needsRecovery`. */
+  #canTrackMore(): boolean {
     const hasRoom = this.#undecided.size + this.#published.length < TRACKED_MAX
     this.needsRecovery ||= !hasRoom
     return hasRoom

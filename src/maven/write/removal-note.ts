@@ -1,6 +1,6 @@
 /**
- * Why a file is gone. Bundles withdraw only what somebody has deleted deliberately, and an import
- * does not bring back what an earlier one has brought.
+ * Records why a file was removed. Bundles withdraw only files that were deleted deliberately, and a
+ * repeated import does not bring back imported files that were removed.
  */
 
 import { text, utf8 } from '../../base/bytes.ts'
@@ -16,28 +16,32 @@ export type RemovalNote = {
   readonly isDeliberate: boolean
   readonly timeMs: number
   /**
-   * If an import had brought some of the files: the date of the newest, and the path of the only
-   * file or the directory of several.
+   * Present if some of the files were imported. `upToMs` is the date of the newest, and `path` is
+   * the path of a single file or the directory of several.
    */
   readonly imported?: { readonly upToMs: number; readonly path: string } | undefined
 }
 
-/** `path` is that of a file, or the directory of which all files were removed. */
+/**
+ * Returns the operation that stores a note. `path` is a file, or a directory whose files were all
+ * removed.
+ */
 export function putRemovalNote(path: string, note: RemovalNote): MapOperation {
   return { kind: 'put', sortKey: keyOf(path), value: utf8(JSON.stringify(note)) }
 }
 
 /**
- * Whether the last removal of a hosted file was deliberate. Undefined when nothing was noted: for
- * most SNAPSHOTs, by an `artifact-repo` before 0.5.0, or on a full disk.
+ * Reports whether the last removal of a hosted file was deliberate. Returns undefined if there is
+ * no note, as for most SNAPSHOTs, removals by an `artifact-repo` before 0.5.0, and removals on a
+ * full disk.
  */
 export async function wasRemovedDeliberately(
   store: ArtifactStore,
   { partitionKey, path }: RecordKey,
 ): Promise<Result<boolean | undefined, Refusal>> {
   let last: RemovalNote | undefined
-  for (const noted of [path, parentOf(path)]) {
-    const found = await store.artifacts.get(partitionKey, keyOf(noted))
+  for (const notePath of [path, parentOf(path)]) {
+    const found = await store.artifacts.get(partitionKey, keyOf(notePath))
     if (!found.ok) return err(storeRefusal(found.error))
     if (found.value === undefined) continue
     const note = JSON.parse(text(found.value.value)) as RemovalNote
@@ -46,15 +50,22 @@ export async function wasRemovedDeliberately(
   return ok(last?.isDeliberate)
 }
 
-/** Checks only the local replica, which may be outdated or absent. */
+/**
+ * Reports whether the local replica has a note for the file. The replica may be stale or absent.
+ */
 export function hasLocalRemovalNote(
   store: ArtifactStore,
   { partitionKey, path }: RecordKey,
 ): boolean {
-  return [path, parentOf(path)].some((noted) => store.artifacts.peek(partitionKey, keyOf(noted)))
+  return [path, parentOf(path)].some((notePath) =>
+    store.artifacts.peek(partitionKey, keyOf(notePath)),
+  )
 }
 
-/** For each path of an artifact, the date up to which its imported files have been removed. */
+/**
+ * Returns a lookup from a path of the artifact to the date up to which its imported files were
+ * removed.
+ */
 export async function readRemovedImports(
   store: ArtifactStore,
   partitionKey: PartitionKey,

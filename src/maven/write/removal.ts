@@ -50,14 +50,14 @@ export type RemovalParts = {
   readonly outbox: Outbox
   readonly reservations: Reservations
   readonly audit: Pick<AuditRecorder, 'enqueue'>
-  /** Whether the cluster as a whole is short of space, and not just one of its nodes. */
+  /** Reports whether the whole cluster is short of space, and not just one node. */
   readonly isShortOfSpace: () => Promise<boolean>
 }
 
-/** One request to delete, or one run of a job. */
+/** The cause of a removal: one delete request, or one run of a job. */
 export type RemovalCause = {
   readonly actor: Actor<WayOut>
-  /** Under which the files go to the trash. Without one they are deleted for good. */
+  /** Deletion under which the files go to the trash. Undefined deletes them permanently. */
   readonly deletion: Deletion | undefined
 }
 
@@ -66,16 +66,19 @@ export type RemovalRequest = {
   readonly repository: Member
   readonly artifactDirectory: string
   readonly version: string | undefined
-  /** The directory, or the file if only that goes. */
+  /** The directory, or the file path if only one file is removed. */
   readonly path: string
   /** Records and marks as they were read. */
   readonly entries: readonly Entry[]
-  /** These two are only for a single file. `further` goes into its write. */
+  /**
+   * `precondition` and `extraOperations` apply only to a single file. The operations join its
+   * write.
+   */
   readonly precondition?: Precondition | undefined
   readonly further?: readonly MapOperation[]
 }
 
-/** `purgedFiles` of the files are not in the trash. */
+/** The amount removed. `purgedFiles` counts the files that did not go to the trash. */
 export type Removed = Amount & { readonly purgedFiles: number }
 
 export const NOTHING_REMOVED: Removed = { ...NOTHING, purgedFiles: 0 }
@@ -92,15 +95,20 @@ export function newRemovalCause(store: ArtifactStore, actor: Actor<WayOut>): Rem
 /** The entries of one write. */
 type Batch = {
   readonly entries: readonly Entry[]
-  /** What precedes their sort keys in the trash. Undefined deletes them for good. */
+  /** Prefix of the entries' sort keys in the trash. Undefined deletes them permanently. */
   readonly prefix: string | undefined
-  /** What later writes take. Only the first write with files has it, and tells of the whole. */
+  /**
+   * Amount in the later batches. Set only for the first batch with files, whose audit event covers
+   * the whole removal.
+   */
   readonly rest: Amount | undefined
-  /** A full disk takes no write that adds anything, not even an event. */
+  /**
+   * Set if the write must only delete, because a full disk accepts no addition, not even an event.
+   */
   readonly isDiskFull?: true
 }
 
-/** The one step by which files leave a repository, whichever the entry point. */
+/** The single step through which files leave a repository, from every entry point. */
 export class Removal {
   readonly #parts: RemovalParts
 
@@ -108,7 +116,7 @@ export class Removal {
     this.#parts = parts
   }
 
-  /** Removes entries of one version. On full disks they skip the trash, which frees space. */
+  /** Removes entries of one version. If the disks are full, they bypass the trash to free space. */
   async remove(request: RemovalRequest): Promise<Result<Removed, Refusal>> {
     await this.#keepClaims(request)
     const listed = await this.#listInTrash(request)
@@ -128,7 +136,7 @@ export class Removal {
       removed = addRemoved(removed, done.value)
       if (done.value.purgedFiles === 0) trashed = addAmounts(trashed, done.value)
     }
-    if (listed.value !== undefined) await this.#correctItem(listed.value, trashed, failure)
+    if (listed.value !== undefined) await this.#updateTrashItem(listed.value, trashed, failure)
     if (request.cause.deletion !== undefined && removed.purgedFiles > 0) {
       const subject = `${request.repository.name}/${request.path}`
       this.#parts.audit.enqueue({
@@ -138,20 +146,24 @@ export class Removal {
         detail: 'the disk is full',
       })
     }
-    // Every node shows a delete in the log once it is answered. A deploy that prunes does not wait.
-    if (WAYS_OUT[request.cause.actor.entryPoint].audit?.[1] === 'version')
-      await this.#parts.outbox.confirm()
+    // Wait for the audit log, so that every node shows a delete once its response is sent. Pruning
+    // during a deploy does not wait.
+    const [, granularity] = WAYS_OUT[request.cause.actor.entryPoint].audit ?? []
+    if (granularity === 'version') await this.#parts.outbox.confirm()
     return failure === undefined ? ok(removed) : err(failure)
   }
 
-  /** The claims of a 0.4.0's files may not be stored yet. A full disk must not stop the removal. */
+  /**
+   * Stores the claims of files deployed by release 0.4.0, which may not be stored yet. Errors are
+   * ignored, because a full disk must not stop the removal.
+   */
   async #keepClaims({ repository, entries }: RemovalRequest): Promise<void> {
     const file = entries.find(({ sortKey }) => isFileKey(sortKey))
     if (file === undefined || repository.type !== 'hosted') return
     await this.#parts.claims.derive(parseLayout(file.sortKey), causeOf(repository.name, file))
   }
 
-  /** Undefined when the files skip the trash. */
+  /** Adds the removal to the trash index. Returns undefined if the files bypass the trash. */
   async #listInTrash(request: RemovalRequest): Promise<Result<IndexedItem | undefined, Refusal>> {
     const { store, tree, isShortOfSpace } = this.#parts
     const { deletion } = request.cause
@@ -169,12 +181,15 @@ export class Removal {
     return isFull ? ok(undefined) : err(storeRefusal(listed.error))
   }
 
-  async #correctItem(listed: IndexedItem, trashed: Amount, failure: Refusal | undefined) {
+  async #updateTrashItem(listed: IndexedItem, trashed: Amount, failure: Refusal | undefined) {
     const { store } = this.#parts
-    // A purge that came between the two writes has found no records and dropped the item.
-    if (trashed.files > 0) await putItem(store, { ...listed.item, ...trashed })
-    // An item without records would hide the deletion that has them from a restore.
-    else if (failure?.kind !== 'outcome-unknown') await dropItem(store, listed)
+    if (trashed.files > 0) {
+      // Write the item again: a concurrent purge may have found no records yet, and dropped it.
+      await putItem(store, { ...listed.item, ...trashed })
+    } else if (failure?.kind !== 'outcome-unknown') {
+      // During a restore, an item without records would hide the deletion that does have them.
+      await dropItem(store, listed)
+    }
   }
 
   #removeBatch(request: RemovalRequest, first: Batch): Promise<Result<Removed, Refusal>> {
@@ -184,7 +199,7 @@ export class Removal {
       if (written.ok && written.value !== 'conflict') return ok(written.value)
       const next = written.ok
         ? await this.#readAgain(request, batch)
-        : await this.#forFullDisk(batch, written.error)
+        : await this.#adaptToFullDisk(batch, written.error)
       if (!next.ok) return next
       batch = next.value
       return 'conflict'
@@ -196,7 +211,7 @@ export class Removal {
     batch: Batch,
   ): Promise<Result<Removed | 'conflict', Refusal>> {
     const { store, outbox, accounting, audit } = this.#parts
-    const { repository, artifactDirectory, further = [] } = request
+    const { repository, artifactDirectory } = request
     const { entries, prefix, isDiskFull } = batch
     if (entries.length === 0) return ok(NOTHING_REMOVED)
     const partitionKey = partitionKeyOf(repository.name, artifactDirectory)
@@ -206,17 +221,19 @@ export class Removal {
     const { files, bytes } = amountIn(entries)
     const events = eventsOf(request, batch)
     const notes = isDiskFull || events.length === 0 ? [] : notesOf(request, store.nowMs())
-    const module = reservableOf(request)
-    const isFree: MapOperation[] = module
+    const module = reservableModuleOf(request)
+    const notReserved: MapOperation[] = module
       ? [{ kind: 'check', sortKey: reservationKey(module), condition: 'absent' }]
       : []
     const written = await outbox.write({
       partitionKey,
-      operations: [...moving.value, ...further, ...notes, ...isFree],
+      operations: [...moving.value, ...(request.further ?? []), ...notes, ...notReserved],
       events: isDiskFull ? [] : events,
       settle: async (isWritten) => {
         if (!isWritten) return
-        for (const event of isDiskFull ? events : []) audit.enqueue(event)
+        if (isDiskFull) {
+          for (const event of events) audit.enqueue(event)
+        }
         await releaseRemoved(store, moves)
         await accounting.settle(repository, { files: -files, bytes: -bytes })
       },
@@ -228,14 +245,16 @@ export class Removal {
     return holder.value ? err(notDeletableNow(request.path, holder.value)) : ok('conflict')
   }
 
-  /** The batch as a full disk takes it, if that is why it has failed. */
-  async #forFullDisk(batch: Batch, why: Refusal): Promise<Result<Batch, Refusal>> {
-    if (why.kind !== 'no-space' || batch.isDiskFull) return err(why)
-    if (batch.prefix !== undefined && !(await this.#parts.isShortOfSpace())) return err(why)
+  /** Returns the batch in a form that a full disk accepts, if a full disk caused `error`. */
+  async #adaptToFullDisk(batch: Batch, error: Refusal): Promise<Result<Batch, Refusal>> {
+    if (error.kind !== 'no-space' || batch.isDiskFull) return err(error)
+    if (batch.prefix !== undefined && !(await this.#parts.isShortOfSpace())) return err(error)
     return ok({ ...batch, prefix: undefined, isDiskFull: true })
   }
 
-  /** The batch with its current entries, if the reason for their removal still holds. */
+  /**
+   * Reads the batch's entries again, and fails if the reason for their removal has ceased to apply.
+   */
   async #readAgain(
     { cause, repository, artifactDirectory, path, precondition }: RemovalRequest,
     batch: Batch,
@@ -255,15 +274,17 @@ export class Removal {
   }
 }
 
-/** Returns the module whose reservation stops the removal. A publication may undo itself. */
-function reservableOf(request: RemovalRequest): ModuleKey | undefined {
+/**
+ * Returns the module whose reservation blocks the removal. Undoing a publication is never blocked.
+ */
+function reservableModuleOf(request: RemovalRequest): ModuleKey | undefined {
   const { cause, repository, artifactDirectory, version } = request
   if (repository.type !== 'hosted' || isStage(repository)) return undefined
   if (cause.actor.entryPoint === 'partialRelease') return undefined
   return { repository: repository.name, artifactDirectory, version }
 }
 
-/** Whether a file was stored again, or a copy was used, since `before` was read. */
+/** Reports whether a file was stored again, or a cached copy was used, since `before` was read. */
 function hasNewFile(current: readonly Entry[], before: readonly Entry[]): boolean {
   const lastMs = (entry: Entry) => {
     const record = recordIn(entry)
@@ -285,9 +306,9 @@ function eventsOf(request: RemovalRequest, { entries, rest }: Batch): readonly A
   const { audit } = WAYS_OUT[actor.entryPoint]
   const paths = entries.map(({ sortKey }) => sortKey).filter(isFileKey)
   if (audit === undefined || paths.length === 0) return []
-  const [action, each] = audit
+  const [action, granularity] = audit
   const change = 'deleted'
-  if (each === 'file') {
+  if (granularity === 'file') {
     const repository = request.repository.name
     return paths.map((path) =>
       fileEvent(actor, action, { change, repository, path }, 'surplus build'),
@@ -299,7 +320,10 @@ function eventsOf(request: RemovalRequest, { entries, rest }: Batch): readonly A
   return [versionEvent(actor, action, { ...changed, change }, note)]
 }
 
-/** Copies and builds of SNAPSHOTs come and go, and need no note unless they were imported. */
+/**
+ * Returns the removal note to write. Cached copies and SNAPSHOT builds are removed routinely, and
+ * get a note only if they were imported.
+ */
 function notesOf(
   { cause, repository, version = '', path, entries }: RemovalRequest,
   timeMs: number,

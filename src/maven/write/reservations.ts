@@ -8,10 +8,10 @@ import { decodeReservation, type Reservation, reservationKey } from '../store/re
 import type { ArtifactStore, Entry } from '../store/store.ts'
 import type { Journal, Publication } from './journal.ts'
 
-/** A version in a repository, or a directory's files outside Maven's layout. */
+/** Identifies a version in a repository, or a directory's files outside Maven's layout. */
 export type ModuleKey = ArtifactKey & { readonly version: string | undefined }
 
-/** What precedes the paths of the files that a publication has prepared. No reader looks there. */
+/** Returns the key prefix of a publication's prepared files. Readers never look at these keys. */
 export function preparedPrefix(publication: string, { version = '' }: ModuleKey): string {
   return `prepared:${publication}:${version}:`
 }
@@ -32,7 +32,10 @@ export function notDeletableNow(path: string, { source }: Publication): Refusal 
   return refusal('unavailable', detail)
 }
 
-/** While a publication holds the reservation of a module, nobody else adds or removes its files. */
+/**
+ * Locks on modules. While a publication holds a module's reservation, nobody else can add or remove
+ * its files.
+ */
 export class Reservations {
   readonly #store: ArtifactStore
   readonly #journal: Journal
@@ -51,21 +54,26 @@ export class Reservations {
     return ok(entry && { ...decodeReservation(entry.value), condition: entry.version })
   }
 
-  /** The publication that holds the module. One that will never appear is released instead. */
+  /**
+   * Returns the publication that holds the module. If that publication was aborted, undone or
+   * removed, the reservation is released instead.
+   */
   async holderOf(key: ModuleKey): Promise<Result<Publication | undefined, Refusal>> {
     const reserved = await this.read(key)
-    if (!reserved.ok || reserved.value === undefined) return reserved.ok ? ok(undefined) : reserved
+    if (!reserved.ok) return reserved
+    if (reserved.value === undefined) return ok(undefined)
     const { publication: id } = reserved.value
     const holder = await this.#journal.read(id)
-    const state = holder.ok ? holder.value?.state : undefined
-    if (!holder.ok || state === 'preparing' || state === 'decided') return holder
+    if (!holder.ok) return holder
+    const state = holder.value?.state
+    if (state === 'preparing' || state === 'decided') return holder
     const released = await this.release(id, key)
     return released.ok ? ok(undefined) : released
   }
 
   /**
-   * Fails while a publication adds a module that `isAffected` accepts by its directory. Its modules
-   * appear one after the other, so a delete would find only some of them.
+   * Fails if a running publication adds a module whose directory matches `isAffected`. The modules
+   * appear one at a time, so a delete would find only some of them.
    */
   async checkNotPublishing(
     repository: string,
@@ -91,7 +99,7 @@ export class Reservations {
     return found.ok ? ok(found.value.entries) : found
   }
 
-  /** Deletes the prepared files of a module, and with the last of them its reservation. */
+  /** Deletes the prepared files of a module. The last write also deletes the reservation. */
   release(publication: string, key: ModuleKey): Promise<Result<void, Refusal>> {
     const store = this.#store
     const partitionKey = partitionKeyOfModule(key)
@@ -102,18 +110,22 @@ export class Reservations {
       const { condition } = reserved.value
       const entries = await this.prepared(publication, key)
       if (!entries.ok) return entries
-      const left = entries.value.map((entry) => ({ entry, to: undefined }))
+      const remaining = entries.value.map((entry) => ({ entry, to: undefined }))
       do {
-        const moves = left.splice(0, MOVES_PER_WRITE)
+        const moves = remaining.splice(0, MOVES_PER_WRITE)
         const deletes = await moveOperations(store, partitionKey, moves)
         if (!deletes.ok) return deletes
-        const kind = left.length === 0 ? 'delete' : 'check'
-        const own: MapOperation = { kind, sortKey: reservationKey(key), condition }
-        const written = await store.write(store.artifacts, partitionKey, [...deletes.value, own])
-        if (!written.ok)
+        const kind = remaining.length === 0 ? 'delete' : 'check'
+        const reservationStep: MapOperation = { kind, sortKey: reservationKey(key), condition }
+        const written = await store.write(store.artifacts, partitionKey, [
+          ...deletes.value,
+          reservationStep,
+        ])
+        if (!written.ok) {
           return written.error.kind === 'conflict' ? 'conflict' : err(storeRefusal(written.error))
+        }
         await releaseRemoved(store, moves)
-      } while (left.length > 0)
+      } while (remaining.length > 0)
       return ok(undefined)
     })
   }

@@ -10,15 +10,17 @@ export type AnnouncedSums = Readonly<Partial<Record<ChecksumAlgorithm, string>>>
 type Headers = Readonly<Record<string, string | readonly string[] | undefined>>
 
 /**
- * Reads every header that has a checksum of the body. Unknown algorithms are ignored (RFC 9530 §2).
+ * Parses all headers that carry a checksum of the body. Unknown algorithms are ignored (RFC 9530
+ * §2).
  */
 export function announcedSums(headers: Headers): Result<AnnouncedSums, Refusal> {
   const sums: Partial<Record<ChecksumAlgorithm, string>> = {}
-  for (const { header, algorithm, sum } of claimsIn(headers)) {
+  for (const { header, algorithm, sum } of headerSumsIn(headers)) {
     if (sum?.length !== HEX_DIGITS[algorithm]) {
       return invalid(`${header} does not contain a valid ${algorithm.toUpperCase()}.`)
     }
-    if ((sums[algorithm] ?? sum) !== sum) {
+    const earlier = sums[algorithm]
+    if (earlier !== undefined && earlier !== sum) {
       return invalid(
         `The request headers specify two different ${algorithm.toUpperCase()} checksums.`,
       )
@@ -29,11 +31,11 @@ export function announcedSums(headers: Headers): Result<AnnouncedSums, Refusal> 
 }
 
 /**
- * A body that fails at its end, so that nothing is stored, when it does not match the announced
- * checksums.
+ * Wraps a body, and throws at its end if it does not match the announced checksums, so that nothing
+ * is stored.
  */
 export class CheckedBody implements AsyncIterableIterator<Uint8Array, undefined> {
-  /** Set when it failed for that reason. */
+  /** Set if the body failed because of a checksum mismatch. */
   refusal: Refusal | undefined
   readonly #body: AsyncIterableIterator<Uint8Array, undefined>
   readonly #checks
@@ -73,14 +75,14 @@ export class CheckedBody implements AsyncIterableIterator<Uint8Array, undefined>
   }
 }
 
-type Claim = {
+type HeaderSum = {
   readonly header: string
   readonly algorithm: ChecksumAlgorithm
-  /** Undefined when it cannot be read. */
+  /** Checksum in hex. Undefined if the header value is malformed. */
   readonly sum: string | undefined
 }
 
-/** RFC 9530, and RFC 3230 before it, which wrote them in capitals. */
+/** Digest headers of RFC 9530, and of the older RFC 3230, whose algorithm names are uppercase. */
 const DIGEST_HEADERS = ['Content-Digest', 'Repr-Digest', 'Digest']
 
 const DIGEST_ALGORITHMS: ReadonlyMap<string, ChecksumAlgorithm> = new Map([
@@ -90,12 +92,12 @@ const DIGEST_ALGORITHMS: ReadonlyMap<string, ChecksumAlgorithm> = new Map([
   ['md5', 'md5'],
 ])
 
-/** `sha-256=:…:`, or without the colons in the older header; parameters may follow. */
+/** One digest: `sha-256=:…:`, or without the colons in the older header. Parameters may follow. */
 const DIGEST = /^\s*([\w*.-]+)\s*=\s*:?([^:;]*)/
 
 const QUOTED = /"(?:[^"\\]|\\.)*"/g
 
-function* claimsIn(headers: Headers): Generator<Claim> {
+function* headerSumsIn(headers: Headers): Generator<HeaderSum> {
   for (const algorithm of CHECKSUM_ALGORITHMS) {
     const value = headers[`x-checksum-${algorithm}`]
     if (value === undefined) continue

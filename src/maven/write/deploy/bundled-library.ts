@@ -35,20 +35,21 @@ const { repository: REPOSITORY, publisher } = LIBRARY_DEPLOY
 const { groupId, artifactId, directory } = JAVA_LIBRARY
 
 /**
- * Deploys the Java library that came with the node to `releases`, when somebody first asks for it.
- * From then on it is an artifact like any other, so builds keep their version after an upgrade.
- * If the node's own version is deleted, the next request deploys it again.
+ * Deploys the node's bundled Java library to `releases` when it is first requested. It is then an
+ * ordinary artifact, so builds keep their version after an upgrade. If the node's own version is
+ * deleted, the next request deploys it again.
  */
 export class BundledLibrary {
   readonly #parts: BundledLibraryParts
-  readonly #supplies = new SingleFlight<Result<void, Refusal>>()
+  readonly #inFlight = new SingleFlight<Result<void, Refusal>>()
 
   constructor(parts: BundledLibraryParts) {
     this.#parts = parts
   }
 
   /**
-   * Whether a request is for the list of its versions or one of its files, where they are stored.
+   * Reports whether `path` is the library's metadata or one of its files, and `repository` is or
+   * includes `releases`.
    */
   has(repository: Repository, path: string): boolean {
     if (!path.startsWith(directory)) return false
@@ -58,12 +59,14 @@ export class BundledLibrary {
     return [METADATA_FILE, ...files].some((file) => path === `${directory}/${file}`)
   }
 
-  /** Stores the files that are missing. `not-found` when the node has none itself. */
+  /**
+   * Deploys the missing library files. Fails with `not-found` if the node was built without them.
+   */
   supply(): Promise<Result<void, Refusal>> {
-    return this.#supplies.of('', () => this.#supply())
+    return this.#inFlight.of('', () => this.#deployMissing())
   }
 
-  async #supply(): Promise<Result<void, Refusal>> {
+  async #deployMissing(): Promise<Result<void, Refusal>> {
     const { library, repositories, store } = this.#parts
     const { version } = library
     const repository = repositories.findHosted(REPOSITORY)
@@ -71,9 +74,12 @@ export class BundledLibrary {
     let isChanged = false
     for (const name of Object.values(libraryFileNames(version))) {
       const path = `${directory}/${version}/${name}`
-      const known = await store.file({ partitionKey: partitionKeyOf(REPOSITORY, directory), path })
-      if (!known.ok) return known
-      if (known.value !== undefined) continue
+      const existing = await store.file({
+        partitionKey: partitionKeyOf(REPOSITORY, directory),
+        path,
+      })
+      if (!existing.ok) return existing
+      if (existing.value !== undefined) continue
       const bytes = await library.read(name)
       if (bytes === undefined) return err(refusal('not-found', BUILT_WITHOUT_JDK))
       const stored = await this.#deploy(repository.value, path, bytes)
@@ -82,7 +88,7 @@ export class BundledLibrary {
       isChanged = true
     }
     if (!isChanged) return ok(undefined)
-    // As from Maven, this marks the version as complete.
+    // Uploading metadata marks the version as complete, as it does in a Maven deploy.
     const lists = { versions: [version], snapshotVersions: [], plugins: [] }
     const metadata = renderMetadata({ groupId, artifactId, ...lists })
     return this.#deploy(repository.value, `${directory}/${METADATA_FILE}`, metadata)

@@ -6,31 +6,34 @@ import { type Refusal, refusal } from '../../model/refusal.ts'
 import { pieces, readRefusal } from '../../store/content.ts'
 import type { AnnouncedSums } from './announced-sums.ts'
 
-type Known = {
+type StoredBody = {
   readonly sizeBytes: number
   readonly body: AsyncGenerator<Uint8Array, undefined>
 }
 
-/** Also the answer when the stored bytes are damaged, since the upload repairs them. */
+/**
+ * Error that makes the client upload the file. It is also used if the stored bytes are damaged,
+ * because the upload repairs them.
+ */
 export const SEND_THE_FILE = refusal(
   'not-found',
   'The server has no file with this checksum. Upload the file.',
 )
 
 /**
- * The body of an upload by checksum alone, as clients of Artifactory begin (`X-Checksum-Deploy`): a
- * large file that the server has under another name. Without one they send the whole file after the
- * 404.
+ * Returns the body for an upload by checksum (`X-Checksum-Deploy`), which Artifactory clients try
+ * first. It succeeds if the server already has a large file with that checksum. Otherwise the
+ * client gets a 404, and sends the whole file.
  */
 export async function knownBody(
   blobs: BlobStore,
   { sha256 }: AnnouncedSums,
   principal: Principal,
-): Promise<Result<Known, Refusal>> {
-  // Otherwise a checksum would be enough to get a copy of a hidden file.
-  const digest = principal.may('read') ? (sha256 as Digest | undefined) : undefined
-  const found = digest === undefined ? undefined : await blobs.stat(digest)
-  if (digest === undefined || found === undefined) return err(SEND_THE_FILE)
+): Promise<Result<StoredBody, Refusal>> {
+  // Require global read permission, or a checksum would be enough to copy a hidden file.
+  if (!principal.may('read') || sha256 === undefined) return err(SEND_THE_FILE)
+  const digest = sha256 as Digest
+  const found = await blobs.stat(digest)
   if (!found.ok) {
     return err(found.error.kind === 'unavailable' ? readRefusal(found.error) : SEND_THE_FILE)
   }

@@ -17,9 +17,9 @@ import { readBody } from './request-body.ts'
 import type { DeployerParts, Stored, Upload, UploadOf } from './upload.ts'
 
 /**
- * The upload of a checksum file. It is never stored as a file: checksums are served from what was
- * computed. An uploaded checksum is compared, and a mismatch hides the artifact from readers,
- * because Maven ignores a refused checksum.
+ * The upload of a checksum file. The file is never stored, because the server serves the checksums
+ * that it computes. The uploaded checksum is only compared. A mismatch hides the artifact from
+ * readers, because Maven ignores the rejection of a checksum.
  */
 export class ChecksumUpload implements Upload {
   readonly #parts: DeployerParts
@@ -34,7 +34,7 @@ export class ChecksumUpload implements Upload {
     const { target, algorithm } = this.#request.layout
     const bytes = await readBody(body, CHECKSUM_FILE_BYTES_MAX)
     if (!bytes.ok) return bytes
-    // Metadata is the server's own, so its checksums are too.
+    // The server generates metadata and its checksums, so there is nothing to compare.
     if (target.kind === 'metadata') return ok({ outcome: 'unchanged', path: target.path })
     const claimed = parseChecksumFile(checksumText(bytes.value), algorithm)
     if (!claimed.ok) return err(refusal('invalid', claimed.error.detail))
@@ -49,27 +49,30 @@ export class ChecksumUpload implements Upload {
     target: ArtifactPath | OtherPath,
     claimed: string,
   ): Promise<Result<Stored | 'changed', Refusal>> {
-    const places = await this.#placesOf(target)
+    const places = await this.#candidateKeysOf(target)
     if (!places.ok) return places
     const [place, ...earlier] = places.value
     const found = await this.#parts.store.file(place)
     if (!found.ok) return found
-    if (found.value === undefined) return this.#hold(place, claimed)
-    const actual = await this.#actual(place, found.value)
+    if (found.value === undefined) return this.#storeEarlySum(place, claimed)
+    const actual = await this.#actualChecksum(place, found.value)
     if (!actual.ok) return actual
-    if (actual.value === claimed) return this.#vouch(place, found.value, claimed)
-    const meant = await this.#awaiting(earlier, claimed)
-    if (!meant.ok) return meant
-    if (meant.value !== undefined) return this.#vouch(...meant.value, claimed)
+    if (actual.value === claimed) return this.#recordMatch(place, found.value, claimed)
+    const earlierBuild = await this.#findEarlierBuild(earlier, claimed)
+    if (!earlierBuild.ok) return earlierBuild
+    if (earlierBuild.value !== undefined) return this.#recordMatch(...earlierBuild.value, claimed)
     const mismatch = `The ${this.#request.layout.algorithm} of ${place.path} is ${actual.value}, not ${claimed}.`
-    return this.#refuse(target, place, found.value, mismatch)
+    return this.#rejectMismatch(target, place, found.value, mismatch)
   }
 
   /**
-   * The file has not arrived yet, since parallel clients and proxies reorder. It is checked against
-   * this when it does.
+   * Stores a checksum whose file has not arrived yet, because parallel clients and proxies reorder
+   * requests. The file is checked against it on arrival.
    */
-  async #hold(place: RecordKey, claimed: string): Promise<Result<Stored | 'changed', Refusal>> {
+  async #storeEarlySum(
+    place: RecordKey,
+    claimed: string,
+  ): Promise<Result<Stored | 'changed', Refusal>> {
     const held = await this.#parts.store.earlySums(place)
     if (!held.ok) return held
     const { earlySums, condition } = held.value
@@ -81,27 +84,27 @@ export class ChecksumUpload implements Upload {
   }
 
   /** Records that a checksum has matched. */
-  async #vouch(
+  async #recordMatch(
     place: RecordKey,
     { record, version }: StoredFile,
     sum: string,
   ): Promise<Result<Stored | 'changed', Refusal>> {
     const { algorithm } = this.#request.layout
-    // If a match is recorded and the sum is known, there is nothing to write.
+    // Skip the write if the file is already verified and this checksum is stored.
     const isKnown = record.verified.length > 0 && record.sums[algorithm] !== undefined
     if (isKnown && !record.mismatched.includes(algorithm)) {
       const outcome = record.verified.includes(algorithm) ? 'unchanged' : 'created'
       return ok({ outcome, path: place.path })
     }
     const sums = { ...record.sums, [algorithm]: sum }
-    const verified = [...record.verified.filter((one) => one !== algorithm), algorithm]
-    const mismatched = record.mismatched.filter((one) => one !== algorithm)
+    const verified = [...record.verified.filter((other) => other !== algorithm), algorithm]
+    const mismatched = record.mismatched.filter((other) => other !== algorithm)
     return this.#write(place, 'created', [
       putRecord(place, { ...record, sums, verified, mismatched }, version),
     ])
   }
 
-  async #refuse(
+  async #rejectMismatch(
     target: ArtifactPath | OtherPath,
     place: RecordKey,
     { record, version }: StoredFile,
@@ -123,8 +126,8 @@ export class ChecksumUpload implements Upload {
   }
 
   /**
-   * Once a checksum has matched, or the release is complete, a wrong checksum fails its own request
-   * and hides nothing.
+   * Reports whether the file is safe from quarantine, for example because a checksum has matched or
+   * the release is complete. A wrong checksum then fails only its own request.
    */
   async #isSettled(
     target: ArtifactPath | OtherPath,
@@ -150,7 +153,7 @@ export class ChecksumUpload implements Upload {
     return ok(isNamed([record], mark) || isInUse(files) || !isRecent(record, files, nowMs))
   }
 
-  async #actual(place: RecordKey, stored: StoredFile): Promise<Result<string, Refusal>> {
+  async #actualChecksum(place: RecordKey, stored: StoredFile): Promise<Result<string, Refusal>> {
     const { algorithm } = this.#request.layout
     const { record } = stored
     const known = record.sums[algorithm]
@@ -162,11 +165,12 @@ export class ChecksumUpload implements Upload {
   }
 
   /**
-   * The earlier build that the checksum belongs to, when another upload of the same literal name
-   * came between the two. Builds that have their checksum do not count: then this one belongs to
-   * the next upload of the same bytes, which were damaged on the way.
+   * Finds the earlier build that the checksum belongs to. This happens if another upload of the
+   * same literal SNAPSHOT name came between a file and its checksum. Builds that already have their
+   * checksum are skipped: the checksum then belongs to a later upload of the same bytes, which was
+   * damaged in transit.
    */
-  async #awaiting(
+  async #findEarlierBuild(
     earlier: readonly RecordKey[],
     claimed: string,
   ): Promise<Result<readonly [RecordKey, StoredFile] | undefined, Refusal>> {
@@ -177,7 +181,7 @@ export class ChecksumUpload implements Upload {
       const record = found.value?.record
       if (found.value === undefined || record?.publisher !== actor.name) continue
       if (record.verified.includes(layout.algorithm)) continue
-      const actual = await this.#actual(place, found.value)
+      const actual = await this.#actualChecksum(place, found.value)
       if (!actual.ok) return actual
       if (actual.value === claimed) return ok([place, found.value])
     }
@@ -185,10 +189,10 @@ export class ChecksumUpload implements Upload {
   }
 
   /**
-   * The places where the file can be: a literal SNAPSHOT upload was stored under its build, mostly
-   * the newest, which comes first.
+   * Returns the record keys that the file may have. A literal SNAPSHOT upload is stored under a
+   * build, usually the newest, which is listed first.
    */
-  async #placesOf(
+  async #candidateKeysOf(
     target: ArtifactPath | OtherPath,
   ): Promise<Result<readonly [RecordKey, ...RecordKey[]], Refusal>> {
     const { name } = this.#request.repository
@@ -224,7 +228,10 @@ function putRecord(place: RecordKey, record: FileRecord, condition: Condition): 
   return { kind: 'put', sortKey: place.path, value: encodeRecord(record), condition }
 }
 
-/** A checksum file is ASCII; anything else is refused by its parser, not by the decoder. */
+/**
+ * Decodes a checksum file, which must be ASCII. Returns '' for invalid UTF-8, so that the checksum
+ * parser reports the error.
+ */
 export function checksumText(bytes: Uint8Array): string {
   try {
     return text(bytes)

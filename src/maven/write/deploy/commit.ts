@@ -1,4 +1,4 @@
-/** Gives uploaded files of one version their records. */
+/** Writes the records for the uploaded files of one version. */
 
 import type { MapOperation } from '../../../base/port.ts'
 import { ok, type Result } from '../../../base/result.ts'
@@ -11,8 +11,9 @@ import type { DeployerParts, Stored } from './upload.ts'
 type Planned = Extract<FilePlan, { kind: 'write' }> & { readonly pending: PendingFile }
 
 /**
- * Admits the files together, again until nothing that was read has changed. Some twenty take one
- * write; of more, the last ones are written last. What is not stored is released.
+ * Admits the files together, and retries while the records that were read have changed. About
+ * twenty files fit into one write, and further writes keep the order of the files. The content of
+ * files that are not stored is released.
  */
 export async function commitFiles(
   parts: DeployerParts,
@@ -23,11 +24,8 @@ export async function commitFiles(
   const { actor, repository, layout, writer } = first.request
   const done = new Map<PendingFile, Stored>()
   const admitted = await retryOnConflict(FILE_CONTENDED, async (conflicts) => {
-    const planned = await planAll(
-      files.filter((file) => !done.has(file)),
-      conflicts === 0,
-      done,
-    )
+    const remaining = files.filter((file) => !done.has(file))
+    const planned = await planAll(remaining, conflicts === 0, done)
     if (!planned.ok) return planned
     if (planned.value === 'build-taken') return 'conflict'
     const writes = batchesOf(planned.value).map((batch) =>
@@ -45,19 +43,17 @@ export async function commitFiles(
   return ok(files.flatMap((file) => done.get(file) ?? []))
 }
 
-/** Adds the files that need no write to `done`. */
+/** Plans the write of each file. Files that need no write are added to `done`. */
 async function planAll(
   files: readonly PendingFile[],
-  isFirst: boolean,
+  isFirstAttempt: boolean,
   done: Map<PendingFile, Stored>,
 ): Promise<Result<readonly Planned[] | 'build-taken', Refusal>> {
   const planned: Planned[] = []
   for (const pending of files) {
-    const earlier = planned[0]?.file.layout
-    const plan = await pending.plan(
-      isFirst,
-      earlier?.kind === 'artifact' ? earlier.fileVersion : undefined,
-    )
+    const firstLayout = planned[0]?.file.layout
+    const build = firstLayout?.kind === 'artifact' ? firstLayout.fileVersion : undefined
+    const plan = await pending.plan(isFirstAttempt, build)
     if (!plan.ok) return plan
     if (plan.value.kind === 'build-taken') return ok('build-taken')
     if (plan.value.kind === 'unchanged') done.set(pending, plan.value.stored)
@@ -76,7 +72,10 @@ function batchesOf(planned: readonly Planned[]): readonly (readonly Planned[])[]
   return batches
 }
 
-/** Files that replace others have the same condition on their version's mark. */
+/**
+ * Returns the batch's operations without duplicate keys. Files that replace other files all carry
+ * the same condition on their version's mark.
+ */
 function operationsOf(batch: readonly Planned[]): readonly MapOperation[] {
   const all = batch.flatMap(({ operations }) => operations)
   return all.filter((it, at) => all.findIndex(({ sortKey }) => sortKey === it.sortKey) === at)

@@ -35,7 +35,10 @@ export type ComponentParts = {
 
 export type FormTarget = {
   readonly repository: HostedRepository
-  /** For a request that names a stage. Only the form's end tells whether it is a release. */
+  /**
+   * Present if the request names a stage. Whether the upload is a release is known only at the end
+   * of the form.
+   */
   readonly staging?: {
     route(layout: LayoutPath): Promise<Result<HostedRepository, Refusal>>
     confirm(): Promise<Refusal | undefined>
@@ -43,9 +46,9 @@ export type FormTarget = {
 }
 
 /**
- * The files of one version, or raw files, in the form of Nexus's Components API. A field may follow
- * the file that it describes, so files are stored as they arrive and get their paths when the form
- * has ended.
+ * An upload in the form format of Nexus's Components API: the files of one version, or raw files. A
+ * field may follow the file that it describes, so bodies are stored as they arrive, and get their
+ * paths at the end of the form.
  */
 export class ComponentUpload {
   readonly #parts: ComponentParts
@@ -53,8 +56,8 @@ export class ComponentUpload {
   readonly #request: Pick<UploadRequest, 'repository' | 'actor'>
   readonly #fields = new Map<string, string>()
   readonly #files = new Map<string, Content>()
-  /** Not stored yet. */
-  readonly #waiting = new Set<Content>()
+  /** Received bodies that have no record yet. */
+  readonly #unstored = new Set<Content>()
   /** The prefix of the fields: `maven2` or `raw`. */
   #format: string | undefined
 
@@ -69,24 +72,24 @@ export class ComponentUpload {
     this.#request = { repository, actor: clientActor('deploy', principal, from) }
   }
 
-  /** Every field is applied or refused, never ignored. */
+  /** Accepts a text field. Unknown fields are rejected instead of ignored. */
   field(name: string, value: string): Result<void, Refusal> {
     if (isFileField(name))
       return invalid(`${name} must be a file. With curl, put @ before the file name.`)
-    if (!FIELD.test(name) && !RAW_FIELD.test(name))
-      return invalid(`Unknown field '${name}'. ${FIELDS}`)
-    // Web forms send empty texts for fields that were left out.
+    if (!MAVEN_FIELD.test(name) && !RAW_FIELD.test(name))
+      return invalid(`Unknown field '${name}'. ${FIELDS_HELP}`)
+    // Web forms send an empty string for a field that was left blank.
     if (value === '') return ok(undefined)
     const other = this.#fields.get(name) ?? value
     if (other !== value) return invalid(`${name} is given twice, as ${other} and ${value}.`)
     this.#fields.set(name, value)
-    return this.#keepFormat(name)
+    return this.#checkSameFormat(name)
   }
 
   async file(name: string, body: AsyncIterable<Uint8Array>): Promise<Result<void, Refusal>> {
-    if (!isFileField(name)) return invalid(`Unknown file field '${name}'. ${FIELDS}`)
-    const isSameFormat = this.#keepFormat(name)
-    if (!isSameFormat.ok) return isSameFormat
+    if (!isFileField(name)) return invalid(`Unknown file field '${name}'. ${FIELDS_HELP}`)
+    const formatCheck = this.#checkSameFormat(name)
+    if (!formatCheck.ok) return formatCheck
     if (this.#files.has(name))
       return invalid(
         `Two files use the field '${name}'. Use a separate field for each file (${this.#format}.asset1, ${this.#format}.asset2, ...).`,
@@ -96,13 +99,13 @@ export class ComponentUpload {
     const content = await this.#parts.deployer.receiveBody(body)
     if (!content.ok) return err(about(name, content.error))
     this.#files.set(name, content.value)
-    this.#waiting.add(content.value)
+    this.#unstored.add(content.value)
     return ok(undefined)
   }
 
   /**
-   * Stores the files when the form has ended: none unless all are allowed, and their checksums
-   * match.
+   * Stores the files at the end of the form. Nothing is stored unless all files are allowed and
+   * their checksums match.
    */
   async store(): Promise<Result<void, Refusal>> {
     const assets = this.#format === 'raw' ? this.#rawAssets() : await this.#mavenAssets()
@@ -115,7 +118,7 @@ export class ComponentUpload {
       checked.push(files.value)
     }
     for (const { files } of checked) {
-      for (const { content } of files) this.#waiting.delete(content)
+      for (const { content } of files) this.#unstored.delete(content)
       const stored = await this.#parts.deployer.storeAll(files)
       if (!stored.ok) return stored
     }
@@ -124,7 +127,10 @@ export class ComponentUpload {
     return rejected ? err(rejected) : ok(undefined)
   }
 
-  /** Only a raw form can have several directories. Each is routed and stored by itself. */
+  /**
+   * Routes and checks the files of one directory. Only a raw form can have several directories,
+   * which are routed and stored separately.
+   */
   async #checkDirectory(assets: Assets): Promise<Result<CheckedDirectory, Refusal>> {
     const [firstPath = ''] = assets.keys()
     const routed = await this.#staging?.route(parseLayout(firstPath))
@@ -134,18 +140,21 @@ export class ComponentUpload {
     for (const [path, { name, content, kind }] of assets) {
       const layout = parseLayout(path)
       const request = { ...destination, path, ...(kind && { kind }) }
-      const taken =
+      const accepted =
         layout.kind === 'checksum'
-          ? await this.#takeChecksum(request, layout, content, files)
+          ? await this.#applyChecksum(request, layout, content, files)
           : this.#parts.admission.check(destination, layout)
-      if (!taken.ok) return err(about(name, taken.error))
+      if (!accepted.ok) return err(about(name, accepted.error))
       if (layout.kind !== 'checksum') files.set(path, { request, content, name })
     }
     return ok({ repository: destination.repository, files: [...files.values()] })
   }
 
-  /** Adds a checksum to its file among `files`. That of a stored file is an upload of its own. */
-  async #takeChecksum(
+  /**
+   * Verifies a checksum, and attaches it to its file in `files`. If the form does not have that
+   * file, the checksum is handled as a separate upload.
+   */
+  async #applyChecksum(
     request: ReceivedFile['request'],
     { target, algorithm }: ChecksumPath,
     { source, sizeBytes }: Content,
@@ -172,21 +181,26 @@ export class ComponentUpload {
     return actual
   }
 
-  /** Releases the files that were not stored. Call it once, however the form has ended. */
+  /** Releases the files that were not stored. Call it exactly once, even if the form failed. */
   async end(): Promise<void> {
-    for (const content of this.#waiting) await this.#parts.store.release(content)
+    for (const content of this.#unstored) await this.#parts.store.release(content)
   }
 
-  #keepFormat(name: string): Result<void, Refusal> {
+  #checkSameFormat(name: string): Result<void, Refusal> {
     const [format] = name.split('.')
     this.#format ??= format
     if (format === this.#format) return ok(undefined)
     return invalid('A form cannot have both maven2 and raw fields. Send two forms.')
   }
 
-  /** If the version is known before a file, the file can be refused before it is sent. */
+  /**
+   * Checks the version as soon as its fields are known, so that a file can be rejected before its
+   * body is sent.
+   */
   #checkVersion(): Result<void, Refusal> {
-    const [groupId, artifactId, version] = PROJECT.map((key) => this.#fields.get(`maven2.${key}`))
+    const [groupId, artifactId, version] = PROJECT_KEYS.map((key) =>
+      this.#fields.get(`maven2.${key}`),
+    )
     if (!groupId || !artifactId || !version) return ok(undefined)
     const path = pathOf({ groupId, artifactId, version, extension: 'pom' })
     if (!path.ok) return path
@@ -201,27 +215,27 @@ export class ComponentUpload {
       const path = rawPathOf(this.#fields, name)
       if (!path.ok) return path
       const other = assets.get(path.value)?.name
-      if (other !== undefined) return samePath(other, name, path.value)
+      if (other !== undefined) return duplicatePath(other, name, path.value)
       assets.set(path.value, { name, content })
     }
-    // A checksum's path is longer than that of its file, which must come first.
+    // Sorting by path length puts each file before its checksums.
     return ok(new Map([...assets].sort(([a], [b]) => a.length - b.length)))
   }
 
   async #mavenAssets(): Promise<Result<Assets, Refusal>> {
-    const described = this.#describe()
+    const described = this.#describedAssets()
     if (!described.ok) return described
     const pom = described.value.find(isPom)
-    const project = await this.#project(pom?.content)
+    const project = await this.#projectCoordinates(pom?.content)
     if (!project.ok) return project
     const generated = pom === undefined ? this.#generatedPom(project.value) : undefined
     const files = generated === undefined ? described.value : [...described.value, generated]
     const assets = new Map<string, Asset>()
-    for (const { name, content, kind } of files.toSorted(compareTurns)) {
+    for (const { name, content, kind } of files.toSorted(compareStoreOrder)) {
       const path = pathOf({ ...project.value, ...kind })
       if (!path.ok) return err(about(name, path.error))
       const other = assets.get(path.value)?.name
-      if (other !== undefined) return samePath(other, name, path.value)
+      if (other !== undefined) return duplicatePath(other, name, path.value)
       assets.set(path.value, { name, content, kind })
     }
     return ok(assets)
@@ -232,7 +246,7 @@ export class ComponentUpload {
       return invalid(`The form has no file: add ${this.#format ?? 'maven2'}.asset1.`)
     }
     for (const field of this.#fields.keys()) {
-      const [, name] = OF_FILE.exec(field) ?? []
+      const [, name] = FILE_ATTRIBUTE.exec(field) ?? []
       if (name !== undefined && !this.#files.has(name)) {
         return invalid(
           `The form field ${field} describes the file ${name}, but no file was uploaded as ${name}.`,
@@ -242,7 +256,7 @@ export class ComponentUpload {
     return ok(undefined)
   }
 
-  #describe(): Result<readonly Asset[], Refusal> {
+  #describedAssets(): Result<readonly Asset[], Refusal> {
     const complete = this.#checkFiles()
     if (!complete.ok) return complete
     const files: Asset[] = []
@@ -256,11 +270,11 @@ export class ComponentUpload {
     return ok(files)
   }
 
-  /** The coordinates from the fields, and from the POM where a field is missing. */
-  async #project(pom: Content | undefined): Promise<Result<Project, Refusal>> {
-    const facts = pom === undefined ? undefined : await this.#read(pom)
+  /** Returns the coordinates from the form fields. Missing fields are taken from the POM. */
+  async #projectCoordinates(pom: Content | undefined): Promise<Result<Project, Refusal>> {
+    const facts = pom === undefined ? undefined : await this.#parsePom(pom)
     const project = { groupId: '', artifactId: '', version: '' }
-    for (const key of PROJECT) {
+    for (const key of PROJECT_KEYS) {
       const given = this.#fields.get(`maven2.${key}`)
       const read = facts?.[key]
       if (given !== undefined && read !== undefined && given !== read) {
@@ -275,8 +289,11 @@ export class ComponentUpload {
     return ok(project)
   }
 
-  /** Undefined when it cannot be read. It is stored even so, like every upload of such a POM. */
-  async #read({ sizeBytes, source }: Content): Promise<PomFacts | undefined> {
+  /**
+   * Parses a POM, or returns undefined if that fails. As with any upload, such a POM is still
+   * stored.
+   */
+  async #parsePom({ sizeBytes, source }: Content): Promise<PomFacts | undefined> {
     if (sizeBytes > POM_BYTES_MAX) return undefined
     const bytes = await bytesOf(this.#parts.store.blobs, source)
     const pom = bytes.ok ? parsePom(bytes.value) : bytes
@@ -305,23 +322,23 @@ type CheckedDirectory = {
   readonly files: readonly ReceivedFile[]
 }
 
-const PROJECT = ['groupId', 'artifactId', 'version'] as const
+const PROJECT_KEYS = ['groupId', 'artifactId', 'version'] as const
 
-const FILE = /^maven2\.asset\d*$/
-const OF_FILE = /^(\w+\.asset\d*)\./
-const FIELD =
+const MAVEN_FILE = /^maven2\.asset\d*$/
+const FILE_ATTRIBUTE = /^(\w+\.asset\d*)\./
+const MAVEN_FIELD =
   /^maven2\.(?:groupId|artifactId|version|generate-pom|packaging|asset\d*\.(?:extension|classifier))$/
 
-const FIELDS =
+const FIELDS_HELP =
   'Valid fields are maven2.groupId, .artifactId, .version, .generate-pom and .packaging, and for each file maven2.asset1, ' +
   'maven2.asset1.extension and maven2.asset1.classifier. ' +
   'For raw files they are raw.directory, raw.asset1 and raw.asset1.filename.'
 
 function isFileField(name: string): boolean {
-  return FILE.test(name) || RAW_FILE.test(name)
+  return MAVEN_FILE.test(name) || RAW_FILE.test(name)
 }
 
-function samePath(first: string, second: string, path: string): Result<never, Refusal> {
+function duplicatePath(first: string, second: string, path: string): Result<never, Refusal> {
   return invalid(`${first} and ${second} have the same path, ${path}.`)
 }
 
@@ -329,20 +346,24 @@ function isPom({ kind: { extension, classifier } }: Asset): boolean {
   return extension === 'pom' && classifier === undefined
 }
 
-/** The POM comes last, since it makes the version visible. A checksum comes after its file. */
-function compareTurns(a: Asset, b: Asset): number {
-  return turnOf(a.kind) - turnOf(b.kind)
+/**
+ * Orders the files for storing. The POM comes last, because it makes the version visible. A
+ * checksum comes after its file.
+ */
+function compareStoreOrder(a: Asset, b: Asset): number {
+  return storeOrderOf(a.kind) - storeOrderOf(b.kind)
 }
 
-function turnOf({ extension, classifier }: FileKind): number {
+function storeOrderOf({ extension, classifier }: FileKind): number {
   const sum = checksumExtension(extension)
   const isOfPom = classifier === undefined && (sum?.target ?? extension) === 'pom'
   return (isOfPom ? 2 : 0) + (sum === undefined ? 0 : 1)
 }
 
 /**
- * With all five parts none can be taken for another. Scripts often cut the extension from a file's
- * name at the wrong dot.
+ * Validates the coordinates, and returns their path. All five parts are passed to the parser, so
+ * that it cannot confuse them. The extension is checked because scripts often split a file name at
+ * the wrong dot.
  */
 function pathOf(coordinates: Project & FileKind): Result<string, Refusal> {
   const { groupId, artifactId, extension, classifier = '', version } = coordinates

@@ -20,7 +20,10 @@ export class Deployer {
     this.#parts = parts
   }
 
-  /** Refuses whatever can be refused without the body, so that the client need not send it. */
+  /**
+   * Begins an upload. It runs all checks that do not need the body, so that a rejected client need
+   * not send it.
+   */
   async begin(request: UploadRequest): Promise<Result<Upload, Refusal>> {
     const layout = parseLayout(request.path)
     const allowed = this.#parts.admission.check(request, layout)
@@ -41,7 +44,7 @@ export class Deployer {
   }
 
   /**
-   * Takes in a body whose path is not known yet. It is invisible until `storeAll` has stored it.
+   * Receives a body whose path is not known yet. It stays invisible until `storeAll` records it.
    */
   receiveBody(body: AsyncIterable<Uint8Array>): Promise<Result<Content, Refusal>> {
     const { store, uploadBytesMax } = this.#parts
@@ -49,8 +52,9 @@ export class Deployer {
   }
 
   /**
-   * Stores such bodies as files of one version: none, if a rule refuses one. Files with a literal
-   * SNAPSHOT name become one build. What is not stored is released.
+   * Stores bodies from `receiveBody` as the files of one version. If a rule rejects any file, none
+   * is stored. Files with a literal SNAPSHOT name become one build. Bodies that are not stored are
+   * released.
    */
   async storeAll(files: readonly ReceivedFile[]): Promise<Result<readonly Stored[], Refusal>> {
     const pending: PendingFile[] = []
@@ -76,12 +80,13 @@ export class Deployer {
 export type ReceivedFile = {
   readonly request: Pick<UploadRequest, 'repository' | 'path' | 'actor' | 'kind' | 'history'>
   readonly content: Content
-  /** What a refusal calls it, such as its field in a form. */
+  /** Name of the file in error messages, such as its form field. */
   readonly name?: string
-  /** Checksums that came with it, and match. */
+  /** Verified checksums that came with the file. */
   readonly checksums?: EarlySums
 }
 
-export function about(name: string | undefined, why: Refusal): Refusal {
-  return name === undefined ? why : { ...why, detail: `${name}: ${why.detail}` }
+/** Prefixes the error's detail with the name of the file that it concerns. */
+export function about(name: string | undefined, error: Refusal): Refusal {
+  return name === undefined ? error : { ...error, detail: `${name}: ${error.detail}` }
 }

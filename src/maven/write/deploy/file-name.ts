@@ -1,6 +1,6 @@
 /**
- * Whether a path can name a file. Maven's own files are not checked; others are named by people,
- * who forget the last part of a URL: `curl -T app.jar …/com/acme/app/1.0`.
+ * Checks that a path outside Maven's layout can be a file name. People type these paths, and often
+ * forget the last part of the URL: `curl -T app.jar …/com/acme/app/1.0`.
  */
 import { err, ok, type Result } from '../../../base/result.ts'
 import { type OtherPath, parseLayout } from '../../model/layout.ts'
@@ -13,12 +13,15 @@ import type { Tree } from '../../store/tree.ts'
 
 type Parts = { readonly store: ArtifactStore; readonly tree: Tree }
 
-/** `1.0`, `2.1.0-jre`, `3.0.Final`, `1-SNAPSHOT`; neither `1.0.jar`, `1.0.PNG` nor a digest. */
+/**
+ * Matches `1.0`, `2.1.0-jre`, `3.0.Final` and `1-SNAPSHOT`, but not `1.0.jar`, `1.0.PNG` or a
+ * digest.
+ */
 const VERSION = /^(?!.*\.(?:[0-9]*[a-z]|[A-Z]{3,4}$))[0-9]+(?:\.[0-9]|-SNAPSHOT$)/
 
 /**
- * Refuses the name of a directory, and a file below a file. Two uploads at the same time may still
- * make one of each.
+ * Rejects a path that is a directory, or whose parent is a file. Two concurrent uploads can still
+ * create a file and a directory with the same name.
  */
 export async function checkFileName(
   parts: Parts,
@@ -28,17 +31,20 @@ export async function checkFileName(
   const [name = '', artifactId] = path.split('/').reverse()
   if (artifactId !== undefined && VERSION.test(name)) {
     const example = `${path}/${artifactId}-${name}.jar`
-    return refuse(`${path} is a version directory. Add the file name: ${example}.`)
+    return reject(`${path} is a version directory. Add the file name: ${example}.`)
   }
-  const taken = await isDirectory(parts, repository, path)
-  if (!taken.ok) return taken
-  if (taken.value) return refuse(`${path} is a directory. Add a slash and the file name.`)
-  const above = await parts.store.file(recordKeyOf(repository.name, parseLayout(artifactDirectory)))
-  if (!above.ok) return above
-  if (above.value === undefined) return ok(undefined)
-  return refuse(`${artifactDirectory} is a file, not a directory. Choose another directory.`)
+  const isExistingDirectory = await isDirectory(parts, repository, path)
+  if (!isExistingDirectory.ok) return isExistingDirectory
+  if (isExistingDirectory.value)
+    return reject(`${path} is a directory. Add a slash and the file name.`)
+  const parentFile = await parts.store.file(
+    recordKeyOf(repository.name, parseLayout(artifactDirectory)),
+  )
+  if (!parentFile.ok) return parentFile
+  if (parentFile.value === undefined) return ok(undefined)
+  return reject(`${artifactDirectory} is a file, not a directory. Choose another directory.`)
 }
 
-function refuse(detail: string): Result<never, Refusal> {
+function reject(detail: string): Result<never, Refusal> {
   return err(refusal('policy', detail))
 }

@@ -18,11 +18,12 @@ export class FileUpload implements Upload {
   readonly #parts: DeployerParts
   readonly #request: UploadOf<ArtifactPath | OtherPath>
   /**
-   * The file at the path when the upload began. A conditional write finds out whether it is still
-   * there.
+   * The file at the path when the upload began. The conditional write detects if it has changed.
    */
   readonly #before: StoredFile | undefined
-  /** Why that file cannot be replaced; then the upload has to have the same bytes. */
+  /**
+   * Reason why `#before` cannot be replaced. If it is set, the upload must have identical bytes.
+   */
   readonly #refusal: Refusal | undefined
 
   private constructor(
@@ -38,8 +39,8 @@ export class FileUpload implements Upload {
   }
 
   /**
-   * An existing release with another size is refused here; with the same size its bytes have to be
-   * compared.
+   * Begins the upload. If an immutable file with another size or SHA-256 exists, the upload is
+   * rejected here. Otherwise its bytes are compared once they have arrived.
    */
   static async begin(
     parts: DeployerParts,
@@ -58,12 +59,12 @@ export class FileUpload implements Upload {
     const allowed = await checkReplacement(parts, request, existing)
     if (allowed.ok) return ok(new FileUpload(parts, request, found.value))
     const { sizeBytes, sha256 } = request
-    const differs =
+    const mustReject =
       allowed.error.kind !== 'exists' ||
       isQuarantined(existing) ||
       (sizeBytes !== undefined && sizeBytes !== existing.sizeBytes) ||
       (sha256 !== undefined && sha256 !== existing.sums.sha256)
-    return differs ? allowed : ok(new FileUpload(parts, request, found.value, allowed.error))
+    return mustReject ? allowed : ok(new FileUpload(parts, request, found.value, allowed.error))
   }
 
   async receive(body: AsyncIterable<Uint8Array>): Promise<Result<Stored, Refusal>> {
@@ -71,16 +72,19 @@ export class FileUpload implements Upload {
     const { sizeBytes, repository, layout } = this.#request
     const before = this.#before
     const wasLost = before !== undefined && (await isBlobLost(store, before))
+    const requiredBytes = this.#refusal === undefined ? undefined : before?.record.sizeBytes
     const content = await receiveBody(body, store.blobs, {
-      maxBytes: (this.#refusal && before?.record.sizeBytes) ?? uploadBytesMax,
+      maxBytes: requiredBytes ?? uploadBytesMax,
       ...(sizeBytes === undefined ? {} : { sizeBytes }),
     })
-    if (!content.ok)
-      return err((content.error.kind === 'too-large' && this.#refusal) || content.error)
+    if (!content.ok) {
+      const isTooLarge = content.error.kind === 'too-large'
+      return err(isTooLarge && this.#refusal !== undefined ? this.#refusal : content.error)
+    }
     const file = this.pending(content.value)
     const digest = content.value.sums.sha256
     if (before?.record.sums.sha256 === digest) {
-      // Then the upload's reference is all that keeps the blob.
+      // If the blob was lost, only this upload's reference keeps the restored blob alive.
       file.keepsBlob = wasLost
       const restored = await restoreBody(
         store,
@@ -93,15 +97,17 @@ export class FileUpload implements Upload {
     if (this.#refusal === undefined) {
       const stored = await commitFiles(this.#parts, [file])
       if (!stored.ok) return stored
-      const noted = before && isStage(repository) ? await this.#noteRedeploy(before) : stored
-      return noted.ok ? ok(stored.value[0] as Stored) : noted
+      const recorded = before && isStage(repository) ? await this.#recordRedeploy(before) : stored
+      return recorded.ok ? ok(stored.value[0] as Stored) : recorded
     }
     await file.end()
-    return this.#compare(digest, this.#refusal)
+    return this.#acceptIfIdentical(digest, this.#refusal)
   }
 
-  /** Lets the checks of a stage tell the files of a repeated build from those left over. */
-  #noteRedeploy({ record: { redeployed, sums } }: StoredFile): Promise<Result<void, Refusal>> {
+  /**
+   * Counts a repeated upload, so that the stage checks can detect leftovers of an earlier build.
+   */
+  #recordRedeploy({ record: { redeployed, sums } }: StoredFile): Promise<Result<void, Refusal>> {
     const { store } = this.#parts
     const { repository, layout } = this.#request
     const count = (redeployed?.count ?? 0) + 1
@@ -111,10 +117,10 @@ export class FileUpload implements Upload {
     })
   }
 
-  async #compare(digest: Digest, why: Refusal): Promise<Result<Stored, Refusal>> {
+  async #acceptIfIdentical(digest: Digest, rejection: Refusal): Promise<Result<Stored, Refusal>> {
     const found = await fileAt(this.#parts.store, this.#request, this.#request.path)
     if (!found.ok) return found
-    if (found.value?.record.sums.sha256 !== digest) return err(why)
+    if (found.value?.record.sums.sha256 !== digest) return err(rejection)
     return ok({ outcome: 'unchanged', path: this.#request.path })
   }
 

@@ -16,8 +16,8 @@ const USAGE =
   'a time or "never". Aether-Deployed-By must be a percent-encoded name. Only Aether-Deployed is required.'
 
 /**
- * The history that an upload announces; undefined for an ordinary deploy. Only administrators may
- * set one, since dates decide what clean-up rules delete.
+ * Parses the history headers of an imported file. Returns undefined for an ordinary deploy. Only
+ * administrators may send them, because the dates decide what cleanup rules delete.
  */
 export function announcedHistory(
   headers: Headers,
@@ -28,9 +28,9 @@ export function announcedHistory(
   const downloaded = headers[HISTORY_HEADERS.downloadedMs]
   if ((deployed ?? by ?? downloaded) === undefined) return NO_HISTORY
   if (!principal.may('administer')) return err(forbidden({ action: 'administer' }))
-  const deployedMs = timeIn(String(deployed))
-  const downloadedMs = downloaded === undefined ? undefined : lastDownloadIn(String(downloaded))
-  const deployedBy = by === undefined ? undefined : nameIn(String(by))
+  const deployedMs = parseTime(String(deployed))
+  const downloadedMs = downloaded === undefined ? undefined : parseLastDownload(String(downloaded))
+  const deployedBy = by === undefined ? undefined : parseName(String(by))
   if (Number.isNaN(deployedMs) || Number.isNaN(downloadedMs) || deployedBy === '') {
     return err(refusal('invalid', USAGE))
   }
@@ -39,17 +39,17 @@ export function announcedHistory(
 
 const NO_HISTORY = ok(undefined)
 
-function timeIn(text: string): number {
+function parseTime(text: string): number {
   const timeMs = TIME.test(text) ? Date.parse(text) : Number.NaN
   return timeMs > 0 ? timeMs : Number.NaN
 }
 
-function lastDownloadIn(text: string): number {
-  return text === 'never' ? 0 : timeIn(text)
+function parseLastDownload(text: string): number {
+  return text === 'never' ? 0 : parseTime(text)
 }
 
-/** Empty for a text that is no printable name. */
-function nameIn(text: string): string {
+/** Decodes a percent-encoded name. Returns '' if it is malformed, too long or not printable. */
+function parseName(text: string): string {
   try {
     const name = decodeURIComponent(text)
     return name.length > DEPLOYED_BY_LENGTH_MAX || /\p{C}/u.test(name) ? '' : name

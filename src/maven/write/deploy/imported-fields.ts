@@ -2,8 +2,8 @@ import type { FileHistory } from '../../../api-types/import.ts'
 import type { FileRecord } from '../../store/record.ts'
 
 /**
- * What the record of an imported file keeps of its history, besides the date. The publisher's name
- * is one that no token has: a namesake here must not be able to replace the file.
+ * Returns the record fields that hold an imported file's history, apart from its date. The
+ * publisher gets a suffix that no token name has, so that a local namesake cannot replace the file.
  */
 export function importedFields(
   { deployedBy, downloadedMs }: FileHistory,

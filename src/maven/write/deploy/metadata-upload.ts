@@ -18,19 +18,19 @@ import { readMetadataBody } from './metadata-body.ts'
 import type { DeployerParts, Stored, Upload, UploadOf } from './upload.ts'
 
 /**
- * Each is an entry of its group's directory, with the artifactId in its key. Real ones have some
- * hundred bytes.
+ * Maximum size of a plugin's entry, which is stored in its group's directory with the artifactId in
+ * the key. Real entries have a few hundred bytes.
  */
 const PLUGIN_BYTES_MAX = 1_024
 
-/** Refusals of documents that may be valid but are too large to read. */
-const TOO_MUCH: ReadonlySet<XmlRefusal['kind']> = new Set(['too-large', 'too-complex'])
+/** Parse errors for documents that may be valid, but are too large to read. */
+const SIZE_ERRORS: ReadonlySet<XmlRefusal['kind']> = new Set(['too-large', 'too-complex'])
 
 /**
- * The upload of a `maven-metadata.xml`. The server derives metadata from the artifacts, so this is
- * only a hint: it tells that the versions it names are complete, and which plugin prefixes a group
- * has. It is also the one request whose refusal fails a Maven build, so it is refused when a file
- * of the version did not match its checksum.
+ * The upload of a `maven-metadata.xml`. The server derives metadata from the artifacts, so the
+ * upload is only a hint: it marks the listed versions as complete, and supplies a group's plugin
+ * prefixes. Maven ignores a rejected checksum but fails on rejected metadata, so this upload is
+ * rejected if a file of the version did not match its checksum.
  */
 export class MetadataUpload implements Upload {
   readonly #parts: DeployerParts
@@ -44,47 +44,49 @@ export class MetadataUpload implements Upload {
   async receive(body: AsyncIterable<Uint8Array>): Promise<Result<Stored, Refusal>> {
     const { repository, layout, path } = this.#request
     const { level, artifactDirectory } = layout
-    const unnamed = level.kind === 'version' ? ok(undefined) : await this.#unnamedVersions()
-    if (!unnamed.ok) return unnamed
-    const isNews = (version: string) => unnamed.value?.has(version) ?? true
-    const bytes = await readMetadataBody(body, isNews, this.#parts.uploadBytesMax)
+    const unmarked = level.kind === 'version' ? ok(undefined) : await this.#unmarkedVersions()
+    if (!unmarked.ok) return unmarked
+    const isNew = (version: string) => unmarked.value?.has(version) ?? true
+    const bytes = await readMetadataBody(body, isNew, this.#parts.uploadBytesMax)
     if (!bytes.ok) return bytes
     const hint = bytes.value && parseMetadataHint(bytes.value)
-    // The client got most of it from here, so its size must not fail the deploy.
-    const isTooMuch = hint === undefined || (!hint.ok && TOO_MUCH.has(hint.error.kind))
-    if (isTooMuch) return ok({ outcome: 'unchanged', path })
+    // The client downloaded most of the document from here, so its size must not fail the deploy.
+    const isTooLarge = hint === undefined || (!hint.ok && SIZE_ERRORS.has(hint.error.kind))
+    if (isTooLarge) return ok({ outcome: 'unchanged', path })
     if (!hint.ok) return err(refusal('invalid', hint.error.detail))
-    const belongs = this.#checkCoordinates(hint.value)
-    if (!belongs.ok) return belongs
-    const done = await this.#take(hint.value)
+    const coordinateCheck = this.#checkCoordinates(hint.value)
+    if (!coordinateCheck.ok) return coordinateCheck
+    const done = await this.#applyHint(hint.value)
     if (!done.ok) return done
-    // The metadata is the last file of a build that a client sends.
-    if (level.kind === 'version')
+    // Metadata is the last file that a client sends for a build, so old builds can be pruned.
+    if (level.kind === 'version') {
       await this.#parts.remover.prune(repository, artifactDirectory, level)
+    }
     return ok({ outcome: 'replaced', path })
   }
 
-  async #take(hint: MetadataHint): Promise<Result<void, Refusal>> {
+  async #applyHint(hint: MetadataHint): Promise<Result<void, Refusal>> {
     const { repository, layout } = this.#request
-    if (layout.level.kind === 'version') return this.#finish(layout.level.baseVersion, hint)
+    if (layout.level.kind === 'version') return this.#markBuild(layout.level.baseVersion, hint)
     const { principal } = this.#request.actor
     const limitedTo = principal && metadataLimitOf(principal, repository, layout.path)
-    for (const named of limitedTo === 'artifact' ? [] : hint.plugins) {
-      // The name is for people only.
+    const plugins = limitedTo === 'artifact' ? [] : hint.plugins
+    for (const named of plugins) {
+      // The plugin's name is only for display, so it is dropped if the entry would be too large.
       const { name: _name, ...nameless } = named
-      const plugin = [named, nameless].find(isKeepable)
+      const plugin = [named, nameless].find(fitsPluginEntry)
       if (plugin === undefined) continue
       const added = await this.#parts.tree.addPlugin(repository.name, layout.directory, plugin)
       if (!added.ok) return added
     }
-    return limitedTo === 'group' ? ok(undefined) : this.#complete(hint)
+    return limitedTo === 'group' ? ok(undefined) : this.#markVersions(hint)
   }
 
   /**
-   * Marks the build that the metadata of a `-SNAPSHOT` directory names, unless its files tell that
-   * it is finished.
+   * Marks the build that a `-SNAPSHOT` directory's metadata refers to as complete, unless the build
+   * already counts as finished.
    */
-  async #finish(baseVersion: string, hint: MetadataHint): Promise<Result<void, Refusal>> {
+  async #markBuild(baseVersion: string, hint: MetadataHint): Promise<Result<void, Refusal>> {
     const { facts } = this.#parts
     const { repository, layout } = this.#request
     const key = { repository: repository.name, artifactDirectory: layout.artifactDirectory }
@@ -93,22 +95,25 @@ export class MetadataUpload implements Upload {
     const known = own.ok ? await facts.withStatedKinds(key, own.value) : own
     if (!known.ok) return known
     const { files, marks } = known.value
-    const sound = refuseQuarantined(filesOfBuild(files, baseVersion, hint))
-    if (!sound.ok) return sound
-    const called = await this.#call(files, hint)
-    if (!called.ok || version === undefined) return called
-    const ofBuild = files.filter(({ fileVersion }) => fileVersion === version)
-    const mark = marks.find((one) => one.version === version)
-    if (ofBuild.length === 0 || isFinished(ofBuild, mark)) return sound
-    return this.#mark([version], ofBuild)
+    const checksumCheck = rejectQuarantined(filesOfBuild(files, baseVersion, hint))
+    if (!checksumCheck.ok) return checksumCheck
+    const kindsStored = await this.#storeFileKinds(files, hint)
+    if (!kindsStored.ok || version === undefined) return kindsStored
+    const buildFiles = files.filter(({ fileVersion }) => fileVersion === version)
+    const mark = marks.find((candidate) => candidate.version === version)
+    if (buildFiles.length === 0 || isFinished(buildFiles, mark)) return checksumCheck
+    return this.#writeMarks([version], buildFiles)
   }
 
   /**
-   * Stores the client's classifier and extension of a file where they differ from the default. The
-   * first statement about a file counts, since clients repeat what they have read here about
-   * earlier files.
+   * Stores the client's classifier and extension for files where they differ from the default split
+   * of the name. The first statement about a file wins, because clients repeat what they downloaded
+   * from here about earlier files.
    */
-  async #call(files: readonly FileFact[], hint: MetadataHint): Promise<Result<void, Refusal>> {
+  async #storeFileKinds(
+    files: readonly FileFact[],
+    hint: MetadataHint,
+  ): Promise<Result<void, Refusal>> {
     const { repository, layout } = this.#request
     const kinds = new FileKinds(files)
     const byName = new Map(files.map((file) => [file.fileVersion + endingOf(file), file]))
@@ -121,18 +126,18 @@ export class MetadataUpload implements Upload {
         partitionKey: partitionKeyOf(repository.name, layout.artifactDirectory),
         path: file.path,
       }
-      const called = await this.#parts.store.changeFile(place, (record) => ({ ...record, kind }))
-      if (!called.ok) return called
+      const changed = await this.#parts.store.changeFile(place, (record) => ({ ...record, kind }))
+      if (!changed.ok) return changed
     }
     return ok(undefined)
   }
 
-  /** Marks the named versions that have files and are not marked yet. */
-  async #complete(hint: MetadataHint): Promise<Result<void, Refusal>> {
+  /** Marks the listed versions as complete, if they have files and no mark yet. */
+  async #markVersions(hint: MetadataHint): Promise<Result<void, Refusal>> {
     const { repository, layout } = this.#request
-    const unnamed = await this.#unnamedVersions()
-    if (!unnamed.ok) return unnamed
-    const fresh = [...new Set(hint.versions)].filter((version) => unnamed.value.has(version))
+    const unmarked = await this.#unmarkedVersions()
+    if (!unmarked.ok) return unmarked
+    const fresh = [...new Set(hint.versions)].filter((version) => unmarked.value.has(version))
     const files: FileFact[] = []
     for (const version of fresh) {
       const known = await this.#parts.facts.recent(
@@ -143,21 +148,24 @@ export class MetadataUpload implements Upload {
       if (!known.ok) return known
       files.push(...filesOfBuild(known.value.files, version, hint))
     }
-    const sound = refuseQuarantined(files)
-    return sound.ok ? this.#mark(fresh, files) : sound
+    const checksumCheck = rejectQuarantined(files)
+    return checksumCheck.ok ? this.#writeMarks(fresh, files) : checksumCheck
   }
 
   /** Returns the versions that have files and are not marked yet. */
-  async #unnamedVersions(): Promise<Result<ReadonlySet<string>, Refusal>> {
+  async #unmarkedVersions(): Promise<Result<ReadonlySet<string>, Refusal>> {
     const { repository, layout } = this.#request
     const versions = await this.#parts.facts.versions(repository.name, layout.artifactDirectory)
     if (!versions.ok) return versions
-    const unnamed = [...versions.value.values()].filter(({ isNamed }) => !isNamed)
-    return ok(new Set(unnamed.map(({ version }) => version)))
+    const unmarked = [...versions.value.values()].filter(({ isNamed }) => !isNamed)
+    return ok(new Set(unmarked.map(({ version }) => version)))
   }
 
-  /** Never earlier than its files, which may have the clock of another node. */
-  async #mark(
+  /**
+   * Writes the marks. Their time is never earlier than that of the files, which another node's
+   * clock may have dated.
+   */
+  async #writeMarks(
     versions: readonly string[],
     files: readonly FileFact[],
   ): Promise<Result<void, Refusal>> {
@@ -178,8 +186,8 @@ export class MetadataUpload implements Upload {
   }
 
   /**
-   * Metadata of other coordinates in this place is a client's mistake that would mislead every
-   * reader.
+   * Rejects metadata whose coordinates do not match its path. Such a client error would mislead
+   * every reader.
    */
   #checkCoordinates(hint: MetadataHint): Result<void, Refusal> {
     const { level } = this.#request.layout
@@ -192,9 +200,9 @@ export class MetadataUpload implements Upload {
             ...(level.artifact ? [level.artifact] : []),
           ]
     const fits = expected.some(
-      (one) =>
-        (groupId === undefined || groupId === one.groupId) &&
-        (artifactId === undefined || artifactId === one.artifactId),
+      (ids) =>
+        (groupId === undefined || groupId === ids.groupId) &&
+        (artifactId === undefined || artifactId === ids.artifactId),
     )
     const versionFits =
       level.kind !== 'version' || version === undefined || version === level.baseVersion
@@ -209,28 +217,29 @@ export class MetadataUpload implements Upload {
   }
 }
 
-function isKeepable(plugin: PluginPrefix): boolean {
+function fitsPluginEntry(plugin: PluginPrefix): boolean {
   return utf8(JSON.stringify(plugin)).length <= PLUGIN_BYTES_MAX
 }
 
 /**
- * The files that the metadata confirms: all of a release; of a SNAPSHOT those of the builds that it
- * names and of the newest one. A wrong checksum in an older build does not concern this deploy.
+ * Returns the files that the metadata confirms. For a release, these are all its files. For a
+ * SNAPSHOT, they are the files of the listed builds and of the newest build, because a wrong
+ * checksum in an older build does not concern this deploy.
  */
 function filesOfBuild(
   files: readonly FileFact[],
   baseVersion: string,
   { snapshot, snapshotVersions }: MetadataHint,
 ): readonly FileFact[] {
-  const ofVersion = files.filter((file) => file.baseVersion === baseVersion)
-  if (!isSnapshot(baseVersion)) return ofVersion
+  const versionFiles = files.filter((file) => file.baseVersion === baseVersion)
+  if (!isSnapshot(baseVersion)) return versionFiles
   const named = new Set(snapshotVersions.map(({ value }) => value))
   if (snapshot !== undefined) named.add(timestampedVersion(baseVersion, snapshot))
-  const newest = sortVersions(ofVersion.map((file) => file.fileVersion)).at(-1)
-  return ofVersion.filter(({ fileVersion }) => fileVersion === newest || named.has(fileVersion))
+  const newest = sortVersions(versionFiles.map((file) => file.fileVersion)).at(-1)
+  return versionFiles.filter(({ fileVersion }) => fileVersion === newest || named.has(fileVersion))
 }
 
-function refuseQuarantined(files: readonly FileFact[]): Result<void, Refusal> {
+function rejectQuarantined(files: readonly FileFact[]): Result<void, Refusal> {
   const bad = files.find((file) => file.quarantined)
   if (bad === undefined) return ok(undefined)
   return err(

@@ -32,7 +32,7 @@ type Received = {
   readonly checksums: EarlySums | undefined
 }
 
-/** What to do with a file, by the records as they were read. */
+/** The action to take for a file, based on the records that were read. */
 export type FilePlan =
   | {
       readonly kind: 'write'
@@ -41,16 +41,16 @@ export type FilePlan =
       readonly operations: readonly MapOperation[]
     }
   | { readonly kind: 'unchanged'; readonly stored: Stored }
-  /** Another upload of the literal SNAPSHOT name has got the same build meanwhile. */
+  /** A concurrent upload of the literal SNAPSHOT name has taken the same build number. */
   | { readonly kind: 'build-taken' }
 
 /** The path under which a file is stored, and its time. */
 type Target = { readonly path: string; readonly timeMs: number }
 
-/** The state that a write was decided on. */
-type Decided = {
+/** The state on which a planned write is based. */
+type ObservedState = {
   readonly existing: StoredFile | undefined
-  /** Conditions that its version is still not complete. */
+  /** Write conditions that the file's version is still incomplete. */
   readonly checks: readonly MapOperation[]
   readonly held: HeldSums
   readonly timeMs: number
@@ -58,10 +58,10 @@ type Decided = {
 
 const NO_EARLY_SUMS: HeldSums = { earlySums: {}, condition: 'absent' }
 
-/** A file whose body has arrived, until it has a record. */
+/** A file whose body has arrived, but whose record has not been written yet. */
 export class PendingFile {
   readonly request: Received['request']
-  /** A record may refer to the content. */
+  /** Set once a record may refer to the content, which must then not be released. */
   keepsBlob = false
   readonly #parts: DeployerParts
   readonly #received: Received
@@ -72,31 +72,38 @@ export class PendingFile {
     this.#received = received
   }
 
-  /** Releases the content unless it may be recorded. Call it once. */
+  /** Releases the content, unless a record may refer to it. Call it exactly once. */
   async end(): Promise<void> {
     if (!this.keepsBlob) await this.#parts.store.release(this.#received.content)
   }
 
   /**
-   * The operations hold only if nothing that was read has changed. A first attempt reads little,
-   * and relies on that. A literal SNAPSHOT name goes into `build`, if given.
+   * Plans the write. Its operations are conditional on everything that was read, so the first
+   * attempt can skip most reads and assume that nothing exists. A file with a literal SNAPSHOT name
+   * joins `build`, if that is given.
    */
-  async plan(isFirst: boolean, build: string | undefined): Promise<Result<FilePlan, Refusal>> {
+  async plan(
+    isFirstAttempt: boolean,
+    build: string | undefined,
+  ): Promise<Result<FilePlan, Refusal>> {
     const { store } = this.#parts
     const { request, before, content } = this.#received
     const target = await this.#target(build)
     if (!target.ok) return target
     const { path, timeMs } = target.value
-    const found =
-      isFirst && before === undefined ? ok(undefined) : await fileAt(store, request, path)
+    const assumeAbsent = isFirstAttempt && before === undefined
+    const found = assumeAbsent ? ok(undefined) : await fileAt(store, request, path)
     if (!found.ok) return found
     const existing = found.value
     if (path !== request.path && existing !== undefined) return ok({ kind: 'build-taken' })
-    const checks = await this.#replace(existing, content.sums.sha256)
+    const checks = await this.#replacementConditions(existing, content.sums.sha256)
     if (!checks.ok) return checks
-    if (checks.value === 'unchanged')
+    if (checks.value === 'unchanged') {
       return ok({ kind: 'unchanged', stored: { outcome: 'unchanged', path } })
-    const held = isFirst ? ok(NO_EARLY_SUMS) : await store.earlySums(placeOf(request, request.path))
+    }
+    const held = isFirstAttempt
+      ? ok(NO_EARLY_SUMS)
+      : await store.earlySums(placeOf(request, request.path))
     if (!held.ok) return held
     return this.#planWrite(placeOf(request, path), {
       existing,
@@ -107,10 +114,10 @@ export class PendingFile {
   }
 
   /**
-   * The conditions for replacing the existing file; `unchanged` if it is a release with the same
-   * bytes.
+   * Returns the write conditions for replacing the existing file, or `unchanged` if it is a release
+   * with the same bytes.
    */
-  async #replace(
+  async #replacementConditions(
     existing: StoredFile | undefined,
     digest: Digest,
   ): Promise<Result<readonly MapOperation[] | 'unchanged', Refusal>> {
@@ -118,28 +125,29 @@ export class PendingFile {
     const { record, version } = existing
     if (isImmutable(this.request.layout) && !isQuarantined(record)) {
       if (record.sums.sha256 === digest) return ok('unchanged')
-      // A file that was not there when this upload began was uploaded at the same time. The first
-      // one wins.
+      // A file that appeared after this upload began is from a concurrent upload, which wins.
       const { before } = this.#received
-      const isFound = before !== undefined && isSameVersion(version, before.version)
-      if (!isFound)
+      const existedBefore = before !== undefined && isSameVersion(version, before.version)
+      if (!existedBefore) {
         return err(existsRefusal(this.request, 'the file was stored by a concurrent upload'))
+      }
     }
     const allowed = await checkReplacement(this.#parts, this.request, record)
     const isSame = record.sums.sha256 === digest && !isQuarantined(record)
-    return !allowed.ok && allowed.error.kind === 'exists' && isSame ? ok('unchanged') : allowed
+    const isIrreplaceable = !allowed.ok && allowed.error.kind === 'exists'
+    return isIrreplaceable && isSame ? ok('unchanged') : allowed
   }
 
   async #planWrite(
     place: RecordKey,
-    { existing, checks, held, timeMs }: Decided,
+    { existing, checks, held, timeMs }: ObservedState,
   ): Promise<Result<FilePlan, Refusal>> {
     const { store } = this.#parts
     const { content, checksums } = this.#received
     const { path, actor, kind, layout, history } = this.request
     const packaging = await this.#packagingOf(content)
-    const isCalled = kind !== undefined && isAmbiguous(kind) && isOfSnapshot(layout)
-    const checked = await this.#check(content, { ...held.earlySums, ...checksums })
+    const needsKind = kind !== undefined && isAmbiguous(kind) && isSnapshotFile(layout)
+    const checked = await this.#verifyChecksums(content, { ...held.earlySums, ...checksums })
     if (!checked.ok) return checked
     const record: FileRecord = {
       sizeBytes: content.sizeBytes,
@@ -150,7 +158,7 @@ export class PendingFile {
       publisher: actor.name,
       ...(packaging === undefined ? {} : { packaging }),
       ...(place.path === path ? {} : { assigned: true }),
-      ...(isCalled ? { kind } : {}),
+      ...(needsKind ? { kind } : {}),
       ...(content.reference === undefined ? {} : { reference: content.reference }),
       ...(history && existing === undefined && importedFields(history, store.nowMs())),
     }
@@ -171,7 +179,7 @@ export class PendingFile {
   }
 
   /** Compares the content with the checksums that arrived before it. */
-  async #check(
+  async #verifyChecksums(
     content: Content,
     earlySums: EarlySums,
   ): Promise<Result<Pick<FileRecord, 'verified' | 'mismatched'>, Refusal>> {
@@ -190,8 +198,9 @@ export class PendingFile {
   }
 
   /**
-   * The request's path and time. For a literal SNAPSHOT name, the path in `build`, or in a new
-   * build that is later than all others by any clock. No history dates a file in the future.
+   * Returns the path and time to store. A literal SNAPSHOT name gets a path in `build`, or in a new
+   * build that is later than all others even if clocks differ. An imported date is never in the
+   * future.
    */
   async #target(build: string | undefined): Promise<Result<Target, Refusal>> {
     const { layout, repository, path, history } = this.request
@@ -212,7 +221,7 @@ export class PendingFile {
   }
 
   /**
-   * What a POM says of its packaging; undefined for other files and for a POM that cannot be read.
+   * Returns the packaging that a POM declares, or undefined for other files and unreadable POMs.
    */
   async #packagingOf(content: Content): Promise<string | undefined> {
     const { layout } = this.request
@@ -227,14 +236,19 @@ export class PendingFile {
   }
 }
 
-/** Removes the checksums that were read, and fails if another one has arrived since. */
+/**
+ * Returns the operation that deletes the early checksums. It fails if another checksum has arrived
+ * since they were read.
+ */
 function earlySumsOperation(path: string, { condition }: HeldSums): MapOperation {
   const sortKey = earlySumsKey(path)
   if (condition === 'absent') return { kind: 'check', sortKey, condition }
   return { kind: 'delete', sortKey, condition }
 }
 
-/** The current file; refuses when the request's condition does not hold for it. */
+/**
+ * Reads the current file, and returns an error if the request's precondition does not hold for it.
+ */
 export async function fileAt(
   store: ArtifactStore,
   request: UploadOf<ArtifactPath | OtherPath>,
@@ -253,6 +267,6 @@ function placeOf(request: UploadOf<ArtifactPath | OtherPath>, path: string): Rec
   }
 }
 
-function isOfSnapshot(layout: ArtifactPath | OtherPath): boolean {
+function isSnapshotFile(layout: ArtifactPath | OtherPath): boolean {
   return layout.kind === 'artifact' && layout.snapshot !== undefined
 }

@@ -7,7 +7,7 @@ export const RAW_FILE = /^raw\.asset\d*$/
 
 export const RAW_FIELD = /^raw\.(?:directory|asset\d*\.filename)$/
 
-/** Returns the path of the file in the field `name`. Like Nexus, it ignores surplus slashes. */
+/** Returns the path of the file in the field `name`. Extra slashes are ignored, as in Nexus. */
 export function rawPathOf(
   fields: ReadonlyMap<string, string>,
   name: string,

@@ -1,4 +1,4 @@
-/** Deploying the same bytes again repairs a file that is damaged on all disks. */
+/** Repairs a file that is damaged on all disks when the same bytes are deployed again. */
 import { err, ok, type Result } from '../../../base/result.ts'
 import { type Refusal, storeRefusal } from '../../model/refusal.ts'
 import type { RecordKey } from '../../store/partition-key.ts'
@@ -6,14 +6,18 @@ import { bodyKey, encodeRecord } from '../../store/record.ts'
 import type { ArtifactStore, StoredFile } from '../../store/store.ts'
 import type { Content } from './request-body.ts'
 
-/** Whether the file's whole blob is gone. Ask before the upload, which creates it again. */
+/**
+ * Reports whether the file's whole blob is missing. Call it before the upload recreates the blob.
+ */
 export async function isBlobLost({ blobs }: ArtifactStore, file: StoredFile): Promise<boolean> {
   if (file.record.inline) return false
   const found = await blobs.stat(file.record.sums.sha256)
   return !found.ok && found.error.kind === 'missing'
 }
 
-/** Whether the record has lost its bytes, so that a deploy of the same would repair it. */
+/**
+ * Reports whether the record's bytes are lost, so that deploying them again would repair the file.
+ */
 export async function isBodyLost(
   store: ArtifactStore,
   key: RecordKey,
@@ -23,7 +27,8 @@ export async function isBodyLost(
 }
 
 /**
- * Writes a small file's bytes again if they cannot be read. Large ones are stored by the upload.
+ * Rewrites a small file's bytes if they are unreadable. A large file is repaired by the upload
+ * itself.
  */
 export async function restoreBody(
   store: ArtifactStore,
@@ -40,7 +45,9 @@ export async function restoreBody(
   return err(storeRefusal(written.error))
 }
 
-/** The map rejects the read of a damaged value. */
+/**
+ * Reports whether a small file's bytes are readable. The map throws when it reads a damaged value.
+ */
 async function hasBody(store: ArtifactStore, key: RecordKey, file: StoredFile): Promise<boolean> {
   const source = await store.sourceOf(key, file).catch(() => undefined)
   return source?.ok === true

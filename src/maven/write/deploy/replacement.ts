@@ -1,8 +1,8 @@
 /**
- * Which stored files may be replaced. A release never changes once its version is complete: when a
- * client's metadata has named it, or, since some clients send none, when somebody else has
- * downloaded it or nothing has come for an hour. Until then its publisher may send rebuilt files,
- * for instance after an interrupted deploy.
+ * Decides which stored files may be replaced. A release never changes once its version is complete,
+ * which is when uploaded metadata lists it. Some clients send no metadata, so a version is also
+ * complete once someone else has downloaded it, or no file has arrived for an hour. Until then its
+ * publisher may upload rebuilt files, for example after an interrupted deploy.
  */
 import type { MapOperation } from '../../../base/port.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
@@ -20,34 +20,31 @@ import { completeKey, type FileRecord, isQuarantined } from '../../store/record.
 import type { ArtifactStore } from '../../store/store.ts'
 import type { DeployerParts, UploadOf } from './upload.ts'
 
-/** No deploy pauses this long between two files of one version. */
+/** Longest pause that a deploy is assumed to make between two files of one version. */
 const PAUSE_MS_MAX = 60 * 60_000
 
 /**
- * After this, a file can no longer change even if its version still grows: no build runs longer.
+ * Longest assumed duration of a deploy. An older file is immutable even if its version still grows.
  */
 const DEPLOY_MS_MAX = 6 * 60 * 60_000
 
-/** Readers wait a little longer, since the clocks of nodes differ. */
+/** Age at which readers treat a file as immutable. It has a margin, because node clocks differ. */
 const FINAL_AFTER_MS = DEPLOY_MS_MAX + PAUSE_MS_MAX
 
-/**
- * Whether a release's file can no longer be replaced, judged by its record and the versions that
- * clients named.
- */
+/** Reports whether a release file is immutable, based on its record and its version's mark. */
 export function isFinal(
   { timeMs, origin }: Pick<FileRecord, 'timeMs' | 'origin'>,
   mark: VersionMark | undefined,
   nowMs: number,
 ): boolean {
-  // What was fetched was complete where it came from.
+  // A fetched file was already complete at its upstream.
   if (origin !== undefined) return true
   return nowMs - timeMs > FINAL_AFTER_MS || isNamed([{ timeMs }], mark)
 }
 
 /**
- * Whether the upload may replace the existing file: the conditions for it, or a refusal of the kind
- * `exists` that says what to do.
+ * Checks whether the upload may replace the existing file. Returns the write conditions for the
+ * replacement, or an `exists` error that says what to do.
  */
 export async function checkReplacement(
   { store, facts }: Pick<DeployerParts, 'store' | 'facts'>,
@@ -55,23 +52,24 @@ export async function checkReplacement(
   existing: FileRecord,
 ): Promise<Result<readonly MapOperation[], Refusal>> {
   const { layout, actor, repository } = request
-  // A build that has failed may be run again, also by another machine.
+  // Any staged file may be replaced, because a failed build may be rerun, even on another machine.
   if (repository.destination !== undefined) return ok([])
   const isOwn = existing.publisher === actor.name
-  if (isQuarantined(existing)) return isOwn ? ok([]) : refuse(request, OF_ANOTHER)
+  if (isQuarantined(existing)) return isOwn ? ok([]) : reject(request, NOT_THE_PUBLISHER)
   if (layout.kind === 'other') {
     const mark = await releaseMarkOf(store, repository.name, layout)
     if (!mark.ok) return mark
     const isPublished = existing.publication !== undefined && versionOfFile(layout) !== undefined
-    if (isPublished || mark.value !== undefined) return refuse(request, COMPLETE)
+    if (isPublished || mark.value !== undefined) return reject(request, RELEASE_IS_IMMUTABLE)
   }
   if (!isImmutable(layout)) return ok([])
   if (layout.kind === 'other') {
-    if (existing.isDownloaded || !isRecent(existing, [], store.nowMs()))
-      return refuse(request, COMPLETE)
-    return isOwn ? ok([]) : refuse(request, OF_ANOTHER)
+    if (existing.isDownloaded || !isRecent(existing, [], store.nowMs())) {
+      return reject(request, RELEASE_IS_IMMUTABLE)
+    }
+    return isOwn ? ok([]) : reject(request, NOT_THE_PUBLISHER)
   }
-  if (layout.snapshot !== undefined) return refuse(request, BUILD)
+  if (layout.snapshot !== undefined) return reject(request, BUILD_IS_IMMUTABLE)
   const { artifactDirectory, baseVersion, path } = layout
   const marked = await store.mark(
     { partitionKey: partitionKeyOf(repository.name, artifactDirectory), path },
@@ -82,10 +80,10 @@ export async function checkReplacement(
   if (!known.ok) return known
   const { files } = known.value
   const { mark, condition } = marked.value
-  const isUnderWay =
+  const isInProgress =
     isRecent(existing, files, store.nowMs()) && !isNamed(files, mark) && !isInUse(files)
-  if (!isUnderWay) return refuse(request, COMPLETE)
-  if (!isOwn) return refuse(request, OF_ANOTHER)
+  if (!isInProgress) return reject(request, RELEASE_IS_IMMUTABLE)
+  if (!isOwn) return reject(request, NOT_THE_PUBLISHER)
   return ok([{ kind: 'check', sortKey: completeKey(artifactDirectory, baseVersion), condition }])
 }
 
@@ -103,14 +101,17 @@ export async function releaseMarkOf(
 }
 
 /**
- * Whether a release has its POM and main file, and somebody else than its publisher has got one.
+ * Reports whether a release has its POM and main file, and someone other than its publisher has
+ * downloaded one of its files.
  */
 export function isInUse(files: readonly FileFact[]): boolean {
   const readable = files.filter(({ quarantined }) => !quarantined)
   return isComplete(readable) && readable.some(({ isDownloaded }) => isDownloaded)
 }
 
-/** Whether the file's deploy may still be under way. `files` are all files of its version. */
+/**
+ * Reports whether the file's deploy may still be in progress. `files` are all files of its version.
+ */
 export function isRecent(
   file: Pick<FileRecord, 'timeMs'>,
   files: readonly FileFact[],
@@ -120,33 +121,33 @@ export function isRecent(
   return nowMs - lastMs < PAUSE_MS_MAX && nowMs - file.timeMs < DEPLOY_MS_MAX
 }
 
-const BUILD = 'SNAPSHOT builds never change'
-const COMPLETE = 'releases are immutable'
-const OF_ANOTHER = 'only its publisher may replace it'
+const BUILD_IS_IMMUTABLE = 'SNAPSHOT builds never change'
+const RELEASE_IS_IMMUTABLE = 'releases are immutable'
+const NOT_THE_PUBLISHER = 'only its publisher may replace it'
 
-function refuse(
+function reject(
   request: UploadOf<ArtifactPath | OtherPath>,
-  why: string,
+  reason: string,
 ): { readonly ok: false; readonly error: Refusal } {
-  return err(existsRefusal(request, why))
+  return err(existsRefusal(request, reason))
 }
 
-/** `why` says why the file cannot be replaced; the refusal adds what to do. */
+/** Returns an `exists` error with advice. `reason` says why the file cannot be replaced. */
 export function existsRefusal(
   { repository: { name }, layout }: UploadOf<ArtifactPath | OtherPath>,
-  why: string,
+  reason: string,
 ): Refusal {
   const quotedTarget =
     layout.kind === 'artifact'
       ? `${shellWord(versionName(layout.artifactDirectory, layout.baseVersion))} --modules`
       : shellWord(parentOf(layout.path))
   const advice =
-    why === BUILD
+    reason === BUILD_IS_IMMUTABLE
       ? 'Deploy the SNAPSHOT version again to get a new build number.'
       : `Deploy a new version. If nobody uses this version, an administrator can delete it: aether delete ${quotedTarget} --repository ${shellWord(name)}`
-  const detail = `'${name}' already has ${layout.path} with different content, and ${why}. ${advice}`
+  const detail = `'${name}' already has ${layout.path} with different content, and ${reason}. ${advice}`
   const summary =
-    why === BUILD
+    reason === BUILD_IS_IMMUTABLE
       ? 'deploy it again'
       : 'deploy a new version, or ask an administrator to delete this one'
   return { ...refusal('exists', detail), summary }

@@ -9,29 +9,29 @@ import { type Source, sumsOf } from '../../store/content.ts'
 import { INLINE_BODY_BYTES_MAX, type Sums } from '../../store/record.ts'
 
 /**
- * A body that has arrived whole. Small ones come as bytes; large ones are in the blob store,
- * durable.
+ * A completely received body. A small body is in memory, and a large body is durable in the blob
+ * store.
  */
 export type Content = {
   readonly sizeBytes: number
   readonly sums: Sums
   readonly source: Source
-  /** The blob of a large body. Release it if it is not recorded. */
+  /** Reference to the blob of a large body. Release it if no record is written. */
   readonly reference?: BlobReference
 }
 
 export type BodyLimits = {
-  /** As announced; the body must have exactly this size. */
+  /** Announced size, which the body must match exactly. */
   readonly sizeBytes?: number
   readonly maxBytes: number
-  /** Called when a large body begins to be stored. */
+  /** Called when a large body starts streaming into the blob store. */
   readonly begun?: ((stored: PartialBlob) => void) | undefined
 }
 
 /**
- * Takes a body in and hashes it while it arrives. Nothing remains of one that is refused or
- * interrupted. The iterator is closed even if the body was not read to its end, so that the rest
- * can be drained.
+ * Receives a body, and hashes it as it arrives. A rejected or interrupted body leaves nothing
+ * behind. The iterator is closed even if it was not read to its end, so that the rest can be
+ * drained.
  */
 export async function receiveBody(
   body: AsyncIterable<Uint8Array>,
@@ -40,13 +40,13 @@ export async function receiveBody(
 ): Promise<Result<Content, Refusal>> {
   const iterator = body[Symbol.asyncIterator]()
   try {
-    return await takeFrom(iterator, blobs, limits)
+    return await receiveFrom(iterator, blobs, limits)
   } finally {
     await iterator.return?.()
   }
 }
 
-/** A whole body of at most `maxBytes`, in memory. */
+/** Reads a whole body of at most `maxBytes` into memory. */
 export async function readBody(
   body: AsyncIterable<Uint8Array>,
   maxBytes: number,
@@ -69,7 +69,7 @@ export function tooLarge(maxBytes: number): Refusal {
   return refusal('too-large', `The size limit is ${maxBytes} bytes.`)
 }
 
-async function takeFrom(
+async function receiveFrom(
   iterator: AsyncIterator<Uint8Array>,
   blobs: Pick<BlobStore, 'put'>,
   limits: BodyLimits,
@@ -90,10 +90,10 @@ async function takeFrom(
   } catch (cause) {
     return err(interrupted(cause))
   }
-  return storeBlob(rejoin(head, iterator), blobs, limits)
+  return storeBlob(prependHead(head, iterator), blobs, limits)
 }
 
-/** Most small bodies come in one piece. */
+/** Concatenates the pieces. Most small bodies arrive in one piece, which is not copied. */
 function joined(pieces: readonly Uint8Array[]): Uint8Array {
   const [only] = pieces
   return pieces.length === 1 && only !== undefined ? only : concat(pieces)
@@ -137,7 +137,7 @@ async function storeBlob(
   }
 }
 
-async function* rejoin(
+async function* prependHead(
   head: readonly Uint8Array[],
   rest: AsyncIterator<Uint8Array>,
 ): AsyncGenerator<Uint8Array> {
@@ -145,7 +145,7 @@ async function* rejoin(
   for (let next = await rest.next(); !next.done; next = await rest.next()) yield next.value
 }
 
-/** The client has disconnected, or its body ended too early. */
+/** Returns the error for a client that disconnected, or whose body ended too early. */
 export function interrupted(cause: unknown): Refusal {
   const reason = errorMessage(cause)
   return refusal('interrupted', `The upload was interrupted (${reason}); nothing was stored.`)

@@ -1,4 +1,4 @@
-/** What all kinds of uploads have in common. */
+/** Types that all kinds of uploads share. */
 import type { FileHistory } from '../../../api-types/import.ts'
 import type { Digest } from '../../../base/ids.ts'
 import type { Result } from '../../../base/result.ts'
@@ -27,36 +27,36 @@ export type DeployerParts = {
 export type UploadRequest = {
   readonly repository: HostedRepository
   readonly path: string
-  /** Undefined when the client does not know. */
+  /** Announced size. Undefined if the client did not send one. */
   readonly sizeBytes: number | undefined
   readonly actor: Actor<WayIn>
-  /** What writes the record of the file, if not the store itself. */
+  /** Writer for the file's record. Defaults to the store. */
   readonly writer?: AdmissionRequest['writer']
-  /** What another server has recorded of the file. Only a file that is new here keeps it. */
+  /** The file's history on another server. It is stored only if the file is new here. */
   readonly history?: FileHistory | undefined
-  /** Classifier and extension, if the client names them besides the path. */
+  /** Classifier and extension, if the client states them in addition to the path. */
   readonly kind?: FileKind
-  /** The SHA-256 that the client announces in the request head. */
+  /** SHA-256 that the client announced in the request headers. */
   readonly sha256?: Digest
   /** The condition on the file that the upload replaces. */
   readonly precondition?: Precondition | undefined
 }
 
-/** An upload for which everything is decided that needs no body. */
+/** An upload that has passed all checks that do not need the body. */
 export interface Upload {
-  /** Stores the body; durable when it resolves with ok. Call it at most once. */
+  /** Stores the body, which is durable once the promise resolves with ok. Call it at most once. */
   receive(body: AsyncIterable<Uint8Array>): Promise<Result<Stored, Refusal>>
 }
 
 export type Stored = {
-  /** `unchanged`: the same bytes, or the same fact, were there already. */
+  /** `unchanged` means that the same bytes or the same information were already stored. */
   readonly outcome: 'created' | 'replaced' | 'unchanged'
   /**
-   * The path under which it can be read. Differs from the request's path for a literal SNAPSHOT
+   * Path at which the file can be read. It differs from the request path for a literal SNAPSHOT
    * upload.
    */
   readonly path: string
 }
 
-/** An upload whose place in the layout is known. */
+/** An upload request with its parsed path. */
 export type UploadOf<L extends LayoutPath> = UploadRequest & { readonly layout: L }
