@@ -20,11 +20,11 @@ type Features = {
   readonly caches: BuildCaches
 }
 
-/** All paths that the repository answers. */
+/** Mounts all HTTP routes of the repository. */
 export function mountAll(core: Core, { catalog, mirror, caches }: Features): void {
   const { repositories, blobs, context } = core
   const { search, jars, details, archetypes } = catalog
-  // A node of release 0.2.0 does not tell its address.
+  // A 0.2.0 node does not provide `rootUrlOf`.
   const rootUrlOf = context.rootUrlOf ?? (({ headers }) => `http://${headers.host}`)
   const maven = new MavenHttp({ ...core, archetypes })
   const files = new StageHttp({ ...core, maven }, recorded(maven.handle, mirror)).handle
@@ -41,7 +41,7 @@ export function mountAll(core: Core, { catalog, mirror, caches }: Features): voi
   for (const prefix of OLD_PREFIXES) context.http.mount(prefix, nexus)
 }
 
-function readOnly(answer: (exchange: Exchange) => Promise<Refusal | undefined>): HttpHandler {
+function readOnly(respond: (exchange: Exchange) => Promise<Refusal | undefined>): HttpHandler {
   return async (exchange) => {
     if (exchange.request.method !== 'GET' && exchange.request.method !== 'HEAD') {
       const problem = {
@@ -51,7 +51,7 @@ function readOnly(answer: (exchange: Exchange) => Promise<Refusal | undefined>):
       }
       return exchange.refuse(problem, { Allow: 'GET, HEAD' })
     }
-    const refused = await answer(exchange)
-    if (refused !== undefined) refuse(exchange, refused)
+    const failure = await respond(exchange)
+    if (failure !== undefined) refuse(exchange, failure)
   }
 }

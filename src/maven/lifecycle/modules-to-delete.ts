@@ -1,4 +1,7 @@
-/** What `aether delete --modules` takes: the same artifacts as `aether promote --modules`. */
+/**
+ * Selects the artifacts for `aether delete --modules`, in the same way as `aether promote
+ * --modules`.
+ */
 import { err, ok, type Result } from '../../base/result.ts'
 import type { Principal } from '../../slice/index.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
@@ -14,13 +17,13 @@ import {
 } from '../write/trash/delete-target.ts'
 import { findBuild, findRootOfBuild } from './promotion/modules.ts'
 
-/** Refuses unless the principal may delete all of them. */
+/** Finds the requested modules. Fails unless the principal may delete all of them. */
 export async function findModulesToDelete(
   parts: DeleteParts,
   principal: Principal,
   request: DeleteRequest,
 ): Promise<Result<DeleteTarget, Refusal>> {
-  const repository = await repositoryOf(parts, principal, request)
+  const repository = await findRepository(parts, principal, request)
   if (!repository.ok) return repository
   const { name } = repository.value
   const idle = await parts.reservations.checkNotPublishing(name, (directory) =>
@@ -35,12 +38,12 @@ export async function findModulesToDelete(
   if (first === undefined) return err(refusal('not-found', `'${name}' has no ${request.target}.`))
   const root = await findRootOfBuild(parts.store, name, first, version)
   if (!root.ok) return root
-  const isLeft =
+  const isRootRemaining =
     !artifactDirectories.includes(root.value) &&
     principal.may('read', { repository: name, ...artifactAt(root.value) })
-  const remainingParent = isLeft ? versionName(root.value, version) : undefined
+  const remainingParent = isRootRemaining ? versionName(root.value, version) : undefined
   const selectors: Selector[] = []
-  // Parents go last, so that the same command finishes a delete that was interrupted.
+  // Parents are deleted last, so that repeating the command completes an interrupted delete.
   for (const target of artifacts.toReversed()) {
     const allowed = await findTarget(parts, principal, { target, repository: name })
     if (!allowed.ok) return allowed
@@ -49,7 +52,10 @@ export async function findModulesToDelete(
   return ok({ repository: repository.value, selectors, artifacts, remainingParent })
 }
 
-/** The modules of `g:a:v` have its version, and lie in or below its group. */
+/**
+ * Reports whether a version directory can be a module of `target` (`g:a:v`). A module has the same
+ * version, and is in the same group or a subgroup.
+ */
 function mayBeModuleOf(target: string, directory: string): boolean {
   const [groupId = '', , version] = target.split(':')
   return (
@@ -57,7 +63,7 @@ function mayBeModuleOf(target: string, directory: string): boolean {
   )
 }
 
-async function repositoryOf(
+async function findRepository(
   parts: DeleteParts,
   principal: Principal,
   request: DeleteRequest,

@@ -1,4 +1,4 @@
-/** Warns of a delete that takes a version which an open stage needs. */
+/** Warns when a delete removes a version that an open stage depends on. */
 import { ok, type Result } from '../../base/result.ts'
 import type { Principal } from '../../slice/index.ts'
 import type { Need } from '../dependencies/needs.ts'
@@ -18,7 +18,10 @@ import type { DeleteTarget } from '../write/trash/delete-target.ts'
 
 type Parts = ResolverParts & { readonly stageStore: StageStore }
 
-/** Returns a sentence for each such stage. It names only modules that the principal may read. */
+/**
+ * Returns one warning for each open stage that depends on a deleted version. The warnings name only
+ * modules that the principal may read.
+ */
 export async function warnOfStagedNeeds(
   parts: Parts,
   principal: Principal,
@@ -30,18 +33,18 @@ export async function warnOfStagedNeeds(
   const isDeleted = (need: Need) => selectors.some((selector) => selects(selector, need))
   const warnings: string[] = []
   for (const stage of stages.value) {
-    for await (const user of versionsOfStage(parts, stage.name)) {
-      if (!user.ok) return user
+    for await (const dependent of versionsOfStage(parts, stage.name)) {
+      if (!dependent.ok) return dependent
       const target = {
         repository: accountOf(stage).name,
-        ...artifactAt(user.value.artifactDirectory),
+        ...artifactAt(dependent.value.artifactDirectory),
       }
       if (!principal.may('read', target)) continue
-      const need = await firstNeedIn(stored, repository.name, user.value, isDeleted)
+      const need = await firstNeedIn(stored, repository.name, dependent.value, isDeleted)
       if (!need.ok) return need
       if (need.value === undefined) continue
       warnings.push(
-        `The open ${stage.name} needs ${formatGav(need.value)}, ${reasonOf(need.value, user.value)}.`,
+        `The open ${stage.name} needs ${formatGav(need.value)}, ${reasonOf(need.value, dependent.value)}.`,
       )
       break
     }
@@ -49,22 +52,25 @@ export async function warnOfStagedNeeds(
   return ok(warnings)
 }
 
-/** Finds a matching need that the repository meets, and the user's own stage does not. */
+/**
+ * Returns the first matching dependency of `dependent` that is in `repository` but not in the
+ * dependent's own stage.
+ */
 async function firstNeedIn(
   stored: StoredNeeds,
   repository: string,
-  user: StoredVersion,
+  dependent: StoredVersion,
   matches: (need: Need) => boolean,
 ): Promise<Result<Need | undefined, Refusal>> {
-  const found = await stored.of(user)
+  const found = await stored.of(dependent)
   if (!found.ok) return found
   for (const need of found.value.needs.filter((it) => it.isTransitive && matches(it))) {
     const needed = { artifactDirectory: artifactDirectoryOf(need), version: need.version }
-    const isStaged = await stored.has({ ...needed, repository: user.repository })
+    const isStaged = await stored.has({ ...needed, repository: dependent.repository })
     if (!isStaged.ok) return isStaged
-    const isThere = await stored.has({ ...needed, repository })
-    if (!isThere.ok) return isThere
-    if (isThere.value && !isStaged.value) return ok(need)
+    const isInRepository = await stored.has({ ...needed, repository })
+    if (!isInRepository.ok) return isInRepository
+    if (isInRepository.value && !isStaged.value) return ok(need)
   }
   return ok(undefined)
 }

@@ -1,4 +1,6 @@
-/** Reads and writes `archetype-catalog.xml`, from which wizards offer project templates. */
+/**
+ * Reads and writes `archetype-catalog.xml`, the list of project templates that IDE wizards offer.
+ */
 import sax from 'sax'
 import type { LayoutPath } from './layout.ts'
 import { escapeXml } from './pom.ts'
@@ -14,7 +16,7 @@ type Field = (typeof FIELDS)[number]
 
 export type Archetype = Readonly<Partial<Record<Field, string>>>
 
-/** Also true for the catalog's checksum files. */
+/** Reports whether the path is the catalog or one of its checksum files. */
 export function isArchetypeCatalog(layout: LayoutPath): boolean {
   return (layout.kind === 'checksum' ? layout.target : layout).path === ARCHETYPE_CATALOG
 }
@@ -34,16 +36,16 @@ export function renderArchetype(archetype: Archetype): string {
   return `    <archetype>\n${lines.join('')}    </archetype>\n`
 }
 
-/** The elements around an archetype's fields. */
+/** Path from the root element to an archetype entry. */
 const ENTRY_PATH = ['archetype-catalog', 'archetypes', 'archetype']
 
 /** Parses a catalog as a stream, and stops at its first error. Entities are not expanded. */
 export class CatalogParser {
   readonly #parser = sax.parser(true)
-  readonly #open: string[] = []
+  readonly #openElements: string[] = []
   #entry: Partial<Record<Field, string>> = {}
   #text = ''
-  #complete: Archetype[] = []
+  #completed: Archetype[] = []
   #decoder: ReturnType<typeof xmlDecoder>
   #hasFailed = false
 
@@ -54,7 +56,8 @@ export class CatalogParser {
     this.#parser.ontext = addText
     this.#parser.oncdata = addText
     this.#parser.onopentag = ({ name }) => {
-      if (this.#open.push(name) > DEPTH_MAX) throw new Error('The catalog is nested too deeply')
+      this.#openElements.push(name)
+      if (this.#openElements.length > DEPTH_MAX) throw new Error('The catalog is nested too deeply')
       this.#text = ''
     }
     this.#parser.onclosetag = () => this.#closeElement()
@@ -63,31 +66,32 @@ export class CatalogParser {
     }
   }
 
-  /** Returns the archetypes that end in this piece. */
+  /** Parses the next piece of the document, and returns the archetypes that it completes. */
   write(piece: Uint8Array): readonly Archetype[] {
     if (this.#hasFailed) return []
-    this.#complete = []
+    this.#completed = []
     try {
       this.#decoder ??= xmlDecoder(piece) ?? new TextDecoder('utf-8')
       this.#parser.write(this.#decoder.decode(piece, { stream: true }))
     } catch {
       this.#hasFailed = true
     }
-    return this.#complete
+    return this.#completed
   }
 
   #closeElement(): void {
-    const isInEntry = ENTRY_PATH.every((name, depth) => this.#open[depth] === name)
-    const name = this.#open.pop()
+    const isInEntry = ENTRY_PATH.every((name, depth) => this.#openElements[depth] === name)
+    const name = this.#openElements.pop()
     if (!isInEntry) return
     const field = FIELDS.find((each) => each === name)
-    if (this.#open.length === ENTRY_PATH.length && field) this.#entry[field] = this.#text.trim()
-    if (this.#open.length >= ENTRY_PATH.length) return
+    if (this.#openElements.length === ENTRY_PATH.length && field)
+      this.#entry[field] = this.#text.trim()
+    if (this.#openElements.length >= ENTRY_PATH.length) return
     const { groupId, artifactId, version } = this.#entry
-    if (groupId && artifactId && version) this.#complete.push(this.#entry)
+    if (groupId && artifactId && version) this.#completed.push(this.#entry)
     this.#entry = {}
   }
 }
 
-/** Catalogs of old plugins also have lists of goals and properties. */
+/** Nesting limit. It leaves room for the goal and property lists in catalogs of old plugins. */
 const DEPTH_MAX = 10

@@ -1,8 +1,8 @@
 import { groupIdOfArtifact } from './selector.ts'
 
 /**
- * Whether a pattern names the artifact in `artifactDirectory`. `com.acme` is a group with all
- * below it, `com.acme:app` one artifact, and `com.acme:shop-*` those that begin so.
+ * Reports whether a pattern matches the artifact in `artifactDirectory`. `com.acme` matches a group
+ * and its subgroups, `com.acme:app` one artifact, and `com.acme:shop-*` an artifactId prefix.
  */
 export function matchesArtifact(pattern: string, artifactDirectory: string): boolean {
   const [group = '', artifact] = pattern.split(':')

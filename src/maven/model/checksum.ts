@@ -2,10 +2,10 @@ import { err, ok, type Result } from '../../base/result.ts'
 
 export const CHECKSUM_ALGORITHMS = ['sha1', 'md5', 'sha256', 'sha512'] as const
 
-/** Also the extension of the file that holds the checksum. */
+/** A hash algorithm. Its name is also the extension of its checksum files. */
 export type ChecksumAlgorithm = (typeof CHECKSUM_ALGORITHMS)[number]
 
-/** The length of each in hex. */
+/** Length of each algorithm's digest in hex digits. */
 export const HEX_DIGITS: Readonly<Record<ChecksumAlgorithm, number>> = {
   md5: 32,
   sha1: 40,
@@ -18,13 +18,13 @@ export type ChecksumRefusal = {
   readonly detail: string
 }
 
-/** A checksum file is at most this large: a grouped SHA-512 and the longest path fit twice. */
+/** Size limit of a checksum file. A grouped SHA-512 and the longest path fit twice. */
 export const CHECKSUM_FILE_BYTES_MAX = 4_096
 
 /**
- * The digest in a checksum file, as lowercase hex. Accepts the forms that tools have published: the
- * bare digest, the lines of `sha1sum` and of `openssl` (or BSD `md5`), and the groups of
- * `gpg --print-md`, with or without a file name.
+ * Returns the digest in a checksum file as lowercase hex. Accepts the formats that tools have
+ * published, with or without a file name: the bare digest, the output of `sha1sum`, `openssl` and
+ * BSD `md5`, and the digit groups of `gpg --print-md`.
  */
 export function parseChecksumFile(
   text: string,
@@ -51,7 +51,10 @@ export function parseChecksumFile(
   return ok(digest.padStart(digits, '0'))
 }
 
-/** Which checksum a path names, and of which path; undefined when it names none. */
+/**
+ * Splits the path of a checksum file into its algorithm and its target path. Returns undefined for
+ * other paths.
+ */
 export function checksumExtension(
   path: string,
 ): { readonly algorithm: ChecksumAlgorithm; readonly target: string } | undefined {
@@ -62,12 +65,12 @@ export function checksumExtension(
 }
 
 /**
- * Old Gradle wrote digests as numbers, without leading zeros. More than four are missing once in a
- * million files.
+ * Leading zeros that a digest may omit. Old Gradle versions wrote digests as numbers, and only one
+ * digest in a million begins with more than four zeros.
  */
 const MISSING_ZEROS_MAX = 4
 
-const FORMS = [
+const PLAIN_FORMATS = [
   // The digest alone, or followed by spaces and a file name.
   /^([0-9a-f]+)(?:\s|$)/i,
   // `SHA1(path)= digest`, `MD5 (path) = digest`
@@ -75,10 +78,10 @@ const FORMS = [
 ]
 
 /**
- * `gpg --print-md` writes MD5 by two digits, SHA-1 by four and the longer digests by eight, over
- * several lines.
+ * Formats of `gpg --print-md`. It groups MD5 by two digits, SHA-1 by four and longer digests by
+ * eight, over several lines.
  */
-const GROUPED = [2, 4, 8].map(
+const GROUPED_FORMATS = [2, 4, 8].map(
   (size) =>
     new RegExp(
       `^(?:.*:)?\\s*([0-9a-f]{${size}}(?:\\s+[0-9a-f]{${size}}){3,64})(?:\\s+\\S.*)?$`,
@@ -87,8 +90,8 @@ const GROUPED = [2, 4, 8].map(
 )
 
 function findDigest(text: string): string | undefined {
-  for (const form of [...GROUPED, ...FORMS]) {
-    const digest = form.exec(text)?.[1]
+  for (const format of [...GROUPED_FORMATS, ...PLAIN_FORMATS]) {
+    const digest = format.exec(text)?.[1]
     if (digest !== undefined) return digest
   }
   return undefined

@@ -1,18 +1,16 @@
 /**
- * Conditional and range requests (RFC 9110 §13, §14) as pure decisions on header values. All
- * validators here are strong: an ETag is the SHA-256 of the bytes.
+ * Evaluates conditional and range requests (RFC 9110 §13, §14) from their header values, without
+ * I/O. All validators are strong: an ETag is the SHA-256 of the content.
  */
 import type { ByteRange } from '../../base/port.ts'
 
 export type Validators = {
-  /** Without quotes. */
+  /** The ETag, without quotes. */
   readonly etag: string
-  /**
-   * Milliseconds since 1970, if known; compared in whole seconds, since HTTP dates have no more.
-   */
+  /** Modification time, if known. It is compared in whole seconds, the precision of HTTP dates. */
   readonly modifiedMs: number | undefined
   /**
-   * Whether other bytes always have another `modifiedMs`. False for metadata, whose time does not
+   * Whether `modifiedMs` changes whenever the content does. False for metadata, whose time does not
    * change when a version is deleted.
    */
   readonly isDated: boolean
@@ -37,28 +35,30 @@ export type Decision =
 
 const FULL: Decision = { kind: 'full' }
 
-/** What to answer to a GET, in the order of precedence of RFC 9110 §13.2.2. */
+/** Chooses the response to a GET, with the precedence of RFC 9110 §13.2.2. */
 export function decide(conditions: RequestConditions, validators: Validators): Decision {
   const { ifMatch, ifNoneMatch, ifModifiedSince, ifUnmodifiedSince } = conditions
   if (ifMatch !== undefined) {
     if (!namesEtag(ifMatch, validators.etag, 'strongly')) return { kind: 'precondition-failed' }
   } else if (ifUnmodifiedSince !== undefined) {
     const sinceMs = Date.parse(ifUnmodifiedSince)
-    if (seconds(validators.modifiedMs) > seconds(sinceMs)) return { kind: 'precondition-failed' }
+    if (toSeconds(validators.modifiedMs) > toSeconds(sinceMs))
+      return { kind: 'precondition-failed' }
   }
   if (ifNoneMatch !== undefined) {
     if (namesEtag(ifNoneMatch, validators.etag, 'weakly')) return { kind: 'not-modified' }
   } else if (ifModifiedSince !== undefined) {
-    if (isDateOf(ifModifiedSince, validators)) return { kind: 'not-modified' }
+    if (matchesDate(ifModifiedSince, validators)) return { kind: 'not-modified' }
   }
   return decideRange(conditions, validators)
 }
 
 function decideRange({ range, ifRange }: RequestConditions, validators: Validators): Decision {
-  if (range === undefined || (ifRange !== undefined && !isCurrent(ifRange, validators))) return FULL
+  if (range === undefined) return FULL
+  if (ifRange !== undefined && !matchesIfRange(ifRange, validators)) return FULL
   const { sizeBytes } = validators
-  // Several ranges may be ignored (§14.2): no Maven client asks for them, and attackers could
-  // multiply work with them.
+  // Multiple ranges may be ignored (§14.2). No Maven client requests them, and attackers could use
+  // them to multiply the server's work.
   const match = /^bytes=(?:(\d{1,15})-(\d{1,15})?|-(\d{1,15}))$/.exec(range.trim())
   if (match === null) return FULL
   const [, first, last, suffix] = match
@@ -74,36 +74,36 @@ function decideRange({ range, ifRange }: RequestConditions, validators: Validato
   return { kind: 'part', range: { start, end } }
 }
 
-/** `If-Range` takes one strong ETag, or a date that must be the exact one (§13.1.5). */
-function isCurrent(ifRange: string, validators: Validators): boolean {
+/** Reports whether `If-Range` matches. It holds one strong ETag or the exact date (§13.1.5). */
+function matchesIfRange(ifRange: string, validators: Validators): boolean {
   if (ifRange.startsWith('"')) return ifRange === `"${validators.etag}"`
-  return isDateOf(ifRange, validators)
+  return matchesDate(ifRange, validators)
 }
 
 /**
- * Whether a client with this date has these bytes. A later date proves nothing: when the newest
- * build of a SNAPSHOT is deleted, its name refers to an older one.
+ * Reports whether the date identifies the current content. A later date proves nothing: when the
+ * newest build of a SNAPSHOT is deleted, its name refers to an older build.
  */
-function isDateOf(date: string, { isDated, modifiedMs }: Validators): boolean {
-  return isDated && seconds(Date.parse(date)) === seconds(modifiedMs)
+function matchesDate(date: string, { isDated, modifiedMs }: Validators): boolean {
+  return isDated && toSeconds(Date.parse(date)) === toSeconds(modifiedMs)
 }
 
 /**
- * Whether a list of ETags, or `*`, names this one. Weak ETags only count when compared weakly
+ * Reports whether an ETag list, or `*`, matches `etag`. Weak ETags match only in a weak comparison
  * (§8.8.3.2).
  */
-export function namesEtag(list: string, etag: string, how: 'strongly' | 'weakly'): boolean {
+export function namesEtag(list: string, etag: string, comparison: 'strongly' | 'weakly'): boolean {
   if (list.trim() === '*') return true
   return list.split(',').some((entry) => {
     const tag = entry.trim()
-    return tag === `"${etag}"` || (how === 'weakly' && tag === `W/"${etag}"`)
+    return tag === `"${etag}"` || (comparison === 'weakly' && tag === `W/"${etag}"`)
   })
 }
 
 /**
- * NaN of an unknown or unreadable date makes every comparison false, so that the condition has no
- * effect.
+ * Converts to whole seconds. An unknown or invalid date becomes NaN, which makes every comparison
+ * false, so that its condition has no effect.
  */
-function seconds(ms = Number.NaN): number {
+function toSeconds(ms = Number.NaN): number {
   return Math.floor(ms / 1_000)
 }

@@ -5,10 +5,10 @@ import { baseVersionOf } from './version.ts'
 export type Coordinates = {
   readonly groupId: string
   readonly artifactId: string
-  /** As in the file's name: timestamp and build number included for a deployed snapshot. */
+  /** The version in the file name. For a deployed SNAPSHOT it has a timestamp and build number. */
   readonly version: string
   readonly classifier?: string
-  /** Without the leading dot, such as `jar` or `tar.gz.asc`; empty for a file without one. */
+  /** Extension without the leading dot, such as `jar` or `tar.gz.asc`. Empty if there is none. */
   readonly extension: string
 }
 
@@ -22,51 +22,51 @@ export function formatGav({ groupId, artifactId, version }: Gav): string {
   return `${groupId}:${artifactId}:${version}`
 }
 
-/** Which of a version's files it is. */
+/** The classifier and extension, which distinguish the files of one version. */
 export type FileKind = {
   readonly classifier?: string | undefined
   readonly extension: string
 }
 
-/** `detail` says what is wrong and what is allowed, for the user to read. */
+/** An error for invalid coordinates. `detail` tells the user what is wrong and what is allowed. */
 export type CoordinatesRefusal = { readonly kind: 'bad-coordinates'; readonly detail: string }
 
 /**
- * Reads `group:artifact:version`, Maven's `group:artifact:extension[:classifier]:version` and
- * Gradle's `group:artifact:version[:classifier]@extension`, and checks them: the coordinates have a
- * path in a repository.
+ * Parses `group:artifact:version`, Maven's `group:artifact:extension[:classifier]:version` or
+ * Gradle's `group:artifact:version[:classifier]@extension`. Fails unless the coordinates map to a
+ * valid repository path.
  */
 export function parseCoordinates(text: string): Result<Coordinates, CoordinatesRefusal> {
   const coordinates = splitMaven(text) ?? splitGradle(text)
   if (coordinates === undefined) {
-    return refuse(
+    return badCoordinates(
       `"${text}" is not valid. Write group:artifact:version, group:artifact:extension:version, group:artifact:extension:classifier:version or group:artifact:version:classifier@extension.`,
     )
   }
   for (const name of ['groupId', 'artifactId'] as const) {
     if (!IDENTIFIER.test(coordinates[name])) {
-      return refuse(
+      return badCoordinates(
         `The ${name} "${coordinates[name]}" may contain only letters, digits, ".", "_" and "-" (Maven's rule).`,
       )
     }
   }
   const { version, classifier = '', extension } = coordinates
-  if (ASKS_FOR_OTHERS.test(version)) {
-    return refuse(`Maven resolves ${version} dynamically. Specify an exact version.`)
+  if (DYNAMIC_VERSION.test(version)) {
+    return badCoordinates(`Maven resolves ${version} dynamically. Specify an exact version.`)
   }
   if (version === '' || [version, classifier, extension].some((part) => part.includes('/'))) {
-    return refuse(
+    return badCoordinates(
       `"${text}" has an empty version, or a slash in its version, classifier or extension.`,
     )
   }
-  // Everything else is left to the path rules, so that every stored file can be named.
+  // Only the path rules apply to the rest, so that every stored file has valid coordinates.
   const path = checkPath(artifactPath(coordinates))
   return path.ok
     ? ok(coordinates)
-    : refuse(`"${text}" does not identify a file. ${path.error.detail}`)
+    : badCoordinates(`"${text}" does not identify a file. ${path.error.detail}`)
 }
 
-/** The shortest of Maven's forms. `parseCoordinates` gives the same coordinates back. */
+/** Formats coordinates in Maven's shortest notation. This is the inverse of `parseCoordinates`. */
 export function formatCoordinates(coordinates: Coordinates): string {
   const { groupId, artifactId, version, classifier, extension } = coordinates
   if (classifier !== undefined || `${extension}${version}`.includes('@')) {
@@ -77,8 +77,8 @@ export function formatCoordinates(coordinates: Coordinates): string {
 }
 
 /**
- * The file's path in a repository, in Maven's default layout (maven-resolver's
- * Maven2RepositoryLayoutFactory).
+ * Returns the file's path in Maven's default layout, like maven-resolver's
+ * `Maven2RepositoryLayoutFactory`.
  */
 export function artifactPath(coordinates: Coordinates): string {
   const { groupId, artifactId, version } = coordinates
@@ -87,29 +87,30 @@ export function artifactPath(coordinates: Coordinates): string {
 }
 
 /**
- * The part of a file's name after the version: the same text for `type1` with `img.gz` and for
- * `type1.img` with `gz`.
+ * Returns the *ending* of a file name: the part after the version. Different kinds can share an
+ * ending, such as the classifier `type1` with `img.gz` and the classifier `type1.img` with `gz`.
  */
 export function endingOf({ classifier, extension }: FileKind): string {
   const qualifier = classifier === undefined ? '' : `-${classifier}`
   return extension === '' ? qualifier : `${qualifier}.${extension}`
 }
 
-/** Maven's DefaultModelValidator. */
+/** A valid groupId or artifactId, according to Maven's `DefaultModelValidator`. */
 const IDENTIFIER = /^[A-Za-z0-9_.-]+$/
 
-/** A range, or one of the two words that Maven replaces. */
-const ASKS_FOR_OTHERS = /^(?:[[(].*[\])]|LATEST|RELEASE)$/
+/** A version that Maven resolves dynamically: a range, `LATEST` or `RELEASE`. */
+const DYNAMIC_VERSION = /^(?:[[(].*[\])]|LATEST|RELEASE)$/
 
 function splitMaven(text: string): Coordinates | undefined {
   const parts = text.split(':')
-  // With fewer parts an @ begins Gradle's extension.
-  if (parts.length < (text.includes('@') ? 5 : 3) || parts.length > 5) return undefined
+  // With fewer than five parts, an `@` introduces Gradle's extension.
+  const partsMin = text.includes('@') ? 5 : 3
+  if (parts.length < partsMin || parts.length > 5) return undefined
   const [groupId = '', artifactId = ''] = parts
   const version = parts.at(-1) ?? ''
   const extension = parts.length === 3 ? 'jar' : (parts[2] ?? '')
   const classifier = parts.length === 5 ? parts[3] : undefined
-  return assemble({ groupId, artifactId, version, extension }, classifier)
+  return withClassifier({ groupId, artifactId, version, extension }, classifier)
 }
 
 function splitGradle(text: string): Coordinates | undefined {
@@ -118,16 +119,16 @@ function splitGradle(text: string): Coordinates | undefined {
   if (version === undefined || extension === '' || more.length > 0 || rest.length > 0) {
     return undefined
   }
-  return assemble({ groupId, artifactId, version, extension }, classifier)
+  return withClassifier({ groupId, artifactId, version, extension }, classifier)
 }
 
-function assemble(coordinates: Coordinates, classifier: string | undefined): Coordinates {
+function withClassifier(coordinates: Coordinates, classifier: string | undefined): Coordinates {
   return classifier === undefined || classifier === ''
     ? coordinates
     : { ...coordinates, classifier }
 }
 
-function refuse(detail: string): {
+function badCoordinates(detail: string): {
   readonly ok: false
   readonly error: CoordinatesRefusal
 } {

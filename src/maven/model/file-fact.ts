@@ -1,4 +1,4 @@
-/** What is known of stored files. `maven-metadata.xml` is derived from these facts. */
+/** The facts about stored files from which `maven-metadata.xml` is derived. */
 import type { Digest } from '../../base/ids.ts'
 import type { FileKind } from './coordinates.ts'
 import type { SnapshotName } from './layout.ts'
@@ -9,66 +9,66 @@ export type PluginPrefix = {
   readonly artifactId: string
 }
 
-/** One stored file of an artifact, without checksum files. */
+/** One stored file of an artifact. Checksum files have no facts. */
 export type FileFact = {
-  /** Relative to the repository. */
+  /** Path relative to the repository root. */
   readonly path: string
   readonly baseVersion: string
   readonly fileVersion: string
   readonly classifier?: string | undefined
   readonly extension: string
   readonly snapshot?: SnapshotName | undefined
-  /** When the file's record was written. */
+  /** Time at which the file's record was written. */
   readonly timeMs: number
-  /**
-   * The packaging that a `.pom` names; undefined for other files and for a `.pom` that could not be
-   * read.
-   */
+  /** The packaging that a `.pom` declares. Undefined for other files and for an unreadable POM. */
   readonly packaging?: string | undefined
-  /** Ignored, except that its build number is taken. */
+  /** Whether the file is quarantined. Metadata omits it, but its build number stays in use. */
   readonly quarantined: boolean
   /**
-   * Uploaded under its literal `-SNAPSHOT` name, and given its timestamp and build number by the
-   * server.
+   * Whether the server assigned the timestamp and build number, because the file was uploaded under
+   * its literal `-SNAPSHOT` name.
    */
   readonly assigned?: boolean | undefined
   /**
-   * Classifier and extension as the publisher named them. They override those that were read from
-   * the file's name.
+   * Classifier and extension as declared by the publisher. They override the values parsed from the
+   * file name.
    */
   readonly kind?: FileKind | undefined
-  /** These two are as in its record. */
+  /** Whether an administrator or a bundle imported this copy of an upstream file. */
   readonly isBrought?: boolean | undefined
+  /** Whether anyone but the publisher downloaded the file while it could still be replaced. */
   readonly isDownloaded?: boolean | undefined
-  /** Absent for a file that is only known from an upstream's metadata. */
+  /** SHA-1 of the content. Absent for a file that is known only from an upstream's metadata. */
   readonly sha1?: string
   readonly sha256?: Digest
 }
 
 /**
- * A version, or a build of a SNAPSHOT, that a client's metadata named, and when: it vouches for the
- * files of that time.
+ * A record that a client's metadata upload named a version or a SNAPSHOT build. It confirms that
+ * the files stored by `timeMs` are a complete deploy.
  */
 export type VersionMark = {
   readonly version: string
   readonly timeMs: number
-  /** Instead, it keeps the version out of the lists until all modules of its release are served. */
+  /**
+   * Set if the mark instead keeps the version unlisted until all its release's modules are served.
+   */
   readonly isReservation?: true
 }
 
-/** Extensions of files that describe or sign others, or came along from a local repository. */
-const ACCOMPANYING = /^(?:pom|module)$|(?:^|\.)(?:asc|sigstore|sigstore\.json|lastUpdated)$/
+/** Extensions of descriptors, signatures and leftovers from a local repository. */
+const AUXILIARY_EXTENSION = /^(?:pom|module)$|(?:^|\.)(?:asc|sigstore|sigstore\.json|lastUpdated)$/
 
 export function isMainFile({
   classifier,
   extension,
 }: Pick<FileFact, 'classifier' | 'extension'>): boolean {
-  return classifier === undefined && !ACCOMPANYING.test(extension)
+  return classifier === undefined && !AUXILIARY_EXTENSION.test(extension)
 }
 
 /**
- * Everything needed to derive an artifact's metadata. Never modified, so the object identifies the
- * state.
+ * The input for deriving an artifact's metadata. It is immutable, so object identity can serve as a
+ * cache key.
  */
 export type ArtifactFacts = {
   readonly files: readonly FileFact[]

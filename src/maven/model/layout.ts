@@ -1,8 +1,10 @@
 /**
- * What paths mean in Maven's default layout:
+ * Parses paths in Maven's default layout:
  * `group/as/directories/artifactId/baseVersion/artifactId-version[-classifier][.extension]`. The
- * result decides what is derived from a file, never where it is stored. Law: `artifactPath` of the
- * result is the same path, so no two paths are one artifact; every other path is `other`.
+ * result decides what is derived from a file, never where it is stored.
+ *
+ * Invariant: `artifactPath` of the parsed coordinates returns the original path, so no two paths
+ * have the same coordinates. A path that does not fit the layout has the kind `other`.
  */
 import { memoize } from '../../base/memoize.ts'
 import { type ChecksumAlgorithm, checksumExtension } from './checksum.ts'
@@ -10,31 +12,31 @@ import type { Coordinates } from './coordinates.ts'
 import { baseVersionOf, isSnapshot } from './version.ts'
 
 /**
- * False for files that the server makes itself, and for literal SNAPSHOT names, whose uploads
- * become builds with other names.
+ * Reports whether an upload is stored under its own path. False for files that the server
+ * generates, and for literal SNAPSHOT names, whose uploads become timestamped builds.
  */
 export function isStoredAsNamed(layout: LayoutPath): boolean {
   if (layout.kind === 'artifact') return layout.snapshot?.kind !== 'literal'
   return layout.kind === 'other'
 }
 
-/** A file of a release in Maven's layout. Once its version is complete, it never changes. */
+/** Reports whether the path is a release file. It never changes once its version is complete. */
 export function isRelease(layout: LayoutPath): layout is ArtifactPath & { snapshot: undefined } {
   return layout.kind === 'artifact' && layout.snapshot === undefined
 }
 
 /**
- * Reads a path that has passed `checkPath`. Every request asks several times for the same few
- * paths.
+ * Parses a path that has passed `checkPath`. Cached, because each request parses the same few paths
+ * several times.
  */
 export const parseLayout = /* @__PURE__ */ memoize(2_048, readLayout)
 
-/** As `parseLayout`, without the cache, whose library would enlarge the console. */
+/** Parses like `parseLayout`, but without the cache, whose library would enlarge the console. */
 export function readLayout(path: string): LayoutPath {
   const checksum = checksumExtension(path)
   if (checksum === undefined) return parseFile(path)
-  // Some publishers upload checksums of checksums. They mean nothing, and are kept as they are.
-  if (checksumExtension(checksum.target) !== undefined) return other(path)
+  // Some publishers upload checksums of checksums. They are stored as ordinary files.
+  if (checksumExtension(checksum.target) !== undefined) return otherPath(path)
   const target = parseFile(checksum.target)
   return {
     kind: 'checksum',
@@ -47,7 +49,7 @@ export function readLayout(path: string): LayoutPath {
 
 export type LayoutPath = ArtifactPath | MetadataPath | ChecksumPath | OtherPath
 
-/** The name of a file in a `-SNAPSHOT` directory contains `SNAPSHOT` itself, or its build. */
+/** The version in a SNAPSHOT's file name: the literal `SNAPSHOT`, or a timestamped build. */
 export type SnapshotName =
   | { readonly kind: 'literal' }
   | {
@@ -57,34 +59,35 @@ export type SnapshotName =
       readonly buildNumber: number
     }
 
-type Located = {
+type BasePath = {
   readonly path: string
   /**
-   * The directory in the partition key: the artifact's for all its files, otherwise the file's own.
+   * The directory in the partition key: the artifact's directory for an artifact's files, and
+   * otherwise the file's own directory.
    */
   readonly artifactDirectory: string
 }
 
-export type ArtifactPath = Located & {
+export type ArtifactPath = BasePath & {
   readonly kind: 'artifact'
   readonly coordinates: Coordinates
-  /** The version's directory. */
+  /** Path of the version directory. */
   readonly directory: string
-  /** The name of the version's directory. */
+  /** Name of the version directory. */
   readonly baseVersion: string
-  /** The version in the file's name, which is also that of the coordinates. */
+  /** The version in the file name. It equals `coordinates.version`. */
   readonly fileVersion: string
-  /** Undefined for a release. */
+  /** The SNAPSHOT part of the file name. Undefined for a release. */
   readonly snapshot: SnapshotName | undefined
-  /** The path of the file that this signature signs; undefined when the file is no signature. */
+  /** Path of the signed file, if this file is a signature. */
   readonly signatureOf: string | undefined
 }
 
 /**
- * `maven-metadata.xml` of a `-SNAPSHOT` directory, or of a directory that can be a group, an
+ * The `maven-metadata.xml` of a `-SNAPSHOT` directory, or of a directory that may be a group, an
  * artifact or both.
  */
-export type MetadataPath = Located & {
+export type MetadataPath = BasePath & {
   readonly kind: 'metadata'
   readonly directory: string
   readonly level:
@@ -96,25 +99,27 @@ export type MetadataPath = Located & {
       }
     | {
         readonly kind: 'group-or-artifact'
-        /** The directory read as a group; undefined when no group has it. */
+        /** The directory interpreted as a group. Undefined if it cannot be a group. */
         readonly groupId: string | undefined
-        /** The directory read as an artifact; undefined when no artifact has it. */
+        /** The directory interpreted as an artifact. Undefined if it cannot be an artifact. */
         readonly artifact: { readonly groupId: string; readonly artifactId: string } | undefined
       }
 }
 
-export type ChecksumPath = Located & {
+export type ChecksumPath = BasePath & {
   readonly kind: 'checksum'
   readonly algorithm: ChecksumAlgorithm
   readonly target: Exclude<LayoutPath, ChecksumPath>
 }
 
-/** Stored and served by its path; nothing is derived from it. */
-export type OtherPath = Located & {
+/**
+ * A file outside Maven's layout. It is stored and served by path, and nothing is derived from it.
+ */
+export type OtherPath = BasePath & {
   readonly kind: 'other'
   /**
-   * The version of a file of an sbt plugin, whose name lacks the versions of Scala and sbt in the
-   * directory above; else undefined.
+   * The version, if this is a file of an sbt plugin. Its name omits the Scala and sbt versions that
+   * are part of the artifact directory's name.
    */
   readonly version: string | undefined
 }
@@ -122,21 +127,21 @@ export type OtherPath = Located & {
 export const METADATA_FILE = 'maven-metadata.xml'
 
 /**
- * What follows a `-SNAPSHOT` version's text without `SNAPSHOT`. Fifteen digits are exact in a
- * number.
+ * The timestamp and build number that replace `SNAPSHOT` in a file name. Up to fifteen digits
+ * convert to a number exactly.
  */
 const BUILD = /^([0-9]{8}\.[0-9]{6})-([0-9]{1,15})/
 
 /**
- * What follows the version in a file's name when there is a classifier. Either part may contain
- * dots: an extension does when it is a known pair (or compresses one), or signs something.
+ * The `-classifier.extension` after the version in a file name. Both may contain dots. The
+ * extension does only if it is a known compound, such as `tar.gz`, or a signature.
  */
 const CLASSIFIER_AND_EXTENSION =
   /^-(.+?)\.((?:(?:tar|cpio)\.[^.]+|(?:cyclonedx|spdx)\.(?:json|xml)|nk\.os|[^.]+)(?:(?:\.(?:md5|sha1|sha256|sha512))?\.(?:asc|sigstore\.json|sigstore))?)$/
 
 /**
- * Directories of a plugin of sbt, with the versions of Scala and of sbt:
- * `com/acme/tool_2.12_1.0/1.3`.
+ * The version directory of an sbt plugin, whose artifact directory ends with the Scala and sbt
+ * versions: `com/acme/tool_2.12_1.0/1.3`.
  */
 const SBT_PLUGIN = /(?:^|\/)([^/]+)_[0-9][0-9.]*_[0-9][0-9.]*\/([0-9][^/]*)$/
 
@@ -145,16 +150,16 @@ const SIGNATURE = /(?<=.)\.(?:asc|sigstore\.json|sigstore)$/
 function parseFile(path: string): Exclude<LayoutPath, ChecksumPath> {
   const segments = path.split('/')
   const name = segments.pop() ?? ''
-  if (name === METADATA_FILE) return parseMetadataPath(path, segments) ?? other(path)
-  return parseArtifactPath(path, segments, name) ?? other(path)
+  if (name === METADATA_FILE) return parseMetadataPath(path, segments) ?? otherPath(path)
+  return parseArtifactPath(path, segments, name) ?? otherPath(path)
 }
 
-function other(path: string): OtherPath {
+function otherPath(path: string): OtherPath {
   const artifactDirectory = path.slice(0, Math.max(0, path.lastIndexOf('/')))
   const [, name, version = ''] = SBT_PLUGIN.exec(artifactDirectory) ?? []
   const stem = `${artifactDirectory}/${name}-${version}`
-  const isOfVersion = path.startsWith(stem) && /^[.-]/.test(path.slice(stem.length))
-  return { kind: 'other', path, artifactDirectory, version: isOfVersion ? version : undefined }
+  const isPluginFile = path.startsWith(stem) && /^[.-]/.test(path.slice(stem.length))
+  return { kind: 'other', path, artifactDirectory, version: isPluginFile ? version : undefined }
 }
 
 function parseArtifactPath(
@@ -187,7 +192,7 @@ function parseArtifactPath(
   }
 }
 
-/** Reads the version at the start of what follows `artifactId-`. */
+/** Parses the version at the start of `text`, the part of a file name after `artifactId-`. */
 function parseVersion(
   text: string,
   baseVersion: string,
@@ -198,19 +203,19 @@ function parseVersion(
       readonly snapshot: SnapshotName | undefined
     }
   | undefined {
-  const isOfSnapshot = isSnapshot(baseVersion)
-  // Clients keep a version like `1.0-20240102.030405-6` below `1.0-SNAPSHOT`, never in a directory
-  // of its own.
-  if (isOfSnapshot && baseVersionOf(baseVersion) !== baseVersion) return
+  const isSnapshotDirectory = isSnapshot(baseVersion)
+  // Clients store a version like `1.0-20240102.030405-6` in `1.0-SNAPSHOT`, never in its own
+  // directory.
+  if (isSnapshotDirectory && baseVersionOf(baseVersion) !== baseVersion) return
   if (text.startsWith(baseVersion)) {
     return {
       fileVersion: baseVersion,
       rest: text.slice(baseVersion.length),
-      snapshot: isOfSnapshot ? { kind: 'literal' } : undefined,
+      snapshot: isSnapshotDirectory ? { kind: 'literal' } : undefined,
     }
   }
   const stem = baseVersion.slice(0, -'SNAPSHOT'.length)
-  if (!isOfSnapshot || !text.startsWith(stem)) return
+  if (!isSnapshotDirectory || !text.startsWith(stem)) return
   const build = BUILD.exec(text.slice(stem.length))
   if (build === null) return
   const [matched, timestamp = '', buildNumber] = build
@@ -221,15 +226,14 @@ function parseVersion(
   }
 }
 
-/** Reads what follows the version in a file's name. */
+/** Parses the part of a file name after the version. */
 function parseEnding(
   rest: string,
 ): { readonly classifier?: string; readonly extension: string } | undefined {
   if (rest === '') return { extension: '' }
   if (rest.startsWith('.')) {
     const extension = rest.slice(1)
-    // `app-1.0.1.jar` in directory `1.0` is in the wrong place, not a file with the extension
-    // `1.jar`.
+    // `app-1.0.1.jar` in the directory `1.0` is misplaced. It does not have the extension `1.jar`.
     return extension === '' || /^[0-9]+(?:\.|$)/.test(extension) ? undefined : { extension }
   }
   const [, classifier, extension] = CLASSIFIER_AND_EXTENSION.exec(rest) ?? []
@@ -270,8 +274,8 @@ function parseMetadataPath(path: string, directories: readonly string[]): Metada
 }
 
 /**
- * Undefined when no group has these directories: a dot in one of them would become another
- * directory.
+ * Joins directories into a groupId. Returns undefined if a name contains a dot, because that
+ * groupId would map to a different path.
  */
 function groupIdOf(directories: readonly string[]): string | undefined {
   if (directories.length === 0 || directories.some((name) => name.includes('.'))) return

@@ -2,20 +2,17 @@ import type { LayoutPath } from './layout.ts'
 import { isSnapshot } from './version.ts'
 
 /**
- * The Content-Type of a file, by the end of its name. Responses also need `nosniff` and a sandbox.
- * Otherwise pages, and XML that can become one, could act with the rights of the person who opens
- * them (CVE-2024-36115). PDF and other types with a viewer of their own do not open in a sandbox,
- * so they are offered for saving.
+ * Returns the Content-Type for a file's extension. Responses also need `nosniff` and a sandbox.
+ * Otherwise HTML, and XML that renders as HTML, could act with the viewer's permissions
+ * (CVE-2024-36115). PDF and other types with their own viewer do not open in a sandbox, so they are
+ * served as downloads.
  */
 export function mediaTypeOf(path: string): string {
   const extension = path.slice(path.lastIndexOf('.') + 1).toLowerCase()
   return MEDIA_TYPES.get(extension) ?? 'application/octet-stream'
 }
 
-/**
- * Whether a browser runs scripts of a document of this type: a page, or a drawing that stands
- * alone.
- */
+/** Reports whether browsers run scripts in documents of this type: HTML and standalone SVG. */
 export function isPage(mediaType: string): boolean {
   return PAGES.has(mediaType)
 }
@@ -23,9 +20,9 @@ export function isPage(mediaType: string): boolean {
 const PAGES: ReadonlySet<string> = new Set(['text/html', 'application/xhtml+xml', 'image/svg+xml'])
 
 /**
- * Whether the bytes at this path never change once they are readable: files of releases and of
- * timestamped snapshots, and their checksums. Metadata, literal `-SNAPSHOT` names and files that
- * have no version can change.
+ * Reports whether the content at this path never changes once it is readable. True for releases,
+ * timestamped SNAPSHOTs and their checksums. Metadata, literal `-SNAPSHOT` names and unversioned
+ * files can change.
  */
 export function isImmutable(layout: LayoutPath): boolean {
   switch (layout.kind) {
@@ -48,7 +45,7 @@ const MEDIA_TYPES: ReadonlyMap<string, string> = new Map(
       mediaType: 'text/plain; charset=utf-8',
       extensions: 'txt asc md properties md5 sha1 sha256 sha512 csv kt java yaml yml',
     },
-    // These types declare their encoding themselves, or have that of the page that uses them.
+    // These types need no charset: they declare their own, or inherit it from the page.
     { mediaType: 'text/html', extensions: 'html htm' },
     { mediaType: 'application/xhtml+xml', extensions: 'xhtml' },
     { mediaType: 'text/css', extensions: 'css' },

@@ -1,21 +1,19 @@
 /**
- * Reads request targets that name a file of a repository. Everything is decided on the raw target,
- * resolved and decoded exactly once, before any framework has normalised it: two readings of one
- * path are how repository servers were broken into (CVE-2024-4956, CVE-2024-5083, CVE-2024-6915,
- * CVE-2026-42018).
+ * Parses request targets that name a file in a repository. All checks use the raw target, which is
+ * resolved and decoded exactly once, before any framework normalises it. Repository servers have
+ * been exploited through two different interpretations of one path (CVE-2024-4956, CVE-2024-5083,
+ * CVE-2024-6915, CVE-2026-42018).
  */
 import { utf8 } from '../../base/bytes.ts'
 import { memoize } from '../../base/memoize.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 
-/**
- * Reads a raw request target, in origin or absolute form, that begins `/repository/<repository>`.
- */
+/** Parses a raw request target below `/repository/<repository>`, in origin or absolute form. */
 export function parseRequestUrl(rawUrl: string): Result<RequestPath, PathRefusal> {
   return rawUrl.length <= SEGMENT_BYTES_MAX ? parseShortUrl(rawUrl) : parseUncommonUrl(rawUrl)
 }
 
-/** Builds ask for the same files again and again. */
+/** Parses a short target. Cached, because builds request the same files repeatedly. */
 const parseShortUrl = /* @__PURE__ */ memoize(2_048, (rawUrl): Result<RequestPath, PathRefusal> => {
   const plain = PLAIN_TARGET.exec(rawUrl)
   if (plain === null) return parseUncommonUrl(rawUrl)
@@ -34,12 +32,12 @@ const parseShortUrl = /* @__PURE__ */ memoize(2_048, (rawUrl): Result<RequestPat
 })
 
 /**
- * Checks a decoded path against the rules for request paths, and returns its segments. It has no
- * slash at either end.
+ * Validates a decoded path, and returns its segments. The path must have no leading or trailing
+ * slash.
  */
 export function checkPath(path: string): Result<readonly string[], PathRefusal> {
   if (utf8(path).length > PATH_BYTES_MAX) {
-    return refuse('too-long', `The path is longer than ${PATH_BYTES_MAX} bytes of UTF-8.`)
+    return pathError('too-long', `The path is longer than ${PATH_BYTES_MAX} bytes of UTF-8.`)
   }
   const refusal = checkCharacters(path)
   if (refusal !== undefined) return err(refusal)
@@ -51,30 +49,27 @@ export function checkPath(path: string): Result<readonly string[], PathRefusal> 
   return ok(segments)
 }
 
-/** Percent-encodes a path for a URL. `parseRequestUrl` gives the same path back. */
+/** Percent-encodes a path for a URL. `parseRequestUrl` decodes it to the same path. */
 export function encodePath(path: string): string {
   return path.replace(/[^\w./+~$@!-]/gu, encodeURIComponent)
 }
 
 export type RequestPath = {
   readonly repository: string
-  /** Decoded, without slash at either end; empty for the repository's root. */
+  /** The decoded path, without a leading or trailing slash. Empty for the repository root. */
   readonly path: string
   readonly segments: readonly string[]
-  /** The target ended with a slash, or with a dot segment. */
+  /** Whether the target ended with a slash or a dot segment. */
   readonly isDirectory: boolean
-  /** The path was sent with `.`, `..` or empty segments. */
+  /** Whether the target had `.`, `..` or empty segments. */
   readonly isResolved: boolean
-  /** The path was sent with a query, which means nothing here. */
+  /** Whether the target had a query string, which is ignored. */
   readonly hasQuery: boolean
-  /**
-   * Host and port of an absolute-form target: it takes the place of the Host header (RFC 9112
-   * §3.2.2).
-   */
+  /** Host and port of an absolute-form target. They override the Host header (RFC 9112 §3.2.2). */
   readonly authority: string | undefined
 }
 
-/** `detail` says what is wrong and what is allowed, for the user to read. */
+/** An error for an invalid path. `detail` tells the user what is wrong and what is allowed. */
 export type PathRefusal = {
   readonly kind:
     | 'not-a-repository-path'
@@ -94,38 +89,35 @@ export type PathRefusal = {
   readonly detail: string
 }
 
-/** The file systems of clients, which keep the same paths, take no longer path or name. */
+/** Length limits. Clients store the same paths on file systems that allow nothing longer. */
 const PATH_BYTES_MAX = 1_024
 const SEGMENT_BYTES_MAX = 255
 
-/** The name is in every partition key and metric label. */
+/** Limit on repository names, which appear in every partition key and metric label. */
 const REPOSITORY_NAME_LENGTH_MAX = 64
 
 const PREFIX = '/repository/'
 
 /**
- * Targets that break no rule and need no decoding, which is nearly all of them: one match instead
- * of many checks. Others are checked in detail.
+ * Fast path for targets that are valid and need no decoding, which is nearly all of them. One match
+ * replaces the detailed checks.
  */
 const PLAIN_TARGET = /^\/repository\/([A-Za-z0-9][\w.-]*)((?:\/[\w+~$@!-][\w.+~$@!-]*)*)(\/?)$/
 
 const ABSOLUTE_FORM = /^https?:\/\/([\w.:[\]-]+)(\/.*)$/i
 
 /**
- * Read by tools at the root of a repository: the Nexus index, and the prefixes file of
- * maven-resolver.
+ * Dot directories that tools read at the repository root, for the Nexus index and maven-resolver's
+ * prefixes file.
  */
 const HIDDEN_ROOTS = ['.index', '.meta']
 
-/**
- * Forbidden in file names on some system or in Maven's versions, or with a meaning of its own in a
- * URL.
- */
+/** Characters that some file system or Maven's versions forbid, or that are special in URLs. */
 const FORBIDDEN = /[\\;?#:<>|*"]/
 
 /**
- * Control and formatting characters, for paths that look the same must be the same; lone surrogates
- * have no UTF-8.
+ * Control and formatting characters, which could make different paths look the same, and lone
+ * surrogates, which UTF-8 cannot encode.
  */
 const INVISIBLE = /[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}]/u
 
@@ -133,7 +125,7 @@ function parseUncommonUrl(rawUrl: string): Result<RequestPath, PathRefusal> {
   const [, authority, absolutePath] = ABSOLUTE_FORM.exec(rawUrl) ?? []
   const target = absolutePath ?? rawUrl
   if (!target.startsWith(PREFIX)) {
-    return refuse('not-a-repository-path', 'The path must begin with /repository/<repository>/.')
+    return pathError('not-a-repository-path', 'The path must begin with /repository/<repository>/.')
   }
   const [rawPath = '', ...query] = target.slice(PREFIX.length).split('?', 2)
   const resolved = resolve(rawPath)
@@ -141,7 +133,7 @@ function parseUncommonUrl(rawUrl: string): Result<RequestPath, PathRefusal> {
   const { segments, isDirectory, isResolved } = resolved.value
   const [repository = '', ...names] = segments
   if (!/^[A-Za-z0-9][\w.-]*$/.test(repository) || repository.length > REPOSITORY_NAME_LENGTH_MAX) {
-    return refuse(
+    return pathError(
       'repository-name',
       `A repository name must be 1 to ${REPOSITORY_NAME_LENGTH_MAX} letters, digits, ".", ` +
         '"_" or "-", and begin with a letter or digit.',
@@ -165,60 +157,63 @@ function parseUncommonUrl(rawUrl: string): Result<RequestPath, PathRefusal> {
 type Resolved = Pick<RequestPath, 'segments' | 'isDirectory' | 'isResolved'>
 
 /**
- * The decoded segments, the repository first, without `.`, `..` and empty ones, which build tools
- * leave in URLs that they join (`registry/.//index.html`). Slashes in a row count as one. Dropped
- * segments have to obey the rules too, so that no proxy can have read another path: only some
- * programs recognise an encoded dot segment.
+ * Decodes a path into segments, starting with the repository name. Resolves `.`, `..` and empty
+ * segments, which build tools leave when they join URLs (`registry/.//index.html`).
+ *
+ * Dropped segments must be valid too, so that a reverse proxy cannot have seen a different path:
+ * only some programs recognise an encoded dot segment.
  */
 function resolve(rawPath: string): Result<Resolved, PathRefusal> {
   const decoded = decodeOnce(rawPath)
   if (!decoded.ok) return decoded
   const refusal = checkCharacters(decoded.value)
   if (refusal !== undefined) return err(refusal)
-  const sent = rawPath.split('/')
+  const rawSegments = rawPath.split('/')
   const segments: string[] = []
-  // No slash was encoded, so both have the same segments.
+  // Encoded slashes were rejected, so the raw and decoded segments correspond.
   for (const [index, segment] of decoded.value.split('/').entries()) {
-    if (sent[index] === '..') {
-      if (segments.length < 2) return refuse('outside', 'The path points outside the repository.')
+    if (rawSegments[index] === '..') {
+      if (segments.length < 2)
+        return pathError('outside', 'The path points outside the repository.')
       segments.pop()
-    } else if (isDots(segment) && sent[index] !== segment) {
-      return refuse(
+    } else if (isDotSegment(segment) && rawSegments[index] !== segment) {
+      return pathError(
         'dot-segment',
         `The path contains a percent-encoded "${segment}" segment, which is not allowed.`,
       )
     } else if (segment !== '' && segment !== '.') segments.push(segment)
   }
-  const last = sent.at(-1) ?? ''
-  const isDirectory = last === '' || isDots(last)
-  const isResolved = segments.length < sent.length - (last === '' ? 1 : 0)
+  const last = rawSegments.at(-1) ?? ''
+  const isDirectory = last === '' || isDotSegment(last)
+  const countWithoutTrailingSlash = last === '' ? rawSegments.length - 1 : rawSegments.length
+  const isResolved = segments.length < countWithoutTrailingSlash
   return ok({ segments, isDirectory, isResolved })
 }
 
-function isDots(segment: string): boolean {
+function isDotSegment(segment: string): boolean {
   return segment === '.' || segment === '..'
 }
 
 function decodeOnce(raw: string): Result<string, PathRefusal> {
   if (/[^\x21-\x7e]/.test(raw)) {
-    return refuse(
+    return pathError(
       'forbidden-character',
       'Spaces, control characters and non-ASCII characters must be sent as percent-encoded UTF-8.',
     )
   }
   if (/%(?![0-9A-Fa-f]{2})/.test(raw)) {
-    return refuse(
+    return pathError(
       'bad-escape',
       'A "%" must be followed by two hexadecimal digits ("%25" is a "%").',
     )
   }
   if (/%2f/i.test(raw)) {
-    return refuse('encoded-slash', 'A file name cannot contain a slash, not even as "%2F".')
+    return pathError('encoded-slash', 'A file name cannot contain a slash, not even as "%2F".')
   }
   try {
     return ok(decodeURIComponent(raw))
   } catch {
-    return refuse('bad-utf8', 'The percent-encoded bytes of the path are not valid UTF-8.')
+    return pathError('bad-utf8', 'The percent-encoded bytes of the path are not valid UTF-8.')
   }
 }
 
@@ -257,7 +252,7 @@ function checkSegment(segment: string, index: number): PathRefusal | undefined {
   if (segment === '') {
     return { kind: 'empty-segment', detail: 'The path contains an empty segment ("//").' }
   }
-  if (isDots(segment)) {
+  if (isDotSegment(segment)) {
     return { kind: 'dot-segment', detail: `The segment "${segment}" is not allowed in a path.` }
   }
   if (segment.startsWith('.') && !(index === 0 && HIDDEN_ROOTS.includes(segment))) {
@@ -277,7 +272,7 @@ function checkSegment(segment: string, index: number): PathRefusal | undefined {
   return undefined
 }
 
-function refuse(
+function pathError(
   kind: PathRefusal['kind'],
   detail: string,
 ): { readonly ok: false; readonly error: PathRefusal } {

@@ -2,18 +2,20 @@ import { ok, type Result } from '../../base/result.ts'
 import type { Coordinates } from './coordinates.ts'
 import { childrenOf, parseXml, textOf, type XmlElement, type XmlRefusal } from './xml.ts'
 
-/**
- * Reads the parts of a POM that the server needs. No parent is fetched and no property replaced.
- */
+/** Parses the POM fields that the server needs. It fetches no parent and replaces no property. */
 export function parsePom(bytes: Uint8Array): Result<PomFacts, XmlRefusal> {
-  const document = parseXml(bytes, { root: 'project', bytesMax: POM_BYTES_MAX, children: READ })
+  const document = parseXml(bytes, {
+    root: 'project',
+    bytesMax: POM_BYTES_MAX,
+    children: PARSED_ELEMENTS,
+  })
   if (!document.ok) return document
   const project = document.value
   const [parent] = childrenOf(project, 'parent')
   return ok({
-    groupId: literal(textOf(project, 'groupId') ?? textOf(parent, 'groupId')),
-    artifactId: literal(textOf(project, 'artifactId')),
-    version: literal(textOf(project, 'version') ?? textOf(parent, 'version')),
+    groupId: ifLiteral(textOf(project, 'groupId') ?? textOf(parent, 'groupId')),
+    artifactId: ifLiteral(textOf(project, 'artifactId')),
+    version: ifLiteral(textOf(project, 'version') ?? textOf(parent, 'version')),
     packaging: clip(textOf(project, 'packaging')) ?? 'jar',
     name: clip(textOf(project, 'name')),
     description: clip(textOf(project, 'description')),
@@ -22,7 +24,7 @@ export function parsePom(bytes: Uint8Array): Result<PomFacts, XmlRefusal> {
   })
 }
 
-/** The smallest POM with which a file can be resolved, for files without one. */
+/** Returns the minimal POM that makes an artifact without a POM resolvable. */
 export function synthesizePom(
   { groupId, artifactId, version }: Pick<Coordinates, 'groupId' | 'artifactId' | 'version'>,
   packaging: string,
@@ -40,32 +42,32 @@ export function synthesizePom(
 
 export type PomFacts = {
   /**
-   * Its own or its parent's. Undefined when missing or made of properties, as are artifactId and
-   * version.
+   * The POM's or its parent's groupId. Each coordinate is undefined if it is missing or contains a
+   * property.
    */
   readonly groupId: string | undefined
   readonly artifactId: string | undefined
   readonly version: string | undefined
   /**
-   * `jar` when the POM names none; as written when made of properties. At most 1,024 characters, as
-   * are the next two.
+   * The packaging, `jar` by default. Properties are left as written. Like `name` and `description`,
+   * it is truncated to 1,024 characters.
    */
   readonly packaging: string
   readonly name: string | undefined
   readonly description: string | undefined
-  /** Where the artifact has moved. */
+  /** The artifact's new coordinates, if it has moved. */
   readonly relocation: Relocation | undefined
   readonly parent: Parent | undefined
 }
 
-/** `version` is undefined when it is made of properties. */
+/** Coordinates of a parent POM. `version` is undefined if it contains a property. */
 type Parent = {
   readonly groupId: string
   readonly artifactId: string
   readonly version: string | undefined
 }
 
-/** Undefined parts stay the same. */
+/** The target of a relocation. An undefined coordinate is unchanged. */
 export type Relocation = {
   readonly groupId: string | undefined
   readonly artifactId: string | undefined
@@ -74,13 +76,13 @@ export type Relocation = {
 }
 
 /**
- * A larger POM is stored and served, but not read. Those of the largest platforms have about one
- * MiB.
+ * Size limit for parsing. A larger POM is still stored and served. The POMs of the largest
+ * platforms are about 1 MiB.
  */
 export const POM_BYTES_MAX = 2 * 1_024 * 1_024
 
-/** Everything else in a POM, such as thousands of dependencies, is skipped. */
-const READ = [
+/** The top-level elements to parse. The rest, such as thousands of dependencies, is skipped. */
+const PARSED_ELEMENTS = [
   'parent',
   'groupId',
   'artifactId',
@@ -91,14 +93,14 @@ const READ = [
   'distributionManagement',
 ]
 
-/** Names and descriptions are shown on pages and kept in records, which are small. */
+/** Limit on names and descriptions, which are shown on pages and stored in small records. */
 const PROSE_LENGTH_MAX = 1_024
 
 function parseParent(parent: XmlElement | undefined): Parent | undefined {
-  const groupId = literal(textOf(parent, 'groupId'))
-  const artifactId = literal(textOf(parent, 'artifactId'))
+  const groupId = ifLiteral(textOf(parent, 'groupId'))
+  const artifactId = ifLiteral(textOf(parent, 'artifactId'))
   if (groupId === undefined || artifactId === undefined) return undefined
-  return { groupId, artifactId, version: literal(textOf(parent, 'version')) }
+  return { groupId, artifactId, version: ifLiteral(textOf(parent, 'version')) }
 }
 
 function parseRelocation(project: XmlElement): Relocation | undefined {
@@ -106,14 +108,14 @@ function parseRelocation(project: XmlElement): Relocation | undefined {
   const [relocation] = childrenOf(distribution, 'relocation')
   if (relocation === undefined) return undefined
   return {
-    groupId: literal(textOf(relocation, 'groupId')),
-    artifactId: literal(textOf(relocation, 'artifactId')),
-    version: literal(textOf(relocation, 'version')),
+    groupId: ifLiteral(textOf(relocation, 'groupId')),
+    artifactId: ifLiteral(textOf(relocation, 'artifactId')),
+    version: ifLiteral(textOf(relocation, 'version')),
     message: clip(textOf(relocation, 'message')),
   }
 }
 
-function literal(text: string | undefined): string | undefined {
+function ifLiteral(text: string | undefined): string | undefined {
   return text?.includes('${') ? undefined : text
 }
 

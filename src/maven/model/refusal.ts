@@ -2,33 +2,41 @@ import type { Conflict, NoSpace, OutcomeUnknown, Unavailable } from '../../base/
 import { err, type Result } from '../../base/result.ts'
 import type { Permission } from '../../slice/index.ts'
 
-/** Why the repository refuses a request. `detail` is a sentence for the user. */
+/** The reason why the repository rejects a request. `detail` is a sentence for the user. */
 export type Refusal = {
   readonly kind: RefusalKind
   readonly detail: string
   /**
-   * The gist of `detail` for the status line, which is all that Maven 3.8 and Gradle print. It has no
-   * text from the request, unless an upstream's explanation repeats the path.
+   * A short form of `detail` for the HTTP status line, which is all that Maven 3.8 and Gradle
+   * print. It contains no text from the request, unless an upstream's explanation repeats the path.
    */
   readonly summary?: string
-  /** When it may be worth another try. */
+  /** Seconds after which a retry may succeed. */
   readonly retryAfterS?: number
-  /** The right that the principal lacks. */
+  /** The permission that the principal is missing. */
   readonly needed?: Permission | undefined
-  /** `detail` tells what another repository holds, which not every reader may know. */
+  /** Whether `detail` reveals the content of another repository, which some readers may not see. */
   readonly namesOtherRepository?: boolean
-  /** What an offline upstream would answer if that other repository had nothing. */
+  /**
+   * The error that an offline upstream would give if that other repository were empty. It is sent
+   * to readers who may not see that repository.
+   */
   readonly ifUnknown?: Refusal | undefined
-  /** A version of our own is missing, and is `withheld` since a bundle may bring it. */
+  /**
+   * Whether one of our own versions is missing, and is `withheld` because a bundle may deliver it.
+   */
   readonly isAwaited?: boolean
-  /** An upstream without credentials is down or rate limiting, so a group tries its next member. */
+  /**
+   * Whether a group may try its next member, because an upstream without credentials is down or
+   * rate limiting.
+   */
   readonly maySkip?: boolean
 }
 
 export type RefusalKind =
   /** The request is malformed, whatever the state of the repository. */
   | 'invalid'
-  /** A group repository, or a file that the server makes itself. */
+  /** The target is a group repository, or a file that the server generates. */
   | 'read-only'
   /** The principal is not allowed to do this. */
   | 'forbidden'
@@ -36,38 +44,40 @@ export type RefusalKind =
   | 'policy'
   | 'not-found'
   /**
-   * It may exist elsewhere, and is not to be had here. No client remembers that for longer than its
-   * build.
+   * The file may exist elsewhere, but is not available here. No client caches this response beyond
+   * its current build.
    */
   | 'withheld'
-  /** A block or the minimum age keeps it from all builds. */
+  /** A block or the minimum age denies the file to all builds. */
   | 'blocked'
-  /** The request came back from an upstream that was asked for this file. */
+  /** Proxy loop: the request came back from an upstream that this server queried for the file. */
   | 'looped'
-  /** A file that never changes exists with other bytes. */
+  /** An immutable file already exists with different content. */
   | 'exists'
   /** A file and its checksum do not match. */
   | 'mismatch'
-  /** The condition that the request has does not hold. */
+  /** A precondition of the request does not hold. */
   | 'precondition'
   | 'too-large'
   | 'no-space'
-  /** The repository's quota has no room for it. */
+  /** The repository's quota would be exceeded. */
   | 'quota'
   /** Too few replicas or too many requests: try again later. */
   | 'unavailable'
-  /** The change may or may not have happened; repeating the request finds out. */
+  /** The change may or may not have been applied. Repeating the request shows which. */
   | 'outcome-unknown'
   /** The client stopped sending; nothing was stored. */
   | 'interrupted'
-  /** Stored bytes are damaged and are not handed out. */
+  /** The stored content is damaged, and is not served. */
   | 'corrupt'
 
 export function refusal(kind: RefusalKind, detail: string): Refusal {
   return { kind, detail }
 }
 
-/** The answer depends on the principal: see `refuse`. */
+/**
+ * Creates a permission error. Its HTTP response depends on the principal: see `problem.http.ts`.
+ */
 export function forbidden(needed?: Permission): Refusal {
   return {
     kind: 'forbidden',
@@ -77,8 +87,8 @@ export function forbidden(needed?: Permission): Refusal {
 }
 
 /**
- * Translates a refusal of the store for a client. A conflict here means that others keep writing
- * the same key.
+ * Converts a store error into an error for the client. A conflict here means that other requests
+ * keep writing the same key.
  */
 export function storeRefusal(
   error: Unavailable | OutcomeUnknown | NoSpace | Pick<Conflict, 'kind'>,
@@ -101,7 +111,7 @@ export function storeRefusal(
   }
 }
 
-/** After too many conflicts with other writes of the same file. */
+/** The result after too many conflicts with other writes of the same file. */
 export const FILE_CONTENDED = err(
   refusal('unavailable', 'Too many requests are changing this file. Try again.'),
 )

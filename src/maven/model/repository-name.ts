@@ -1,6 +1,6 @@
 /**
- * The name here of a repository of Nexus or Artifactory, which allow capitals and dots. Old URLs
- * find the repository by it.
+ * Converts a Nexus or Artifactory repository name, which may contain capitals and dots, to an
+ * Aether name. Old URLs are resolved with the same conversion.
  */
 export function repositoryNameFor(oldName: string): string {
   return oldName.toLowerCase().replaceAll('.', '-')

@@ -1,11 +1,12 @@
-/** The part of sax that is used here; the package brings no types. */
+/** Types for the part of sax that Aether uses. The package has none. */
 declare module 'sax' {
-  /** Set the listener of each event that is needed. */
+  /** A streaming XML parser. Assign a listener for each event that you need. */
   type Parser = {
-    /** How many characters were read, and how many up to the `<` of the current tag. */
+    /** Number of characters read so far. */
     readonly position: number
+    /** Number of characters read up to the `<` of the current tag. */
     readonly startTagPosition: number
-    /** From 0. */
+    /** Current line, counted from 0. */
     readonly line: number
     onopentag: (tag: { readonly name: string; readonly attributes: Record<string, string> }) => void
     onclosetag: () => void
@@ -13,7 +14,7 @@ declare module 'sax' {
     oncdata: (text: string) => void
     ondoctype: (text: string) => void
     onerror: (error: Error) => void
-    /** Takes a piece of the document. */
+    /** Parses the next piece of the document. */
     write(text: string): Parser
     /** Ends the document. */
     close(): Parser

@@ -1,11 +1,13 @@
-/** What a command such as `aether delete` names: a group, an artifact, a version, or a path. */
+/**
+ * Parses the target of commands like `aether delete`: a group, an artifact, a version or a path.
+ */
 import { err, ok, type Result } from '../../base/result.ts'
 import { artifactPath, parseCoordinates } from './coordinates.ts'
 import { checkPath } from './path.ts'
 import { type Refusal, refusal } from './refusal.ts'
 import { baseVersionOf } from './version.ts'
 
-/** `path` is that of the directory or file in a repository, without a trailing slash. */
+/** A parsed target. `path` is its directory or file in the repository, without a trailing slash. */
 export type Selector = ArtifactSelector | { readonly kind: 'path'; readonly path: string }
 
 export type ArtifactSelector = {
@@ -13,13 +15,12 @@ export type ArtifactSelector = {
   readonly path: string
   readonly groupId: string
   readonly artifactId: string
-  /** The artifact's directory. */
   readonly artifactDirectory: string
-  /** Undefined selects all versions. */
+  /** The selected version. Undefined selects all versions. */
   readonly version: string | undefined
 }
 
-/** Reads `g`, `g:a`, `g:a:v`, the coordinates of one file, or a path with a slash in it. */
+/** Parses `g`, `g:a`, `g:a:v`, the coordinates of one file, or a path that contains a slash. */
 export function parseSelector(text: string): Result<Selector, Refusal> {
   const parts = text.split(':')
   if (parts.length === 1) {
@@ -33,7 +34,7 @@ export function parseSelector(text: string): Result<Selector, Refusal> {
   return ok({ kind: 'path', path: artifactPath(file.value) })
 }
 
-/** Reads `g:a` or `g:a:v`. */
+/** Parses `g:a` or `g:a:v`. */
 export function parseArtifactSelector(text: string): Result<ArtifactSelector, Refusal> {
   const [groupId = '', artifactId, version, ...rest] = text.split(':')
   if (artifactId === undefined || rest.length > 0) {
@@ -51,22 +52,23 @@ export function parseArtifactSelector(text: string): Result<ArtifactSelector, Re
   return ok({ kind: 'artifact', path, groupId, artifactId, artifactDirectory, version })
 }
 
-/** Whether the artifactId of `g:a:v` ends in `*`, and so names all that begin so. */
+/** Reports whether the artifactId in `g:a:v` ends with `*`, and therefore matches by prefix. */
 export function isPattern(text: string): boolean {
   return /^[^:]*:[^:*]*\*:/.test(text)
 }
 
-/** The groupId of the artifact in this directory. */
+/** Returns the groupId of the artifact in this directory. */
 export function groupIdOfArtifact(artifactDirectory: string): string {
   return parentOf(artifactDirectory).replaceAll('/', '.')
 }
 
-/** `g:a:v` of a version of the artifact in this directory. */
+/** Returns `g:a:v` for a version of the artifact in this directory. */
 export function versionName(artifactDirectory: string, version: string): string {
-  return `${groupIdOfArtifact(artifactDirectory)}:${artifactDirectory.slice(artifactDirectory.lastIndexOf('/') + 1)}:${version}`
+  const artifactId = artifactDirectory.slice(artifactDirectory.lastIndexOf('/') + 1)
+  return `${groupIdOfArtifact(artifactDirectory)}:${artifactId}:${version}`
 }
 
-/** The directory that holds `path`; empty for the root. */
+/** Returns the directory that contains `path`, which is empty for the root. */
 export function parentOf(path: string): string {
   return path.slice(0, Math.max(0, path.lastIndexOf('/')))
 }

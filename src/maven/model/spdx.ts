@@ -1,6 +1,6 @@
-/** The SPDX expression for a licence as a POM names it. Pure. */
+/** Maps the licence name and URL in a POM to an SPDX expression. */
 
-/** Each pattern is tried on the name in small letters, with single spaces for all punctuation. */
+/** Patterns for licence names after `normalizeName`: lowercase, with spaces for punctuation. */
 const BY_NAME: readonly (readonly [RegExp, string])[] = [
   [/^(?:apache|asl|asf|al) ?(?:public )?2(?: 0)?$/, 'Apache-2.0'],
   [/^apache 1 1$/, 'Apache-1.1'],
@@ -44,7 +44,7 @@ const GNU =
   /^(?:gnu )?(?:(lesser|library|affero) )?(?:general public|([al]?)gpl) ?(\d)(?: (\d))?(?: only)?( or (?:any )?(?:later|greater))?$/
 const GNU_VERSIONS = /^(?:GPL-[23]\.0|LGPL-(?:2\.[01]|3\.0)|AGPL-3\.0)$/
 
-/** These name one licence each, unlike `gnu.org/licenses/lgpl.html`, which shows the latest. */
+/** URLs that identify one licence, unlike `gnu.org/licenses/lgpl.html`, which shows the latest. */
 const BY_URL: readonly (readonly [RegExp, string])[] = [
   [/apache\.org\/licenses\/license-2\.0|opensource\.org\/licenses?\/apache-?2/, 'Apache-2.0'],
   [/opensource\.org\/licenses?\/mit(?:-license\.\w+|\.\w+|\/)?$/, 'MIT'],
@@ -61,17 +61,20 @@ const BY_URL: readonly (readonly [RegExp, string])[] = [
   [/creativecommons\.org\/publicdomain\/zero\/1\.0/, 'CC0-1.0'],
 ]
 
-/** Undefined where the words leave it open, as "BSD License" and "LGPL" do. */
+/**
+ * Returns the SPDX expression, or undefined for an unknown or ambiguous name like "BSD License".
+ */
 export function spdxOf(name = '', url = ''): string | undefined {
-  const words = wordsOf(name)
+  const words = normalizeName(name)
   const lookUp = (table: typeof BY_NAME, text: string) => table.find(([it]) => it.test(text))?.[1]
-  const byName = lookUp(BY_NAME, words) ?? gnuOf(words)
-  // A name that adds something, as "Apache 2.0 with Commons Clause" does, is another licence.
+  const byName = lookUp(BY_NAME, words) ?? gnuLicenceOf(words)
+  // A name with additions, such as "Apache 2.0 with Commons Clause", is a different licence from
+  // the one at its URL.
   if (byName !== undefined || /\b(?:with|and|or|plus)\b|\+/i.test(name)) return byName
   return lookUp(BY_URL, (url || name).toLowerCase().trim())
 }
 
-function wordsOf(name: string): string {
+function normalizeName(name: string): string {
   return name
     .slice(0, 200)
     .toLowerCase()
@@ -84,9 +87,10 @@ function wordsOf(name: string): string {
     .trim()
 }
 
-function gnuOf(words: string): string | undefined {
+function gnuLicenceOf(words: string): string | undefined {
   const [, kind, letter, major, minor = '0', orLater] = GNU.exec(words) ?? []
-  const prefix = kind === undefined ? (letter ?? '') : kind === 'affero' ? 'a' : 'l'
+  let prefix = letter ?? ''
+  if (kind !== undefined) prefix = kind === 'affero' ? 'a' : 'l'
   const id = `${prefix.toUpperCase()}GPL-${major}.${minor}`
   return GNU_VERSIONS.test(id) ? `${id}-${orLater ? 'or-later' : 'only'}` : undefined
 }

@@ -1,6 +1,6 @@
 /**
- * Which version a file belongs to. A version consists of all files in and below its directory,
- * whatever their names. `store/whole-versions.ts` reads them by the same rule.
+ * Determines which version a file belongs to. A version consists of all files in and below its
+ * directory, whatever their names. `store/whole-versions.ts` reads them by the same rule.
  */
 
 import type { Gav } from './coordinates.ts'
@@ -9,20 +9,20 @@ import { parentOf } from './selector.ts'
 
 export type VersionRef = { readonly artifactDirectory: string; readonly version: string }
 
-/** `1.0`, `v2` and `main-SNAPSHOT`, but not the group `3rdparty`. */
+/** Matches `1.0`, `v2` and `main-SNAPSHOT`, but not the group `3rdparty`. */
 const VERSION_NUMBER = /^v?\d+(?:[.+_-]|$)|-SNAPSHOT$/
 
 /** The Scala and sbt versions in a plugin's directory name, as in `tool_2.12_1.0`. */
 const SBT_SUFFIX = /_\d[\d.]*_\d[\d.]*$/
 
-/** A group and an artifact precede every version. */
+/** Minimum number of directories above a version: one for the group and one for the artifact. */
 const VERSION_DEPTH_MIN = 2
 
 export function isVersionNumber(name: string): boolean {
   return VERSION_NUMBER.test(name)
 }
 
-/** Returns the versions that may contain the file. Only a Maven file name leaves no doubt. */
+/** Returns the versions that may contain the file. Only a Maven file name is unambiguous. */
 export function versionsContaining(layout: LayoutPath): readonly VersionRef[] {
   const { artifactDirectory } = layout
   switch (layout.kind) {
@@ -45,13 +45,13 @@ export function versionOfFile(layout: LayoutPath): VersionRef | undefined {
   if (layout.version !== undefined)
     return { artifactDirectory: parentOf(layout.artifactDirectory), version: layout.version }
   const numbered = candidates.filter(({ version }) => isVersionNumber(version))
-  // No directory of a group has a dot.
+  // Prefer a name with a dot, because a group directory never has one.
   return numbered.find(({ version }) => version.includes('.')) ?? numbered[0]
 }
 
 /**
- * Returns the versions that may contain a directory's files without Maven names, outermost first.
- * If no directory on the path has a version number, any of them may be a version such as `Final`.
+ * Returns the versions that may contain the non-Maven files of a directory, outermost first. If no
+ * directory on the path is a version number, any of them may be a version such as `Final`.
  */
 export function versionsAt(directory: string): readonly VersionRef[] {
   const names = directory.split('/')
@@ -63,7 +63,7 @@ export function versionsAt(directory: string): readonly VersionRef[] {
   return numbered.length > 0 ? numbered : all
 }
 
-/** Tells whether a directory belongs to a version, or without `version` to any of the artifact. */
+/** Reports whether a directory belongs to the owner's version, or to any version if it has none. */
 export function isDirectoryOf(
   owner: { readonly artifactDirectory: string; readonly version: string | undefined },
   directory: string,
@@ -90,8 +90,8 @@ export function withSbtAlias(gav: Gav): readonly Gav[] {
 }
 
 /**
- * Reads the coordinates in a Maven file name, or in the older name of an sbt plugin's file. The
- * record of the latter is not stored with the result's `artifactDirectory`.
+ * Parses the coordinates in a Maven file name or in the legacy file name of an sbt plugin. An sbt
+ * file's record is not stored under the `artifactDirectory` of the result.
  */
 export function withCoordinates(layout: LayoutPath): ArtifactPath | undefined {
   if (layout.kind === 'artifact') return layout

@@ -1,26 +1,26 @@
 /**
- * The version order of maven-resolver 2, `GenericVersion`: the one that ranges and metadata use in
- * Maven 4 and from 3.10 on. In that of older Mavens `main` is higher than `0.0.0`. (Maven has a
- * second, `ComparableVersion`, which differs on about one pair in twenty of odd versions.)
+ * Implements the version order of maven-resolver 2 (`GenericVersion`), which ranges and metadata
+ * use from Maven 3.10 on. Older Maven versions sort `main` above `0.0.0`. Maven's other order,
+ * `ComparableVersion`, differs for about one in twenty pairs of unusual versions.
  *
  * A version is a list of numbers and words, split at `.`, `-`, `_` and where digits meet other
  * characters. Known words (alpha < beta < milestone < rc = cr < snapshot < "" = ga = final =
- * release < sp) come before unknown ones, which compare as lowercase text. Missing items count as
+ * release < sp) come before unknown words, which compare as lowercase text. Missing items count as
  * zero or "", so `1`, `1.0` and `1-ga` are equal. Versions that begin with a word come before all
  * that begin with a number.
  */
 
 /**
- * Negative, zero or positive in maven-resolver's `GenericVersion` order. Different texts can be
- * equal.
+ * Returns a negative number, zero or a positive number, in `GenericVersion` order. Different
+ * strings can compare as equal.
  */
 export function compareVersions(a: string, b: string): number {
   return compareItems(parseItems(a), parseItems(b))
 }
 
 /**
- * The versions ascending, equal ones by their text, each text once. The same set gives the same
- * list whatever its order.
+ * Returns the distinct versions in ascending order. Equal versions are ordered by their text, so
+ * the result does not depend on the input order.
  */
 export function sortVersions(versions: Iterable<string>): string[] {
   return [...new Set(versions)]
@@ -31,30 +31,32 @@ export function sortVersions(versions: Iterable<string>): string[] {
 }
 
 /**
- * Whether a version is a SNAPSHOT: `-SNAPSHOT` at its end, or a timestamp and build number in that
- * place. `1.0SNAPSHOT` and `1.0.SNAPSHOT` are releases, because maven-resolver would not recognise
- * them with a timestamp in that place; so is `1.0-snapshot`, since case matters.
+ * Reports whether a version ends with `-SNAPSHOT`, or with a timestamp and build number.
+ * `1.0SNAPSHOT` and `1.0.SNAPSHOT` are releases, because maven-resolver would not recognise their
+ * timestamped forms. `1.0-snapshot` is a release too, since case matters.
  */
 export function isSnapshot(version: string): boolean {
   return SNAPSHOT.test(version) || TIMESTAMPED.test(version)
 }
 
 /**
- * The name of the version's directory (maven-resolver's base version): `1.0-20240102.030405-6` →
- * `1.0-SNAPSHOT`.
+ * Returns maven-resolver's base version, which names the version directory: `1.0-20240102.030405-6`
+ * → `1.0-SNAPSHOT`.
  */
 export function baseVersionOf(version: string): string {
   return version.replace(TIMESTAMPED, '$1SNAPSHOT')
 }
 
-/** Whether a word in the version announces a release, as in `2.0-rc1`, `2.0.0.M3` or `2.0b1`. */
+/**
+ * Reports whether the version has a pre-release qualifier, as in `2.0-rc1`, `2.0.0.M3`, `2.0b1`.
+ */
 export function isPreRelease(version: string): boolean {
   return parseItems(version).some(
     ({ isNumber, weight, text }) => !isNumber && (weight < 0 || PRE_RELEASE_WORDS.has(text)),
   )
 }
 
-/** Words that Maven does not know, and sorts after the release. */
+/** Pre-release qualifiers that Maven does not know, and therefore sorts after the release. */
 const PRE_RELEASE_WORDS: ReadonlySet<string> = new Set([
   'canary',
   'dev',
@@ -73,14 +75,15 @@ const SNAPSHOT = /(?:^|-)SNAPSHOT$/
 const TIMESTAMPED = /^(|.*-)[0-9]{8}\.[0-9]{6}-[0-9]+$/
 
 /**
- * Two items of one sort compare by weight, then text; a missing item weighs 0. A number weighs its
- * count of significant digits, which are its text, so that it may have any size.
+ * A number or word in a version. Items of the same kind compare by weight, then by text. A missing
+ * item has weight 0. A number's text is its significant digits and its weight is their count, so
+ * numbers may have any size.
  */
 type Item = { readonly isNumber: boolean; readonly weight: number; readonly text: string }
 
 const ZERO: Item = { isNumber: true, weight: 0, text: '' }
 
-/** Only at the end of a version, where ranges use them: before and after every number. */
+/** Range bounds that sort before and after every number. They are valid only as the last item. */
 const BOUNDS = new Map<string, Item>([
   ['min', { isNumber: true, weight: -1, text: '' }],
   ['max', { isNumber: true, weight: Number.POSITIVE_INFINITY, text: '' }],
@@ -103,26 +106,25 @@ const QUALIFIERS = new Map<string, Item>(
 
 const UNKNOWN_WORD_WEIGHT = 2
 
-/** Only directly before a digit, as in `1.0b2`. */
+/** Abbreviated qualifiers. They apply only directly before a digit, as in `1.0b2`. */
 const ABBREVIATIONS = new Map([
   ['a', 'alpha'],
   ['b', 'beta'],
   ['m', 'milestone'],
 ])
 
-function compareItems(these: readonly Item[], those: readonly Item[]): number {
+function compareItems(left: readonly Item[], right: readonly Item[]): number {
   let previousIsNumber = true
   for (let i = 0; ; i++) {
-    const a = these[i]
-    const b = those[i]
-    if (a === undefined) return b === undefined ? 0 : -compareToNothing(those, i)
-    if (b === undefined) return compareToNothing(these, i)
+    const a = left[i]
+    const b = right[i]
+    if (a === undefined) return b === undefined ? 0 : -compareToPadding(right, i)
+    if (b === undefined) return compareToPadding(left, i)
     if (a.isNumber !== b.isNumber) {
       if (i === 0) return a.isNumber ? compareToWord(a) : -compareToWord(b)
-      // The side that continues with the same kind of item is compared with missing items of that
-      // kind.
-      if (a.isNumber === previousIsNumber) return compareToNothing(these, i, previousIsNumber)
-      return -compareToNothing(those, i, previousIsNumber)
+      // The side that continues the current run of numbers or words is compared with padding.
+      if (a.isNumber === previousIsNumber) return compareToPadding(left, i, previousIsNumber)
+      return -compareToPadding(right, i, previousIsNumber)
     }
     const order = compareItem(a, b)
     if (order !== 0) return order
@@ -130,7 +132,7 @@ function compareItems(these: readonly Item[], those: readonly Item[]): number {
   }
 }
 
-/** At the start of a version every number is above every word, but for the lower bound. */
+/** Compares a leading number with a leading word. Every number except `min` is higher. */
 function compareToWord({ weight }: Item): number {
   return weight < 0 ? -1 : 1
 }
@@ -141,8 +143,8 @@ function compareItem(a: Item, b: Item): number {
   return a.text < b.text ? -1 : 1
 }
 
-/** Compares the items from `start` on with missing ones: all of them, or those of one sort. */
-function compareToNothing(items: readonly Item[], start: number, isNumber?: boolean): number {
+/** Compares the items from `start` on with zero padding. `isNumber` limits this to one kind. */
+function compareToPadding(items: readonly Item[], start: number, isNumber?: boolean): number {
   for (let i = start; i < items.length; i++) {
     const item = items[i] as Item
     if (isNumber !== undefined && item.isNumber !== isNumber) continue
@@ -184,18 +186,18 @@ function wordItem(text: string, place: { beforeDigit: boolean; atEnd: boolean })
 }
 
 /**
- * Drops zeros at the end of each run of one sort; only the run that ends the version may vanish
- * altogether.
+ * Drops the trailing zeros of each run of numbers or words. Only the last run may be dropped
+ * entirely.
  */
 function trimZeros(items: Item[]): void {
   let atRunEnd = true
   for (let i = items.length - 1; i > 0; i--) {
     const item = items[i] as Item
-    const continues = items[i - 1]?.isNumber === item.isNumber
+    const continuesRun = items[i - 1]?.isNumber === item.isNumber
     const isTrimmed: boolean =
-      atRunEnd && item.weight === 0 && (continues || i === items.length - 1)
+      atRunEnd && item.weight === 0 && (continuesRun || i === items.length - 1)
     if (isTrimmed) items.splice(i, 1)
-    atRunEnd = isTrimmed || !continues
+    atRunEnd = isTrimmed || !continuesRun
   }
 }
 

@@ -1,18 +1,21 @@
 /**
- * XML from outside: uploads, other repositories. A document is parsed only when it is known to be
- * small and shallow, and without its document type: like Maven, this ignores entities that are
- * declared there, so none is ever expanded (CVE-2020-29436).
+ * Parses untrusted XML from uploads and other repositories. A document is parsed only after its
+ * size and depth are checked and its DOCTYPE is removed. As in Maven, entities declared there are
+ * ignored, so they are never expanded (CVE-2020-29436).
  */
 import sax from 'sax'
 import { err, ok, type Result } from '../../base/result.ts'
 
-/** Reads the document whose root element is `<root>`. */
+/** Parses a document, and returns its root element, which must have the name `root`. */
 export function parseXml(
   bytes: Uint8Array,
   { root, bytesMax, children, elementsMax = ELEMENTS_MAX }: XmlOptions,
 ): Result<XmlElement, XmlRefusal> {
   if (bytes.length > bytesMax) {
-    return refuse('too-large', `The document has ${bytes.length} bytes; the limit is ${bytesMax}.`)
+    return xmlError(
+      'too-large',
+      `The document has ${bytes.length} bytes; the limit is ${bytesMax}.`,
+    )
   }
   const source = decodeXml(bytes)
   if (source === undefined) return malformed('declares UTF-16 but uses another encoding')
@@ -23,18 +26,18 @@ export function parseXml(
   return malformed(`does not have the root element <${root}>`)
 }
 
-/** The children of that name, in order; none for an undefined element. */
+/** Returns the children with this name, in order. An undefined element has none. */
 export function childrenOf(element: XmlElement | undefined, name: string): readonly XmlElement[] {
   return element?.children.filter((child) => child.name === name) ?? []
 }
 
-/** The trimmed text of the first child of that name; undefined when it is missing or empty. */
+/** Returns the trimmed text of the first child with this name, or undefined if missing or empty. */
 export function textOf(element: XmlElement | undefined, name: string): string | undefined {
   const child = element?.children.find((each) => each.name === name)
   return child?.text.trim() || undefined
 }
 
-/** The texts of all children of that name, as `textOf` has them. */
+/** Returns the trimmed, non-empty texts of all children with this name. */
 export function textsOf(element: XmlElement | undefined, name: string): readonly string[] {
   return childrenOf(element, name).flatMap(({ text }) => text.trim() || [])
 }
@@ -43,57 +46,59 @@ export type XmlOptions = {
   readonly root: string
   readonly bytesMax: number
   readonly elementsMax?: number
-  /** The root's children to read; all if absent. The others may even be malformed inside. */
+  /** The root's children to parse, by default all. Skipped children may be malformed inside. */
   readonly children?: readonly string[]
 }
 
-/** `text` excludes that of its children. */
+/** A parsed element. `text` excludes the text of its children. */
 export type XmlElement = {
   readonly name: string
   readonly text: string
   readonly children: readonly XmlElement[]
-  /** Absent when it has none. */
+  /** The element's attributes. Absent instead of empty. */
   readonly attributes?: Readonly<Record<string, string>>
 }
 
-/** `detail` says what is wrong and what is allowed, for the user to read. */
+/** An error for invalid XML. `detail` tells the user what is wrong and what is allowed. */
 export type XmlRefusal = {
   readonly kind: 'too-large' | 'too-complex' | 'malformed'
   readonly detail: string
 }
 
-/** No POM nests its configuration half as deep. */
+/** Nesting limit. No real POM is half as deep. */
 const DEPTH_MAX = 100
 
 /**
- * Reading this many holds up the node's only thread for a fifth of a second. Metadata with 10,000
- * versions are read.
+ * Element limit. Parsing this many blocks the event loop for 200 ms. It allows metadata with 10,000
+ * versions.
  */
 const ELEMENTS_MAX = 20_000
 
-/** Not an XML 1.0 character. The parser checks only those that are spelled as references. */
+/** A character that XML 1.0 forbids. The parser itself checks only character references. */
 export const ILLEGAL = /[^\t\n\r\u0020-\ud7ff\ue000-\ufffd\u{10000}-\u{10ffff}]/u
 
 function parse(source: string): Result<XmlElement, XmlRefusal> {
   const document: OpenElement = { name: '', text: '', children: [] }
   const open = [document]
-  const strict = sax.parser(true)
-  strict.onopentag = ({ name, attributes }) => {
+  const parser = sax.parser(true)
+  parser.onopentag = ({ name, attributes }) => {
     const element: OpenElement = { name, text: '', children: [] }
     if (Object.keys(attributes).length > 0) element.attributes = attributes
     open.at(-1)?.children.push(element)
     open.push(element)
   }
-  strict.onclosetag = () => open.pop()
-  strict.ontext = strict.oncdata = (text) => {
+  parser.onclosetag = () => open.pop()
+  const addText = (text: string) => {
     const element = open.at(-1)
     if (element !== undefined) element.text += text
   }
-  strict.onerror = (error) => {
+  parser.ontext = addText
+  parser.oncdata = addText
+  parser.onerror = (error) => {
     throw error
   }
   try {
-    strict.write(source).close()
+    parser.write(source).close()
   } catch (error) {
     const [reason] = error instanceof Error ? error.message.split('\n') : []
     if (reason === 'Invalid character entity') return malformed(UNKNOWN_ENTITY)
@@ -114,8 +119,8 @@ type OpenElement = {
 }
 
 /**
- * The source without its document type and without the root's children that are not read. The
- * parser has no limits of its own, so its input is bounded here, in one pass.
+ * Removes the DOCTYPE and the root's unwanted children, and enforces the depth and element limits,
+ * in one pass. The parser has no limits of its own.
  */
 function prune(
   source: string,
@@ -160,7 +165,7 @@ function prune(
       }
     }
     if (depth > DEPTH_MAX || elements > elementsMax) {
-      return refuse(
+      return xmlError(
         'too-complex',
         `The document has more than ${elementsMax} elements, or nests them more than ${DEPTH_MAX} deep.`,
       )
@@ -172,7 +177,10 @@ function prune(
 
 const TEXT_OUTSIDE = 'has text outside its root element'
 
-/** Markup begins with `<`: a tag, or something that may contain text that looks like one. */
+/**
+ * The kinds of markup that begin with `<`. Besides tags, they may contain text that looks like
+ * tags.
+ */
 type Markup =
   | 'open'
   | 'close'
@@ -182,7 +190,7 @@ type Markup =
   | 'document-type'
   | 'declaration'
 
-/** A POM has hundreds of tags, so this allocates nothing. */
+/** Classifies the markup at `start`. It allocates nothing, because a POM has hundreds of tags. */
 function kindAt(source: string, start: number): Markup {
   switch (source[start + 1]) {
     case '/':
@@ -198,7 +206,7 @@ function kindAt(source: string, start: number): Markup {
   }
 }
 
-/** Negative when it does not end. */
+/** Returns the index after the markup at `start`, or -1 if it is not closed. */
 function endOfMarkup(source: string, start: number, kind: Markup): number {
   switch (kind) {
     case 'comment':
@@ -230,7 +238,7 @@ function endOf(source: string, closing: string, from: number): number {
   return at < 0 ? -1 : at + closing.length
 }
 
-/** At the first `>` that is not in an attribute's value. */
+/** Returns the index after the first `>` outside an attribute value, or -1. */
 function endOfTag(source: string, start: number): number {
   for (let at = start; at >= 0; ) {
     END_OR_QUOTE.lastIndex = at
@@ -245,24 +253,25 @@ function endOfTag(source: string, start: number): number {
 
 const END_OR_QUOTE = /[>"']/g
 
-/** At the first `>` outside of the brackets that may hold declarations. */
+/** Returns the index after the first `>` outside the DOCTYPE's internal subset (`[…]`), or -1. */
 function endOfDocumentType(source: string, start: number): number {
-  let isWithin = false
+  let isInSubset = false
   for (let at = start + 1; at >= 0; ) {
-    MARK.lastIndex = at
-    const [mark] = MARK.exec(source) ?? []
-    const end = MARK.lastIndex
-    if (mark === undefined || (mark === '>' && !isWithin)) return mark === undefined ? -1 : end
-    if (mark === '[' || mark === ']') isWithin = mark === '['
-    const closing = CLOSING.get(mark)
+    DELIMITER.lastIndex = at
+    const [delimiter] = DELIMITER.exec(source) ?? []
+    const end = DELIMITER.lastIndex
+    if (delimiter === undefined) return -1
+    if (delimiter === '>' && !isInSubset) return end
+    if (delimiter === '[' || delimiter === ']') isInSubset = delimiter === '['
+    const closing = CLOSING.get(delimiter)
     at = closing === undefined ? end : endOf(source, closing, end)
   }
   return -1
 }
 
-const MARK = /<!--|<\?|["'[\]>]/g
+const DELIMITER = /<!--|<\?|["'[\]>]/g
 
-/** The end marks of markup that may contain any character. */
+/** Closing delimiters of the markup that may contain any character, by opening delimiter. */
 const CLOSING = new Map([
   ['<!--', '-->'],
   ['<?', '?>'],
@@ -271,9 +280,9 @@ const CLOSING = new Map([
 ])
 
 /**
- * Decodes as Maven does: by the first bytes, then by the declared encoding, then as UTF-8.
- * Undecodable letters become replacement characters, since only ASCII matters here. Undefined when
- * the document claims to be UTF-16 and is not.
+ * Decodes a document as Maven does: from the first bytes, then from the XML declaration, and
+ * otherwise UTF-8. Invalid bytes become replacement characters, since only ASCII matters here.
+ * Returns undefined if the document declares UTF-16 but uses another encoding.
  */
 export function decodeXml(bytes: Uint8Array): string | undefined {
   return xmlDecoder(bytes)?.decode(bytes)
@@ -282,8 +291,8 @@ export function decodeXml(bytes: Uint8Array): string | undefined {
 /** Creates the decoder for a document that begins with these bytes. */
 export function xmlDecoder(bytes: Uint8Array): TextDecoder | undefined {
   const [first, second] = bytes
-  const isWide = WIDE.find(({ start }) => start[0] === first && start[1] === second)
-  if (isWide !== undefined) return new TextDecoder(isWide.encoding)
+  const utf16 = UTF_16_STARTS.find(({ start }) => start[0] === first && start[1] === second)
+  if (utf16 !== undefined) return new TextDecoder(utf16.encoding)
   const start = UTF_8.decode(bytes.subarray(0, 200))
   const declared = /^<\?xml[^>]*?\sencoding\s*=\s*["']([\w.-]+)["']/.exec(start)?.[1]
   const decoder = decoderOf(declared ?? 'utf-8')
@@ -292,15 +301,17 @@ export function xmlDecoder(bytes: Uint8Array): TextDecoder | undefined {
 
 const UTF_8 = new TextDecoder('utf-8')
 
-/** The byte order mark, or a `<`, in two bytes. */
-const WIDE = [
+/** The first two bytes of a UTF-16 document: a byte order mark or `<`. */
+const UTF_16_STARTS = [
   { encoding: 'utf-16le', start: [0xff, 0xfe] },
   { encoding: 'utf-16be', start: [0xfe, 0xff] },
   { encoding: 'utf-16le', start: [0x3c, 0] },
   { encoding: 'utf-16be', start: [0, 0x3c] },
 ]
 
-/** Java writes some names in its own way: `ISO8859_15`. */
+/**
+ * Returns a decoder for the encoding, or UTF-8 if unknown. Accepts Java's spelling `ISO8859_15`.
+ */
 function decoderOf(encoding: string): TextDecoder {
   try {
     return new TextDecoder(encoding.replace(/^(iso8859)_/i, '$1-'))
@@ -310,10 +321,10 @@ function decoderOf(encoding: string): TextDecoder {
 }
 
 function malformed(problem: string): { readonly ok: false; readonly error: XmlRefusal } {
-  return refuse('malformed', `The document ${problem}.`)
+  return xmlError('malformed', `The document ${problem}.`)
 }
 
-function refuse(
+function xmlError(
   kind: XmlRefusal['kind'],
   detail: string,
 ): { readonly ok: false; readonly error: XmlRefusal } {

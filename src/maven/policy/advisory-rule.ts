@@ -2,10 +2,15 @@ import type { LayoutPath } from '../model/layout.ts'
 import type { Refusal } from '../model/refusal.ts'
 import type { Repository } from '../repositories/repository.ts'
 
-/** The setting `refuse` of proxy repositories, which `advisories` implements. It asks nobody. */
+/**
+ * Enforces the `refuse` setting of proxy repositories, using only local data. The folder
+ * `advisories` implements it.
+ */
 export type AdvisoryRule = {
-  /** Why the repository with this name does not serve a file. */
+  /** Returns an error if the named repository must not serve the file. */
   check(repository: string, layout: LayoutPath): Refusal | undefined
-  /** A file that all proxies of a repository refuse is not even fetched. */
+  /**
+   * Returns an error if all proxies of the repository would deny the file, so it is not fetched.
+   */
   checkBeforeFetch(repository: Repository, layout: LayoutPath): Refusal | undefined
 }

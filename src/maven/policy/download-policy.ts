@@ -30,9 +30,9 @@ export type DownloadPolicyParts = {
   readonly firstDownloads: FirstDownloads
 }
 
-/** A file that is stored, or arrives from an upstream. */
+/** A file to check, which is stored or is arriving from an upstream. */
 export type JudgedFile = {
-  /** The member that has it. */
+  /** The member repository that has the file. */
   readonly repository: string
   readonly layout: LayoutPath
   readonly record: CopyRecord & { readonly sums: Partial<Sums> }
@@ -44,23 +44,23 @@ export type Decision =
   /** The file is younger than `min_age`, but its version may be older. */
   | { readonly kind: 'young'; readonly rules: readonly AgeRule[] }
 
-/** A request for a file on somebody's behalf. What the server reads for itself has none. */
+/** A file request made on behalf of a user. The server's own reads have no `Use`. */
 export type Use = {
   readonly principal: Principal
-  /** The name in `aether usage`, if it says more than the principal's. */
+  /** The name shown in `aether usage`, if it is more specific than the principal's name. */
   readonly user?: string
-  /** False when no whole file is handed out, as for a HEAD. */
+  /** False if the response does not contain the whole file, as for a HEAD. */
   readonly isDownload: boolean
 }
 
-/** A block as readers are shown it. */
+/** The fields of a block that readers see, or undefined if nothing is blocked. */
 export type Blocked = Pick<Block, 'target' | 'reason'> | undefined
 
 const SERVED: Decision = { kind: 'served' }
 
 /**
- * What is served, shown and counted as used, for every way of reading. Rights come before it:
- * `access` takes the members that a principal may not read out of a repository.
+ * Decides which files are served, listed and counted as used, for every read path. Permissions are
+ * checked earlier: `access` removes the members that a principal may not read.
  */
 export class DownloadPolicy {
   readonly #parts: DownloadPolicyParts
@@ -69,7 +69,7 @@ export class DownloadPolicy {
     this.#parts = parts
   }
 
-  /** All rules on serving a file. It asks nobody, and most requests need nothing more. */
+  /** Applies all rules for serving a file, without I/O. Most requests need no further check. */
   decide({ repository, layout, record }: JudgedFile): Decision {
     const { repositories, advisoryRule, minimumAge } = this.#parts
     const blocked = this.checkBlocks(layout, record.sums)
@@ -78,12 +78,12 @@ export class DownloadPolicy {
     if (!member?.ok || member.value.type !== 'proxy') return SERVED
     const standsInFor = record.origin?.standsInFor
     const proxy = standsInFor === undefined ? member.value : { ...member.value, standsInFor }
-    const stopped = this.stopOnCopy(layout, record)
-    if (stopped !== undefined) {
-      const detail = `${layout.path} is not served: ${stopped.reason}.`
+    const restriction = this.stopOnCopy(layout, record)
+    if (restriction !== undefined) {
+      const detail = `${layout.path} is not served: ${restriction.reason}.`
       return { kind: 'refused', refusal: { kind: 'withheld', detail } }
     }
-    const governing = this.#governing(proxy, record.origin?.redirectedTo)
+    const governing = this.#governingProxies(proxy, record.origin?.redirectedTo)
     for (const { name } of governing) {
       const refusal = advisoryRule.check(name, layout)
       if (refusal !== undefined) return { kind: 'refused', refusal }
@@ -93,17 +93,22 @@ export class DownloadPolicy {
     return { kind: 'young', rules: young.map((each) => ({ proxy: each, holder: proxy })) }
   }
 
-  /** Returns the proxies whose rules apply to a copy: its own, a redirect's, and skipped members. */
-  #governing(proxy: ProxyRepository, redirectedTo: string | undefined): ProxyRepository[] {
+  /**
+   * Returns the proxies whose rules apply to a copy: its own proxy, the proxy for a redirect's
+   * target, and the group members that were skipped.
+   */
+  #governingProxies(proxy: ProxyRepository, redirectedTo: string | undefined): ProxyRepository[] {
     const { repositories } = this.#parts
     const { standsInFor } = proxy
     const target = redirectTarget(repositories, proxy, redirectedTo)
-    const own = target === undefined ? [proxy] : [proxy, target.proxy]
-    if (standsInFor === undefined) return own
-    return [...own, ...repositories.proxies().filter(({ name }) => standsInFor.includes(name))]
+    const direct = target === undefined ? [proxy] : [proxy, target.proxy]
+    if (standsInFor === undefined) return direct
+    return [...direct, ...repositories.proxies().filter(({ name }) => standsInFor.includes(name))]
   }
 
-  /** Why a file is not served. To learn the age of a young one, this may fetch its POM. */
+  /**
+   * Returns an error if the file must not be served. It may fetch the POM to get a version's age.
+   */
   async check(file: JudgedFile): Promise<Refusal | undefined> {
     const decision = this.decide(file)
     switch (decision.kind) {
@@ -124,28 +129,31 @@ export class DownloadPolicy {
     }
   }
 
-  /** Whether these checksums are enough for a decision. An arriving file may lack some. */
+  /** Reports whether these checksums suffice for a decision. An arriving file may not have all. */
   canDecide(sums: Partial<Sums>): boolean {
     return this.#parts.blocks.canClear(sums)
   }
 
-  /** The rule that holds in every repository, for uploads too, and before a file is looked up. */
+  /** Checks only blocks, which apply to every repository, to uploads, and before any lookup. */
   checkBlocks(layout: LayoutPath, sums?: Partial<Sums>): Refusal | undefined {
     return this.#parts.blocks.check(layout, sums)
   }
 
-  /** Why no proxy of the repository would serve a file, which is then not fetched either. */
+  /** Returns an error if no proxy of the repository would serve the file, so it is not fetched. */
   checkBeforeFetch(repository: Repository, layout: LayoutPath): Refusal | undefined {
     return this.#parts.advisoryRule.checkBeforeFetch(repository, layout)
   }
 
-  /** Whether listings name a stored file. */
+  /** Reports whether listings include a stored file. */
   isShown({ layout, record }: JudgedFile & { readonly record: FileRecord }): boolean {
     if (this.stopOnCopy(layout, record) !== undefined) return false
     return !isQuarantined(record) && this.blockOnFile(layout, record.sums) === undefined
   }
 
-  /** Why `private_groups` or `exclusive` stops a copy. Readers continue with the next member. */
+  /**
+   * Returns the reason if `private_groups` or `exclusive` forbids serving a cached copy. Readers
+   * then continue with the next member.
+   */
   stopOnCopy({ artifactDirectory }: LayoutPath, record: CopyRecord): Blocked {
     if (!isFetched(record)) return undefined
     const target = coveringGroup(this.#parts.privateGroups, artifactDirectory)
@@ -162,24 +170,28 @@ export class DownloadPolicy {
   }
 
   blockOnFile(layout: LayoutPath, sums: Partial<Sums>): Blocked {
-    return shown(this.#parts.blocks.onFile(layout, sums))
+    return toBlocked(this.#parts.blocks.onFile(layout, sums))
   }
 
-  /** A release is also blocked by the checksum of one of its files. A SNAPSHOT has other builds. */
+  /**
+   * Returns the block on a version. A checksum block on one file blocks a whole release, but not a
+   * SNAPSHOT, which has other builds.
+   */
   blockOnVersion(
     artifactDirectory: string,
     version: string,
     files: readonly Partial<Sums>[],
   ): Blocked {
     const { blocks } = this.#parts
-    const named = blocks.onVersion(artifactDirectory, version)
-    if (named !== undefined || !blocks.hasChecksums || version.endsWith('SNAPSHOT'))
-      return shown(named)
-    return shown(files.map((sums) => blocks.onChecksum(sums)).find(Boolean))
+    const versionBlock = blocks.onVersion(artifactDirectory, version)
+    if (versionBlock !== undefined || !blocks.hasChecksums || version.endsWith('SNAPSHOT'))
+      return toBlocked(versionBlock)
+    return toBlocked(files.map((sums) => blocks.onChecksum(sums)).find(Boolean))
   }
 
   /**
-   * An artifact's metadata without its blocked versions. Its files are read only if they matter.
+   * Removes the blocked versions from an artifact's metadata. Calls `readFiles` only if there are
+   * checksum blocks.
    */
   async listedVersions(
     artifactDirectory: string,
@@ -202,15 +214,15 @@ export class DownloadPolicy {
   }
 
   /**
-   * The facts without blocked builds, so that a SNAPSHOT means the newest one that is served. A
-   * file that no other build has stays, so that a client learns why it is refused.
+   * Removes blocked builds from the facts, so that a SNAPSHOT resolves to its newest unblocked
+   * build. A file kind that only blocked builds have is kept, so that clients see why it is denied.
    */
   listedBuilds(artifactDirectory: string, facts: ArtifactFacts): ArtifactFacts {
     if (!this.#parts.blocks.mayConcern(artifactDirectory)) return facts
     const builds = Map.groupBy(facts.files, ({ fileVersion }) => fileVersion)
     const served = new Set(
-      [...builds].flatMap(([build, own]) =>
-        this.blockOnVersion(artifactDirectory, build, own) === undefined ? own : [],
+      [...builds].flatMap(([build, buildFiles]) =>
+        this.blockOnVersion(artifactDirectory, build, buildFiles) === undefined ? buildFiles : [],
       ),
     )
     const kindOf = (file: FileFact) => file.baseVersion + endingOf(file)
@@ -219,7 +231,7 @@ export class DownloadPolicy {
     return files.length === facts.files.length ? facts : { files, marks: facts.marks }
   }
 
-  /** An upstream's metadata without the versions that are too new. */
+  /** Removes the versions that are too new from an upstream's metadata. */
   async listedByUpstream(
     holder: ProxyRepository,
     layout: MetadataPath,
@@ -227,13 +239,13 @@ export class DownloadPolicy {
     redirectedTo: string | undefined,
   ): Promise<Metadata> {
     let listed = metadata
-    for (const proxy of this.#governing(holder, redirectedTo)) {
+    for (const proxy of this.#governingProxies(holder, redirectedTo)) {
       listed = await this.#parts.minimumAge.filter({ proxy, holder }, layout, listed)
     }
     return listed
   }
 
-  /** Counts a request that gets a file. `found` is absent while the file arrives. */
+  /** Counts a request that is served a file. `found` is absent while the file is still arriving. */
   countUse(use: Use, { repository, layout }: JudgedFile, found?: FoundFile): void {
     const { counter, firstDownloads } = this.#parts
     const { principal, user = principal.name, isDownload } = use
@@ -246,6 +258,6 @@ export class DownloadPolicy {
   }
 }
 
-function shown(block: Block | undefined): Blocked {
+function toBlocked(block: Block | undefined): Blocked {
   return block && { target: block.target, reason: block.reason }
 }

@@ -1,4 +1,6 @@
-/** Keeps versions out that an upstream has only just published, as most malicious ones are. */
+/**
+ * Withholds versions that an upstream has only just published, as most malicious versions are new.
+ */
 import { concurrently } from '../../base/concurrently.ts'
 import { parseDuration } from '../../base/quantity.ts'
 import { shellWord } from '../../base/shell-word.ts'
@@ -22,24 +24,28 @@ import type { ArtifactStore } from '../store/store.ts'
 
 type MinimumAgeParts = {
   readonly store: ArtifactStore
-  /** Fetches a POM, and returns the proxy that has its copy if that has worked. */
+  /** Tries to fetch a POM, and returns the proxy that has the copy if the fetch succeeded. */
   readonly fetch: (proxy: ProxyRepository, layout: ArtifactPath) => Promise<ProxyRepository>
 }
 
-/** The `minAge` of `proxy` applies to copies in `holder`. They differ after a redirect or a skip. */
+/**
+ * Applies the `minAge` of `proxy` to copies in `holder`. The two differ after a redirect, or if a
+ * group skipped `proxy`.
+ */
 export type AgeRule = { readonly proxy: ProxyRepository; readonly holder: ProxyRepository }
 
-/** Release lines, such as 2.17, in which fresh versions are looked for: projects maintain fewer. */
+/** Limit on release lines, such as 2.17, searched for fresh versions. Projects maintain fewer. */
 const LINES_MAX = 16
 
-/** Fresh versions in one line: a month of daily releases. */
+/** Limit on fresh versions per release line: a month of daily releases. */
 const FRESH_MAX = 32
 
-/** POMs that are fetched at a time. */
-const FETCHES_AT_ONCE = 4
+/** Number of POMs fetched concurrently. */
+const FETCH_CONCURRENCY = 4
 
 /**
- * Applies the `minAge` of proxy repositories to releases. Builds of a SNAPSHOT are always fresh.
+ * Applies the `minAge` of proxy repositories to releases. SNAPSHOTs are exempt, since their builds
+ * are always new.
  */
 export class MinimumAge {
   readonly #parts: MinimumAgeParts
@@ -48,74 +54,79 @@ export class MinimumAge {
     this.#parts = parts
   }
 
-  /** Whether the file itself is too new. Then `check` decides. */
+  /** Reports whether the file's own date is too recent. If so, `check` makes the final decision. */
   isYoung(proxy: ProxyRepository, file: FileTimes): boolean {
     return proxy.minAge !== undefined && this.#isFresh(proxy, publishedMs(file))
   }
 
-  /** Why a file is withheld. It is as old as its version's POM, if that is older. */
+  /**
+   * Returns an error if the file is too new. The date of its version's POM counts if that is older.
+   */
   async check(
     { proxy, holder }: AgeRule,
     layout: LayoutPath,
     file: FileTimes,
   ): Promise<Refusal | undefined> {
     const release = versionOfFile(layout)
-    const ownMs = publishedMs(file)
-    if (release === undefined || !this.#isFresh(proxy, ownMs)) return undefined
+    const fileMs = publishedMs(file)
+    if (release === undefined || !this.#isFresh(proxy, fileMs)) return undefined
     const { artifactDirectory, version: baseVersion } = release
     if (isSnapshot(baseVersion)) return undefined
     if (isExempt(proxy, mavenDirectoryOf(artifactDirectory), baseVersion)) return undefined
-    const sinceMs = Math.min(
-      ownMs,
-      (await this.#publishedMs(holder, artifactDirectory, baseVersion)) ?? ownMs,
-    )
+    const pomMs = await this.#pomPublishedMs(holder, artifactDirectory, baseVersion)
+    const sinceMs = Math.min(fileMs, pomMs ?? fileMs)
     if (!this.#isFresh(proxy, sinceMs)) return undefined
-    const from = new Date(sinceMs + minAgeMs(proxy)).toISOString().slice(0, 16).replace('T', ' ')
+    const availableAt = new Date(sinceMs + minAgeMs(proxy))
+      .toISOString()
+      .slice(0, 16)
+      .replace('T', ' ')
     const rule = `'${proxy.name}' serves only versions that are at least ${proxy.minAge} old`
     const name = versionName(artifactDirectory, baseVersion)
-    const next = `To allow this version now: aether repo set ${shellWord(proxy.name)} --min-age-exempt ${shellWord(name)}`
-    const detail = `Too new: ${rule}. ${name} becomes available at ${from} UTC. ${next}`
-    return { kind: 'blocked', detail, summary: `too new, served from ${from} UTC` }
+    const remedy = `To allow this version now: aether repo set ${shellWord(proxy.name)} --min-age-exempt ${shellWord(name)}`
+    const detail = `Too new: ${rule}. ${name} becomes available at ${availableAt} UTC. ${remedy}`
+    return { kind: 'blocked', detail, summary: `too new, served from ${availableAt} UTC` }
   }
 
   /**
-   * An artifact's metadata without fresh versions. It has no time for each version, so the POMs at
-   * the top of each release line are fetched, down to the first that is old enough.
+   * Removes fresh versions from an artifact's metadata. Metadata has no per-version dates, so this
+   * fetches the POMs of each release line from the top, until it finds a version that is old
+   * enough.
    */
   async filter(
     { proxy, holder }: AgeRule,
     { artifactDirectory }: MetadataPath,
-    all: Metadata,
+    metadata: Metadata,
   ): Promise<Metadata> {
-    const updatedMs = parseTime(all.lastUpdated) ?? this.#parts.store.nowMs()
-    if (!this.#isFresh(proxy, updatedMs)) return all
-    const descending = sortVersions(all.versions.filter((it) => !isSnapshot(it))).reverse()
+    const updatedMs = parseTime(metadata.lastUpdated) ?? this.#parts.store.nowMs()
+    if (!this.#isFresh(proxy, updatedMs)) return metadata
+    const descending = sortVersions(metadata.versions.filter((it) => !isSnapshot(it))).reverse()
     const lines = Map.groupBy(descending, (version) => /^\d+(?:\.\d+)?/.exec(version)?.[0])
     const fresh = new Set<string>()
-    await concurrently([...lines.values()].slice(0, LINES_MAX), FETCHES_AT_ONCE, async (line) => {
+    await concurrently([...lines.values()].slice(0, LINES_MAX), FETCH_CONCURRENCY, async (line) => {
       for (const version of line.slice(0, FRESH_MAX)) {
-        const sinceMs = await this.#publishedMs(holder, artifactDirectory, version)
-        // A version of unknown age stays listed: its files are checked when a build wants them.
+        const sinceMs = await this.#pomPublishedMs(holder, artifactDirectory, version)
+        // A version of unknown age stays listed. Its files are checked when a build requests them.
         if (sinceMs === undefined || !this.#isFresh(proxy, sinceMs)) return
         if (!isExempt(proxy, artifactDirectory, version)) fresh.add(version)
       }
     })
-    return withoutVersions(all, (version) => fresh.has(version))
+    return withoutVersions(metadata, (version) => fresh.has(version))
   }
 
   #isFresh(proxy: ProxyRepository, sinceMs: number): boolean {
     return proxy.minAge !== undefined && this.#parts.store.wallMs() - sinceMs < minAgeMs(proxy)
   }
 
-  /** Of the version's POM; undefined when that cannot be had. */
-  async #publishedMs(
+  /** Returns the publication time of the version's POM, or undefined if the POM is unavailable. */
+  async #pomPublishedMs(
     proxy: ProxyRepository,
     artifactDirectory: string,
     version: string,
   ): Promise<number | undefined> {
     const { store, fetch } = this.#parts
-    const path = `${artifactDirectory}/${version}/${artifactDirectory.slice(artifactDirectory.lastIndexOf('/') + 1)}-${version}.pom`
-    // The version is the upstream's text.
+    const artifactId = artifactDirectory.slice(artifactDirectory.lastIndexOf('/') + 1)
+    const path = `${artifactDirectory}/${version}/${artifactId}-${version}.pom`
+    // The version comes from the upstream, so the path must be validated.
     const layout = checkPath(path).ok ? parseLayout(path) : undefined
     if (layout?.kind !== 'artifact' || layout.artifactDirectory !== artifactDirectory)
       return undefined

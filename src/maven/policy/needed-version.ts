@@ -12,7 +12,9 @@ import {
 } from '../repositories/version-guard.ts'
 import type { BlockStore } from './blocks/block-store.ts'
 
-/** The oldest `artifact-repo` that ignores none of the committed blocks, settings and stages. */
+/**
+ * Returns the oldest `artifact-repo` version that honours all stored blocks, settings and stages.
+ */
 export async function neededVersion(
   blockStore: BlockStore,
   repositories: Repositories,
@@ -20,12 +22,12 @@ export async function neededVersion(
 ): Promise<Result<MinVersion, Refusal>> {
   const stages = await stageStore.all()
   if (!stages.ok) return stages
-  const ofStages = stages.value
+  const forStages = stages.value
     .filter(isUnderWay)
     .map(({ isRun }) => (isRun ? WITH_STAGE_RUNS : WITH_STAGES))
   const blocks = await blockStore.list()
   if (!blocks.ok) return blocks
-  const ofSettings = Object.values(repositories.settings).map(minVersionOf)
-  const ofBlocks = blocks.value.length > 0 ? WITH_BLOCKS : undefined
-  return ok(newestOf([ofBlocks, ...ofStages, ...ofSettings]))
+  const forSettings = Object.values(repositories.settings).map(minVersionOf)
+  const forBlocks = blocks.value.length > 0 ? WITH_BLOCKS : undefined
+  return ok(newestOf([forBlocks, ...forStages, ...forSettings]))
 }

@@ -2,18 +2,19 @@ import type { FileRecord, Origin } from '../store/record.ts'
 
 export type CopyRecord = Pick<FileRecord, 'timeMs' | 'isBrought'> & {
   readonly origin?: Partial<Origin>
-  /** For a fetched file, its proxy. */
+  /** For a fetched file, the name of the proxy repository that fetched it. */
   readonly publisher?: string
 }
 
-/** The one of these groupIds in or below which a directory lies. */
+/** Returns the first of these groupIds that contains the directory, directly or in a subgroup. */
 export function coveringGroup(groups: readonly string[], directory: string): string | undefined {
   return groups.find((each) => `${directory}/`.startsWith(`${each.replaceAll('.', '/')}/`))
 }
 
 /**
- * Whether a request made this server fetch the file. Records of 0.4.0 lack `isBrought`, but only a
- * file that was brought was last checked at its upstream before it came here.
+ * Reports whether this server fetched the file itself, as opposed to importing it. Records from
+ * 0.4.0 have no `isBrought`. There an import is recognised by an upstream check that predates the
+ * record.
  */
 export function isFetched({ origin, timeMs, isBrought }: CopyRecord): boolean {
   return origin !== undefined && !isBrought && (origin.checkedMs ?? timeMs) >= timeMs

@@ -6,18 +6,21 @@ import type { SharedBody } from './shared-body.ts'
 /** A file that clients can read while it is fetched from an upstream. */
 export type ArrivingFile = Pick<FileRecord, 'sizeBytes' | 'timeMs'> & {
   readonly kind: 'arriving'
-  /** The proxy repository that fetches it. */
+  /** The proxy repository that is fetching the file. */
   readonly repository: string
   readonly lastModified: string | undefined
-  /** These two are as in the `Origin` of its record. */
+  /** The redirect target, if it belongs to another proxy. See `Origin`. */
   readonly redirectedTo: string | undefined
+  /** The group members that were skipped. See `Origin`. */
   readonly standsInFor: readonly string[] | undefined
-  /** As the upstream announced them. They are right if the body can be read to its end. */
+  /**
+   * The checksums that the upstream announced. They are verified once the body can be fully read.
+   */
   readonly sums: Partial<Sums>
   readonly body: SharedBody
 }
 
-/** `copied`: a proxy repository has the file now. `absent`: no upstream has it. */
+/** Result of a fetch: `copied` if a proxy has cached the file, `absent` if no upstream has it. */
 export type FetchOutcome = { readonly kind: 'copied' } | { readonly kind: 'absent' }
 
 const COPIED: Result<FetchOutcome, never> = ok({ kind: 'copied' })
@@ -28,9 +31,9 @@ export function fetchOutcomeOf(hasCopy: Result<boolean, Refusal>): Result<FetchO
   return hasCopy.value ? COPIED : ABSENT
 }
 
-/** One fetch, shared by all who want the file. It goes on when they leave. */
+/** A fetch shared by all clients that request the file. It continues if they disconnect. */
 export class Fetch<Outcome> {
-  /** When all attempts have ended. */
+  /** Resolves with the outcome after the last attempt. */
   readonly ended: Promise<Outcome>
   #begun = Promise.withResolvers<ArrivingFile>()
   #file: ArrivingFile | undefined
@@ -39,24 +42,24 @@ export class Fetch<Outcome> {
     this.ended = work(this)
   }
 
-  /** The file, once it is verified and until its record is written. */
+  /** The file, from its verification until its record is written. */
   get verified(): ArrivingFile | undefined {
     return this.#file?.body.sums && this.#file.body.isWhole ? this.#file : undefined
   }
 
-  /** The file begins to arrive. Each attempt may call this. */
+  /** Hands the arriving file to the waiting clients. Each attempt may call this. */
   readonly begin = (file: ArrivingFile): void => {
     this.#file = file
     this.#begun.resolve(file)
   }
 
-  /** The attempt has failed. Clients that come now wait for the next one. */
+  /** Marks the attempt as failed, so that new clients wait for the next attempt. */
   readonly fail = (): void => {
     if (this.#file !== undefined) this.#begun = Promise.withResolvers()
     this.#file = undefined
   }
 
-  /** Whatever comes first: a file that can be read, or the end. */
+  /** Resolves when a file becomes readable or the fetch finishes, whichever happens first. */
   begun(): Promise<ArrivingFile | { readonly kind: 'ended' }> {
     return Promise.race([this.#begun.promise, this.ended.then(() => ({ kind: 'ended' }) as const)])
   }

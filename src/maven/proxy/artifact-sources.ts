@@ -32,24 +32,27 @@ type ArtifactSourcesParts = ClaimAdviceParts & {
   readonly policy: DownloadPolicy
 }
 
-/** Where a version comes from. Nobody is asked to find out. */
+/** Where a version comes from, determined without contacting any upstream. */
 export type Source = {
   readonly artifact: string
-  /** The repository from which it is resolved. */
+  /** The repository through which the version is resolved. */
   readonly through: string
-  /** Why no build gets it. */
+  /** The block on the version, if any. */
   readonly blocked?: { readonly target: string; readonly reason: string } | undefined
-  /** Why its jar is refused by advisory, or its copy by `private_groups` or `exclusive`. */
+  /**
+   * The reason if an advisory denies the jar, or `private_groups` or `exclusive` denies the copy.
+   */
   readonly refused?: string | undefined
-  /** The member that has it. `url` is that of the upstream from which it was fetched. */
+  /** The member that has the version. `url` is the upstream from which it was fetched. */
   readonly found?: {
     readonly repository: string
     readonly publisher: string
     readonly timeMs: number
     readonly url?: string
   }
-  /** Upstreams that are asked for files of it that are not here. */
+  /** The proxies that are queried for files of the version that are not stored here. */
   readonly asked: readonly string[]
+  /** The proxies that are not queried, each with the reason. */
   readonly spared: readonly {
     readonly repository: string
     readonly reason: string
@@ -57,10 +60,10 @@ export type Source = {
   }[]
 }
 
-/** Artifacts that were deployed here, as `groupId:artifactId`, and whether these are all. */
+/** The artifacts deployed here, as `groupId:artifactId`, and whether the list is complete. */
 export type Deployed = { readonly artifacts: readonly string[]; readonly isComplete: boolean }
 
-/** Enough for most repositories, and read in a second. */
+/** Limit on scanned directories. It covers most repositories, and takes about a second. */
 const DIRECTORIES_MAX = 2_000
 
 const FROM_ELSEWHERE = 'this artifact or its groupId comes from another repository'
@@ -80,7 +83,9 @@ export class ArtifactSources {
     return repository.ok ? this.#sourceOf(repository.value, layout.value) : repository
   }
 
-  /** As `explain`, without anything that a request for the file would hide from the caller. */
+  /**
+   * Explains like `explain`, but omits whatever a request for the file would hide from the caller.
+   */
   async explainTo(
     caller: Principal,
     through: string,
@@ -99,7 +104,7 @@ export class ArtifactSources {
     const { elsewhere = [], bySettings = [] } = Object.groupBy(spared, ({ remedy }) =>
       remedy === undefined ? 'bySettings' : 'elsewhere',
     )
-    const maySeeIt =
+    const maySeeArtifact =
       found !== undefined ||
       repositories.hosted().some(({ name }) => mayUseFile(caller, 'read', name, layout.value))
     const names = elsewhere.map((each) => each.repository)
@@ -107,8 +112,8 @@ export class ArtifactSources {
     return ok({
       ...source.value,
       blocked: maySeeBlock.value ? blocked : undefined,
-      asked: maySeeIt ? asked : [...asked, ...names],
-      spared: maySeeIt ? [...bySettings, ...explained] : bySettings,
+      asked: maySeeArtifact ? asked : [...asked, ...names],
+      spared: maySeeArtifact ? [...bySettings, ...explained] : bySettings,
     })
   }
 
@@ -118,7 +123,10 @@ export class ArtifactSources {
     if (!verdict.ok) return verdict
     const { groupId, artifactId, version } = layout.coordinates
     const offline = verdict.value.asked.filter((proxy) => proxy.offline)
-    const resting = offline.map(({ name }) => ({ repository: name, reason: 'it is offline' }))
+    const sparedAsOffline = offline.map(({ name }) => ({
+      repository: name,
+      reason: 'it is offline',
+    }))
     const advised = await withClaimAdvice(this.#parts, layout, verdict.value.spared)
     const spared = advised.map(({ proxy, reason, remedy }) => {
       return { repository: proxy.name, reason, ...(remedy !== undefined && { remedy }) }
@@ -129,9 +137,9 @@ export class ArtifactSources {
       through: repository.name,
       blocked: policy.blockOnVersion(layout.artifactDirectory, version, []),
       asked: verdict.value.asked.filter((proxy) => !proxy.offline).map(({ name }) => name),
-      spared: [...spared, ...resting],
+      spared: [...spared, ...sparedAsOffline],
     }
-    let stopped: string | undefined
+    let restrictedCopyMessage: string | undefined
     for (const member of membersOf(repository)) {
       const known = await facts.ofVersion(member.name, layout.artifactDirectory, layout.baseVersion)
       if (!known.ok) return known
@@ -141,9 +149,9 @@ export class ArtifactSources {
       const stored = await this.#parts.store.file(place)
       if (!stored.ok) return stored
       if (stored.value === undefined) continue
-      const stop = policy.stopOnCopy(layout, stored.value.record)
-      if (stop !== undefined) {
-        stopped = `The copy in ${member.name} is not served: ${stop.reason}.`
+      const restriction = policy.stopOnCopy(layout, stored.value.record)
+      if (restriction !== undefined) {
+        restrictedCopyMessage = `The copy in ${member.name} is not served: ${restriction.reason}.`
         continue
       }
       const { publisher, timeMs, origin } = stored.value.record
@@ -167,12 +175,15 @@ export class ArtifactSources {
         found: { repository: member.name, publisher, timeMs, ...url },
       })
     }
-    return ok({ ...source, refused: stopped ?? policy.checkBeforeFetch(repository, jar)?.detail })
+    return ok({
+      ...source,
+      refused: restrictedCopyMessage ?? policy.checkBeforeFetch(repository, jar)?.detail,
+    })
   }
 
   /**
-   * What was deployed, ascending. Repositories for administrators only have services, of which no
-   * upstream knows.
+   * Returns the deployed artifacts, sorted. Skips admin-only repositories, which contain only
+   * services that no upstream has.
    */
   async deployed(): Promise<Result<Deployed, Refusal>> {
     const found = new Set<string>()
@@ -182,14 +193,15 @@ export class ArtifactSources {
       for await (const artifact of this.#artifactsIn(name)) {
         if (!artifact.ok) return artifact
         if (artifact.value !== undefined) found.add(artifact.value)
-        if (++lookups >= DIRECTORIES_MAX)
+        lookups += 1
+        if (lookups >= DIRECTORIES_MAX)
           return ok({ artifacts: [...found].sort(), isComplete: false })
       }
     }
     return ok({ artifacts: [...found].sort(), isComplete: true })
   }
 
-  /** Walks all directories, and yields the artifact of each that has one. */
+  /** Yields one result per directory: its artifact's name, or undefined if it has no versions. */
   async *#artifactsIn(
     repository: string,
   ): AsyncGenerator<Result<string | undefined, Refusal>, void, void> {
@@ -202,8 +214,8 @@ export class ArtifactSources {
   }
 
   /**
-   * Has the copies of an artifact's metadata confirmed by their upstreams at the next request.
-   * Returns the directory of the artifact, given as `groupId:artifactId`.
+   * Expires the cached metadata of an artifact (`groupId:artifactId`), so that the next request
+   * revalidates it with the upstreams. Returns the artifact's directory.
    */
   async outdate(artifact: string): Promise<Result<string, Refusal>> {
     const layout = layoutOf(`${artifact}:1`)
@@ -239,13 +251,16 @@ function layoutOf(text: string): Result<ArtifactPath, Refusal> {
   return err(refusal('invalid', `"${text}" does not identify an artifact.`))
 }
 
-/** Any file of the version, the POM if there is one. */
+/** Returns the path of the version's POM, or of any of its files if it has no POM. */
 function pathIn({ files }: ArtifactFacts, version: string): string | undefined {
-  const own = files.filter((each) => each.baseVersion === version || each.fileVersion === version)
-  return (own.find(({ extension }) => extension === 'pom') ?? own[0])?.path
+  const versionFiles = files.filter(
+    (each) => each.baseVersion === version || each.fileVersion === version,
+  )
+  return (versionFiles.find(({ extension }) => extension === 'pom') ?? versionFiles[0])?.path
 }
 
 function nameOf(artifactDirectory: string): string {
   const slash = artifactDirectory.lastIndexOf('/')
-  return `${artifactDirectory.slice(0, slash).replaceAll('/', '.')}:${artifactDirectory.slice(slash + 1)}`
+  const groupId = artifactDirectory.slice(0, slash).replaceAll('/', '.')
+  return `${groupId}:${artifactDirectory.slice(slash + 1)}`
 }

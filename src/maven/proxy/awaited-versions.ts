@@ -20,21 +20,22 @@ export type AwaitedVersionsParts = {
 const ARRIVALS = 'arrivals'
 
 /**
- * On a server that takes in bundles, an unknown version of our own may come with the next one, and
- * Maven would remember a 404 for a day. Only groups say so: publishers ask a hosted repository
- * whether a version is free.
+ * Avoids a 404 for an unknown version of our own on a server that imports bundles. The version may
+ * arrive with the next bundle, and Maven would cache a 404 for a day. This applies only to group
+ * repositories, because publishers query a hosted repository to see whether a version is free.
  */
 export class AwaitedVersions {
   readonly #parts: AwaitedVersionsParts
-  #takesBundles = false
+  #isBundleImporter = false
 
   constructor(parts: AwaitedVersionsParts) {
     this.#parts = parts
   }
 
   /**
-   * The answer in place of a 404, for a file for which no upstream is asked. `offline` is what an
-   * offline member says of others' artifacts; the same words reveal no hidden one.
+   * Returns the error to send instead of a 404 for a file that no upstream is queried for.
+   * `offline` is an offline member's error for third-party artifacts. Reusing it avoids revealing a
+   * hidden artifact.
    */
   async check(
     repository: Repository,
@@ -43,7 +44,7 @@ export class AwaitedVersions {
   ): Promise<Refusal | undefined> {
     if (repository.type !== 'group') return undefined
     const conditions = [
-      () => this.#hasTakenBundle(),
+      () => this.#hasImportedBundle(),
       async () => (offline === undefined ? this.#isOwnGroup(repository, layout) : ok(true)),
     ]
     for (const condition of conditions) {
@@ -63,19 +64,22 @@ export class AwaitedVersions {
       )
     }
     const detail = `${groupId}:${artifactId}:${version} has not been imported from a bundle yet.`
-    const why = offline ?? refusal('withheld', detail)
-    return { ...why, isAwaited: why.kind === 'withheld' }
+    const error = offline ?? refusal('withheld', detail)
+    return { ...error, isAwaited: error.kind === 'withheld' }
   }
 
-  async #hasTakenBundle(): Promise<Result<boolean, Refusal>> {
-    if (this.#takesBundles) return ok(true)
+  async #hasImportedBundle(): Promise<Result<boolean, Refusal>> {
+    if (this.#isBundleImporter) return ok(true)
     const page = await this.#parts.store.mirror.scan(ARRIVALS, '', { limit: 1 })
     if (!page.ok) return err(storeRefusal(page.error))
-    this.#takesBundles = page.value.entries.length > 0
-    return ok(this.#takesBundles)
+    this.#isBundleImporter = page.value.entries.length > 0
+    return ok(this.#isBundleImporter)
   }
 
-  /** Other groups stay a 404, so that a build goes on to its next repository. */
+  /**
+   * Reports whether the artifact's groupId is ours. Other groupIds keep their 404, so that a build
+   * continues with its next repository.
+   */
   async #isOwnGroup(
     repository: Repository,
     { artifactDirectory }: ArtifactPath,
@@ -88,7 +92,10 @@ export class AwaitedVersions {
     return ok(coveringGroup(privateGroups, artifactDirectory) !== undefined)
   }
 
-  /** `absent`: its version is here without it, or a recorded build got a 404. */
+  /**
+   * Classifies a missing file. It is `absent` if its version is stored without it or a recorded
+   * build got a 404 for it, and `removed` if it was deleted deliberately.
+   */
   async #stateOf(
     repository: Repository,
     { path, directory, artifactDirectory }: ArtifactPath,
@@ -104,6 +111,7 @@ export class AwaitedVersions {
       if (isWithdrawn.value) return ok('removed')
     }
     const isAbsent = await isDeclaredAbsent(store, path)
-    return isAbsent.ok ? ok(isAbsent.value ? 'absent' : 'unknown') : isAbsent
+    if (!isAbsent.ok) return isAbsent
+    return ok(isAbsent.value ? 'absent' : 'unknown')
   }
 }

@@ -33,23 +33,23 @@ type CacheImportParts = {
   readonly uploadBytesMax: number
 }
 
-/**
- * A file of an upstream that was fetched by somebody else, such as another cluster or a build
- * tool.
- */
+/** An upstream file that was fetched elsewhere, for example by another cluster or a build tool. */
 export type ImportedCopy = {
   readonly actor: Actor<'copy' | 'server'>
-  /** The `proxy` repository to which it belongs. */
+  /** The proxy repository to import the file into. */
   readonly repository: string
   readonly path: string
-  /** Checksums that it must have. */
+  /** Checksums that the content must match. */
   readonly sums: AnnouncedSums
   /**
-   * What is known of its origin; by default the repository's own address. Without `checkedMs` a
-   * file that can change is refreshed when it is first needed.
+   * The file's origin, by default the repository's upstream URL. Without `checkedMs`, a mutable
+   * file is refreshed on its first use.
    */
   readonly origin?: Partial<Origin>
-  /** The date counts as the upstream's, and the last download decides what is evicted first. */
+  /**
+   * The file's history. Its date becomes the upstream's date, and its last download determines the
+   * eviction order.
+   */
   readonly history?: FileHistory | undefined
 }
 
@@ -57,15 +57,18 @@ type CacheImportRequest = {
   readonly proxy: ProxyRepository
   readonly layout: ArtifactPath | MetadataPath | OtherPath
   readonly existing: StoredFile | undefined
-  /** `private_groups` stops the existing copy, until this import vouches for its bytes. */
-  readonly isStopped: boolean
+  /**
+   * Whether policy, such as `private_groups`, forbids serving the existing copy until an import
+   * confirms its content.
+   */
+  readonly isRestricted: boolean
   readonly origin: Origin
   readonly history: FileHistory | undefined
 }
 
 /**
- * Takes in files as if a `proxy` repository had fetched them, so that it works without its server
- * from the start.
+ * Imports files as if a proxy repository had fetched them, so that it can serve them without ever
+ * reaching its upstream.
  */
 export class CacheImport {
   readonly #parts: CacheImportParts
@@ -75,8 +78,8 @@ export class CacheImport {
   }
 
   /**
-   * Stores the file, durable when this resolves with ok. The body is not opened when the file is
-   * known to be there, and releases are not replaced.
+   * Stores the file durably. It does not open the body if the file is known to exist already, and
+   * never replaces a release.
    */
   async take(
     file: ImportedCopy,
@@ -86,25 +89,27 @@ export class CacheImport {
     if (!begun.ok) return begun
     const { layout, existing, origin } = begun.value
     const { path } = file
-    const isKept = existing && !isImmutable(layout) && !isNewer(origin, existing.record)
-    const isThere = isKept || isSame(existing, file.sums)
-    if (isThere && !begun.value.isStopped) return ok({ outcome: 'unchanged', path })
+    const keepsExisting = existing && !isImmutable(layout) && !isNewer(origin, existing.record)
+    const isUpToDate = keepsExisting || hasSameSums(existing, file.sums)
+    if (isUpToDate && !begun.value.isRestricted) return ok({ outcome: 'unchanged', path })
     const { store, uploadBytesMax } = this.#parts
     const isMetadata = layout.kind === 'metadata'
     const maxBytes = isMetadata ? METADATA_BYTES_MAX : uploadBytesMax
-    // These two are computed anyway while the body arrives.
-    const { sha1, sha256, ...others } = file.sums
-    const checked = new CheckedBody(openBody(), others)
+    // SHA-1 and SHA-256 are computed anyway while the body is received.
+    const { sha1, sha256, ...otherSums } = file.sums
+    const checked = new CheckedBody(openBody(), otherSums)
     const content = await receiveBody(checked, store.blobs, { maxBytes })
     if (!content.ok) return checked.refusal === undefined ? content : err(checked.refusal)
     const { sums } = content.value
-    const isIntact = (sha1 ?? sums.sha1) === sums.sha1 && (sha256 ?? sums.sha256) === sums.sha256
-    const isNew = isIntact
-      ? await this.#isNew(begun.value, content.value, file.sums)
+    const matchesSha1 = (sha1 ?? sums.sha1) === sums.sha1
+    const matchesSha256 = (sha256 ?? sums.sha256) === sums.sha256
+    const isIntact = matchesSha1 && matchesSha256
+    const needsStoring = isIntact
+      ? await this.#needsStoring(begun.value, content.value, file.sums)
       : err(refusal('invalid', `${path} does not match the checksum in the request.`))
-    if (isNew.ok && isNew.value) return this.#store(begun.value, content.value, file)
+    if (needsStoring.ok && needsStoring.value) return this.#store(begun.value, content.value, file)
     await store.release(content.value)
-    return isNew.ok ? ok({ outcome: 'unchanged', path }) : isNew
+    return needsStoring.ok ? ok({ outcome: 'unchanged', path }) : needsStoring
   }
 
   async #begin({
@@ -130,34 +135,44 @@ export class CacheImport {
     const existing = await this.#parts.store.file(place)
     if (!existing.ok) return existing
     const lastModified = history?.deployedMs && new Date(history.deployedMs).toUTCString()
-    const known = { url: proxy.url, checkedMs: 0, ...(lastModified && { lastModified }), ...origin }
-    const stop = existing.value && this.#parts.policy.stopOnCopy(layout, existing.value.record)
+    const fullOrigin = {
+      url: proxy.url,
+      checkedMs: 0,
+      ...(lastModified && { lastModified }),
+      ...origin,
+    }
+    const restriction =
+      existing.value && this.#parts.policy.stopOnCopy(layout, existing.value.record)
     return ok({
       proxy,
       layout,
       existing: existing.value,
-      isStopped: Boolean(stop),
-      origin: known,
+      isRestricted: Boolean(restriction),
+      origin: fullOrigin,
       history,
     })
   }
 
-  /** False when the repository has these bytes already. Refuses those that it must not get. */
-  async #isNew(
-    { proxy, layout, existing, isStopped }: CacheImportRequest,
+  /**
+   * Reports whether the content needs to be stored. Fails if it is invalid, or conflicts with an
+   * immutable file.
+   */
+  async #needsStoring(
+    { proxy, layout, existing, isRestricted }: CacheImportRequest,
     content: Content,
     expected: AnnouncedSums,
   ): Promise<Result<boolean, Refusal>> {
     const { path } = layout
-    if (existing?.record.sums.sha256 === content.sums.sha256) return ok(isStopped)
+    if (existing?.record.sums.sha256 === content.sums.sha256) return ok(isRestricted)
     if (existing !== undefined && isImmutable(layout)) {
       const from = existing.record.origin?.url ?? proxy.url
       const detail = `'${proxy.name}' already has ${path} with different content, from ${from}.`
       return err(refusal('exists', detail))
     }
-    const invalid = await this.#validate(layout, content, expected)
-    if (!invalid.ok) return invalid
-    if (invalid.value !== undefined) return err(refusal('invalid', `${path}: ${invalid.value}.`))
+    const formatProblem = await this.#validate(layout, content, expected)
+    if (!formatProblem.ok) return formatProblem
+    if (formatProblem.value !== undefined)
+      return err(refusal('invalid', `${path}: ${formatProblem.value}.`))
     return ok(true)
   }
 
@@ -192,7 +207,9 @@ export class CacheImport {
     return ok({ outcome: existing === undefined ? 'created' : 'replaced', path })
   }
 
-  /** An error in the file's format, if no checksum vouches for it. */
+  /**
+   * Returns the file's format error, if any. Except for metadata, a checksum replaces this check.
+   */
   async #validate(
     layout: CacheImportRequest['layout'],
     { source, sizeBytes }: Content,
@@ -218,8 +235,8 @@ function isNewer({ checkedMs }: Origin, { origin }: FileRecord): boolean {
   return checkedMs > (origin?.checkedMs ?? 0)
 }
 
-/** Whether the existing file is known to have these checksums. */
-function isSame(existing: StoredFile | undefined, announced: AnnouncedSums): boolean {
+/** Reports whether the existing file is known to have the announced checksums. */
+function hasSameSums(existing: StoredFile | undefined, announced: AnnouncedSums): boolean {
   const known = existing?.record.sums
   const common = CHECKSUM_ALGORITHMS.filter((each) => known?.[each] && announced[each])
   return common.length > 0 && common.every((each) => known?.[each] === announced[each])

@@ -10,15 +10,16 @@ import { type Get, type MissingStatus, probe } from './upstream-probe.ts'
 import { failureWithoutResponse, type UpstreamFault } from './upstream-refusal.ts'
 
 /**
- * After so many files in a row that needed their checksum file, it is requested together with the
- * next file. An upstream that lacks many files, or sends checksums as headers, gets no such request.
+ * After this many consecutive files that needed a checksum file, it is requested in parallel with
+ * the next file. An upstream that misses many files or sends checksum headers gets no such
+ * requests.
  */
 const STREAK_MIN = 4
 
-/** A 404 only shortens the streak, so an occasional missing file adds no round trips. */
+/** Cap on the streak. A 404 only shortens it, so an occasional missing file adds no round trips. */
 const STREAK_MAX = 3 * STREAK_MIN
 
-/** The beginning of a checksum file; undefined if there is none. */
+/** The first bytes of a checksum file, or undefined if the upstream has none. */
 export type ChecksumFile = Result<Uint8Array | undefined, UpstreamFault>
 
 type FileRequest = {
@@ -41,7 +42,8 @@ export class ChecksumFiles {
 
   /** Reads the checksum file of a file that is arriving. */
   async read(request: FileRequest, extension: string): Promise<ChecksumFile> {
-    const get: Get = (path, more) => this.#client.followUp(path, { ...request.headers, ...more })
+    const get: Get = (path, extraHeaders) =>
+      this.#client.followUp(path, { ...request.headers, ...extraHeaders })
     const path = `${request.path}.${extension}`
     const exchange = await get(path)
     if (exchange.kind === 'found') this.#streak += 1
@@ -64,7 +66,8 @@ export class ChecksumFiles {
     const { response } = exchange
     const { status, explanation } = response
     if (exchange.kind === 'denied' && isAmbiguous(response)) {
-      // Checksum files are optional, and no client gets a 404 from this, so less proof is needed.
+      // Checksum files are optional and no client gets a 404 from this, so weaker evidence
+      // suffices.
       if (this.#proxy.notFoundStatuses?.includes(status)) return ok(undefined)
       const mayBeMissing = (this.#missingStatus().knownFor(response) ?? status) === status
       if (mayBeMissing && (await probe(get, [request.path])) === 'serves') return ok(undefined)
@@ -74,11 +77,11 @@ export class ChecksumFiles {
     return err({ by: 'upstream', reason, explanation, isSilent: false, maySkip })
   }
 
-  /** Starts to read the `.sha1` together with its file, if the latest files have needed theirs. */
+  /** Starts reading the `.sha1` in parallel with its file, if recent files have needed theirs. */
   readEarly(request: FileRequest): Promise<ChecksumFile> | undefined {
     if (!request.isArtifact || this.#streak < STREAK_MIN) return undefined
     const reading = this.read(request, 'sha1')
-    // Nobody waits for it if the file itself fails.
+    // Avoids an unhandled rejection: nobody awaits the checksum if the file's own request fails.
     reading.catch(() => {})
     return reading
   }

@@ -23,27 +23,27 @@ export type ClaimAdviceParts = EvidenceParts & {
   readonly claims: Claims
 }
 
-/** An upstream that is not asked. */
+/** An upstream that is not queried for a file. */
 export type Spared = {
   readonly proxy: ProxyRepository
-  /** A clause. */
+  /** The reason, as a clause that can follow "because". */
   readonly reason: string
-  /** What the user can do. Undefined if the reason is a setting of this proxy. */
+  /** A suggested fix for the user. Undefined if the reason is a setting of this proxy. */
   readonly remedy?: string | undefined
-  /** Present if the reason is a claim. */
+  /** The claim, if a claim is the reason. */
   readonly claim?: FoundClaim
 }
 
-/** A team's own groupId soon has more artifacts or versions than anybody uploads by hand. */
+/** Limits for manual uploads. A team's own groupId soon has more artifacts or versions. */
 const UPLOADED_ARTIFACTS_MAX = 10
 const UPLOADED_VERSIONS_MAX = 3
 
-/** The POM that a tool generates for an uploaded jar has little more than its coordinates. */
+/** Size limit of a POM generated for an uploaded jar, which has little more than coordinates. */
 const GENERATED_POM_BYTES_MAX = 1_024
-const SIGN_OF_A_BUILD =
+const PROJECT_POM_CONTENT =
   /<(?:parent|dependencies|build|properties|distributionManagement|scm|name)>|gradle-metadata/
 
-/** A public version with a suffix that is no usual qualifier, such as `1.0-acme`. */
+/** A public version with an unusual suffix, such as `1.0-acme`. */
 const PATCHED_VERSION = /^[\d.]+[-.](?!(?:alpha|beta|m|rc|final|release|snapshot)(?![a-z]))[a-z]/i
 const PLAIN_VERSION = /^[\d.]+$/
 
@@ -67,7 +67,7 @@ export async function withClaimAdvice(
   )
 }
 
-/** The remedy that is harmless for every claim. */
+/** Returns the remedy that is safe to suggest for every claim. */
 export function generalRemedy({ kind, name }: ClaimTarget): string {
   const deploy = kind === 'group' ? '' : 'If you need this version, deploy it to this server. '
   return `${deploy}To see the claim: aether claim list ${shellWord(name)}`
@@ -96,7 +96,7 @@ async function adviceForClaimed(
 
 export const DEPLOY_THE_FILE = 'If you need this file, deploy it to this server.'
 
-/** Checks whether the artifact, or its groupId before the first deploy, came from an upstream. */
+/** Reports whether the artifact, or its groupId before the first deploy, came from an upstream. */
 async function wasFetched(
   { store, repositories, claims }: ClaimAdviceParts,
   target: ClaimTarget,
@@ -125,7 +125,10 @@ async function adviceForSibling(
   })
 }
 
-/** Returns the `g:a:v` of a jar in a claimed groupId, unless the team evidently develops there. */
+/**
+ * Returns the `g:a:v` of a manually uploaded jar in a claimed groupId. Returns undefined if the
+ * team evidently develops in that groupId.
+ */
 async function findUploadedJar(
   parts: ClaimAdviceParts,
   { target, entry }: FoundClaim,
@@ -146,7 +149,7 @@ async function findUploadedJar(
     const known = await facts.of(entry.repository, directory)
     if (!known.ok) return known
     const key = { repository: entry.repository, artifactDirectory: directory }
-    const isBuilt = await hasPomOfBuild(parts, key, known.value.files)
+    const isBuilt = await hasProjectPom(parts, key, known.value.files)
     if (!isBuilt.ok) return isBuilt
     if (isBuilt.value) return ok(undefined)
     const jar = known.value.files.find(isMainFile)
@@ -155,8 +158,10 @@ async function findUploadedJar(
   return ok(upload)
 }
 
-/** Checks whether an artifact's POM comes from a project, and was not generated for an upload. */
-async function hasPomOfBuild(
+/**
+ * Reports whether an artifact's POM comes from a real project, and was not generated for an upload.
+ */
+async function hasProjectPom(
   { store }: ClaimAdviceParts,
   { repository, artifactDirectory }: ArtifactKey,
   files: readonly FileFact[],
@@ -171,7 +176,7 @@ async function hasPomOfBuild(
   const source = await store.sourceOf(place, stored.value)
   const bytes = source.ok ? await bytesOf(store.blobs, source.value) : source
   // An unreadable POM must neither fail the 404 nor lead to the advice to share.
-  return ok(!bytes.ok || SIGN_OF_A_BUILD.test(text(bytes.value)))
+  return ok(!bytes.ok || PROJECT_POM_CONTENT.test(text(bytes.value)))
 }
 
 async function deployedVersions(
@@ -180,9 +185,9 @@ async function deployedVersions(
 ): Promise<Result<readonly string[], Refusal>> {
   const versions = new Set<string>()
   for (const { name } of repositories.hosted()) {
-    const own = await facts.versions(name, artifactDirectory)
-    if (!own.ok) return own
-    for (const version of own.value.keys()) versions.add(version)
+    const repositoryVersions = await facts.versions(name, artifactDirectory)
+    if (!repositoryVersions.ok) return repositoryVersions
+    for (const version of repositoryVersions.value.keys()) versions.add(version)
   }
   return ok([...versions])
 }

@@ -5,21 +5,24 @@ import type { ProxyRepository } from '../repositories/repository.ts'
 export type Classification = 'found' | 'not-found' | 'denied' | 'rate-limited' | 'failed'
 
 export type ResponseHead = Pick<RemoteAnswer, 'status' | 'headers' | 'redirectedTo'> & {
-  /** What the upstream says about an error, as plain text. */
+  /** The upstream's error message, as plain text. */
   readonly explanation?: string | undefined
 }
 
-/** The response to a file that the upstream has served before. `unknown`: there is no such file. */
+/**
+ * Result of requesting a file that the upstream has served before. It is `unknown` if no such file
+ * is known.
+ */
 export type ProbeOutcome = 'serves' | 'refuses' | 'fails' | 'unknown'
 
 type Login = Pick<ProxyRepository, 'username' | 'bearer' | 'header'>
 
 export type ResponseContext = {
   readonly proxy: Login & Pick<ProxyRepository, 'notFoundStatuses'>
-  /** The path and the headers of the request. */
+  /** The request path. */
   readonly path: string
   readonly headers?: Readonly<Record<string, string>>
-  /** Evidence about a 401 or 403, once it was collected. */
+  /** Result of the probe after a 401 or 403, once it has run. */
   readonly knownFile?: ProbeOutcome
   /** The status that the upstream returns for a path that cannot exist. */
   readonly missingStatus?: number | undefined
@@ -28,13 +31,15 @@ export type ResponseContext = {
 /** Azure Artifacts sends its sign-in page with this status. */
 export const SIGN_IN_PAGE = 203
 
-/** The wording of Artifactory's 409 and Nexus's 400. Both statuses have other causes too. */
+/**
+ * Version policy messages in Artifactory's 409 and Nexus's 400. Both statuses have other causes.
+ */
 const VERSION_POLICY = /snapshot.release handling policy|repository version policy/i
 
 /** Classifies a response. Without proof that the file is missing, it is never `not-found`. */
 export function classify(response: ResponseHead, context: ResponseContext): Classification {
   const { path, headers = {} } = context
-  // Web servers redirect the name of a directory to its listing.
+  // Web servers redirect a directory name to the directory's listing.
   if (response.redirectedTo?.endsWith(`/${path}/`)) return 'not-found'
   if (isRateLimit(response)) return 'rate-limited'
   switch (response.status) {
@@ -67,8 +72,9 @@ function classifyAmbiguous(status: number, context: ResponseContext): Classifica
   const isAnonymous = !hasCredentials(proxy)
   if (knownFile === 'fails') return 'failed'
   if (proxy.notFoundStatuses?.includes(status)) {
-    // The setting does not turn an expired password into "not found".
-    return isAnonymous || knownFile === 'serves' || knownFile === 'unknown' ? 'not-found' : 'denied'
+    // The setting must not turn an expired password into "not found".
+    const mayBeMissing = isAnonymous || knownFile === 'serves' || knownFile === 'unknown'
+    return mayBeMissing ? 'not-found' : 'denied'
   }
   if (!isAnonymous) return 'denied'
   // A ban rejects every path, and further requests would prolong it.
@@ -76,7 +82,7 @@ function classifyAmbiguous(status: number, context: ResponseContext): Classifica
   return knownFile === 'serves' && missingStatus === status ? 'not-found' : 'denied'
 }
 
-/** Checks whether a denial may mean a missing file: S3 returns 403 for that, and JitPack 401. */
+/** Reports whether a denial may mean a missing file: S3 returns 403 for that, and JitPack 401. */
 export function isAmbiguous(response: ResponseHead): boolean {
   const { status, headers } = response
   if (status !== 401 && status !== 403) return false
@@ -87,10 +93,10 @@ export function isFromHttpProxy({ status, headers }: ResponseHead): boolean {
   return status === 407 || 'x-squid-error' in headers
 }
 
-/** RFC 5842, 7.2. */
+/** The HTTP status Loop Detected (RFC 5842 §7.2). */
 export const LOOP_DETECTED = 508
 
-/** Checks whether a failure is the server's. Other statuses reject only this request. */
+/** Reports whether the status indicates a server outage, and not an error in this request alone. */
 export function isOutage({ status }: ResponseHead): boolean {
   return status === 408 || (status >= 500 && status !== LOOP_DETECTED)
 }
@@ -99,17 +105,23 @@ export function hasCredentials({ username, bearer, header }: Login): boolean {
   return username !== undefined || bearer === true || header !== undefined
 }
 
-/** An upstream with credentials may have private artifacts, which no other upstream may replace. */
+/**
+ * Reports whether a group may skip this upstream when it fails. An upstream with credentials may
+ * have private artifacts, which no other upstream may replace.
+ */
 export function isSkippable(proxy: Login & Pick<ProxyRepository, 'offline'>): boolean {
   return !proxy.offline && !hasCredentials(proxy)
 }
 
-/** Checks whether a group may try its next member. A 403 may be a firewall, whatever its headers. */
+/**
+ * Reports whether the response lets a group try its next member. A 403 never does, whatever its
+ * headers, because it may come from a firewall.
+ */
 export function allowsSkipping(response: ResponseHead): boolean {
   return response.status === 429 || isOutage(response)
 }
 
-/** GitHub and Cloudflare limit requests with 403, and say so in a header. */
+/** Reports whether the response is a rate limit. GitHub and Cloudflare use 403 with a header. */
 export function isRateLimit({ status, headers }: ResponseHead): boolean {
   if (status !== 403) return status === 429
   const remaining = headers['x-ratelimit-remaining'] ?? headers['ratelimit-remaining']
@@ -118,8 +130,8 @@ export function isRateLimit({ status, headers }: ResponseHead): boolean {
 
 /** Parses `Retry-After`, which contains seconds or a date. */
 export function retryAfterMsOf({ headers }: ResponseHead, nowMs: number): number | undefined {
-  const wanted = headers['retry-after']
-  if (wanted === undefined) return undefined
-  const ms = /^\d+$/.test(wanted) ? Number(wanted) * 1_000 : Date.parse(wanted) - nowMs
+  const retryAfter = headers['retry-after']
+  if (retryAfter === undefined) return undefined
+  const ms = /^\d+$/.test(retryAfter) ? Number(retryAfter) * 1_000 : Date.parse(retryAfter) - nowMs
   return Number.isNaN(ms) ? undefined : Math.max(0, ms)
 }

@@ -1,4 +1,6 @@
-/** Tests whether this node reaches an upstream. The circuit breaker and the status are untouched. */
+/**
+ * Tests whether this node can reach an upstream, without affecting its circuit breaker or status.
+ */
 import type { UpstreamTest } from '../../api-types/repositories.ts'
 import { shellWord } from '../../base/shell-word.ts'
 import type { ProxyRepository } from '../repositories/repository.ts'
@@ -19,7 +21,7 @@ export type ConnectionTestParts = Pick<UpstreamClientParts, 'remotes' | 'sleep'>
   readonly serverId: string
 }
 
-/** Longer than the transport's default timeouts, whose errors name the step that failed. */
+/** Test timeout. It exceeds the transport's default timeouts, whose errors name the failed step. */
 const TEST_MS_MAX = 15_000
 
 const CAUSES = {
@@ -57,7 +59,10 @@ const CAUSES = {
 
 type Cause = keyof typeof CAUSES
 
-/** Requests a path that cannot exist: no file is known yet, and listings count as scraping. */
+/**
+ * Tests the connection by requesting a path that cannot exist. No real file is known yet, and
+ * upstreams treat listing requests as scraping.
+ */
 export function testConnection(
   parts: ConnectionTestParts,
   proxy: ProxyRepository,
@@ -74,14 +79,14 @@ async function sendTest(
   { remotes, sleep, serverId }: ConnectionTestParts,
   proxy: ProxyRepository,
 ): Promise<UpstreamTest> {
-  const answered = await remotes.get(proxy, IMPOSSIBLE_PATH, viaHeader(proxy, serverId))
-  if (!answered.ok) {
-    const { reason } = answered.error
+  const sent = await remotes.get(proxy, IMPOSSIBLE_PATH, viaHeader(proxy, serverId))
+  if (!sent.ok) {
+    const { reason } = sent.error
     const isPlainHttp = /wrong version number|packet length too long/.test(reason)
     return failed(proxy, causeOf(reason), isPlainHttp ? 'the port does not use TLS' : reason)
   }
-  const explanation = await readExplanation(answered.value, sleep)
-  return judgeResponse(proxy, { ...answered.value, explanation })
+  const explanation = await readExplanation(sent.value, sleep)
+  return judgeResponse(proxy, { ...sent.value, explanation })
 }
 
 function judgeResponse(proxy: ProxyRepository, response: ResponseHead): UpstreamTest {
@@ -112,7 +117,7 @@ function judgeResponse(proxy: ProxyRepository, response: ResponseHead): Upstream
   }
 }
 
-/** Distinguishes a proxy that rejects the request from a proxy that cannot reach the upstream. */
+/** Distinguishes an HTTP proxy that rejects the request from one that cannot reach the upstream. */
 function causeAtHttpProxy({ headers }: ResponseHead): Cause {
   const code = headers['x-squid-error'] ?? ''
   if (code.startsWith('ERR_DNS_FAIL')) return 'dns'

@@ -1,7 +1,7 @@
 /**
- * Finds the file in a body that has a `Content-Encoding`, although none was asked for. Some servers
- * label every `.tar.gz` as gzip, some compress whatever they send, and buckets repeat any label
- * that the uploader gave. The checksum decides, and without one the file's name.
+ * Extracts the file from a body that has an unrequested `Content-Encoding`. Some servers label
+ * every `.tar.gz` as gzip, some compress everything, and buckets repeat whatever label the uploader
+ * set. The checksum decides whether to decompress. Without a checksum, the file name decides.
  */
 import { err, ok, type Result } from '../../base/result.ts'
 import type { Refusal } from '../model/refusal.ts'
@@ -15,40 +15,43 @@ import { startOf } from './explanation.ts'
 const ENCODINGS = ['gzip', 'deflate', 'br', 'zstd'] as const
 export type Encoding = (typeof ENCODINGS)[number]
 
-/** The result throws when the body is not in this encoding. */
+/** Decompresses a stream. Reading the result throws if the body is not in this encoding. */
 export type Decompress = (
   encoding: Encoding,
   body: AsyncIterable<Uint8Array>,
 ) => AsyncIterable<Uint8Array>
 
-/** The outermost compression that the header names. Labels such as `UTF-8` mean nothing. */
+/** Returns the outermost compression in the header. Labels such as `UTF-8` are ignored. */
 export function encodingOf(header = ''): Encoding | undefined {
   const labels = header.split(',').map((label) => label.trim().toLowerCase().replace(/^x-/, ''))
   return labels.flatMap((label) => ENCODINGS.filter((known) => known === label)).at(-1)
 }
 
-type Labelled = {
+type EncodedBody = {
   readonly path: string
   readonly encoding: Encoding
-  /** The body as it was sent. */
+  /** The body as received. */
   readonly body: Content
   readonly expected: ExpectedSums
-  /** The limit for the decompressed file. */
+  /** Size limit of the decompressed file. */
   readonly maxBytes: number
 }
 
 type Parts = { readonly store: ArtifactStore; readonly decompress: Decompress }
 
-/** The body itself, or the decompressed one. What is not returned is released. */
-export async function fileIn(parts: Parts, labelled: Labelled): Promise<Result<Content, Refusal>> {
-  const file = await choose(parts, labelled)
-  if (!file.ok || file.value !== labelled.body) await parts.store.release(labelled.body)
+/** Returns either the original or the decompressed body, and releases the other. */
+export async function fileIn(
+  parts: Parts,
+  encoded: EncodedBody,
+): Promise<Result<Content, Refusal>> {
+  const file = await chooseBody(parts, encoded)
+  if (!file.ok || file.value !== encoded.body) await parts.store.release(encoded.body)
   return file
 }
 
-async function choose(
+async function chooseBody(
   { store, decompress }: Parts,
-  { path, encoding, body, expected, maxBytes }: Labelled,
+  { path, encoding, body, expected, maxBytes }: EncodedBody,
 ): Promise<Result<Content, Refusal>> {
   const hasChecksum = algorithmsOf(expected).length > 0
   const matches = ({ sums }: Content) =>
@@ -71,13 +74,16 @@ async function choose(
   return ok(body)
 }
 
-/** Whether the compression is the file's own. `start` is the beginning of what it contains. */
+/**
+ * Reports whether the gzip layer is part of the file itself. `start` holds the first decompressed
+ * bytes.
+ */
 function isGzipArchive(path: string, start: Uint8Array): boolean {
   if (!/\.(?:t?gz|svgz)$/i.test(path) || isGzip(start)) return false
   return !isErrorPage(path.replace(/\.gz$/i, ''), start)
 }
 
-/** RFC 1952, 2.3.1. */
+/** Checks for the gzip magic number (RFC 1952 §2.3.1). */
 function isGzip(start: Uint8Array): boolean {
   return start[0] === 0x1f && start[1] === 0x8b
 }

@@ -14,16 +14,16 @@ const DECOMPRESSORS = {
   zstd: createZstdDecompress,
 }
 
-/** Streams the decompressed body; throws when it is not in this encoding, or ends early. */
+/** Streams the decompressed body. Reading throws if it has another encoding or is truncated. */
 export function decompress(
   encoding: Encoding,
   body: AsyncIterable<Uint8Array>,
 ): AsyncIterable<Uint8Array> {
-  // A failure reaches the reader of the last stream.
+  // The callback can ignore errors, because they also reach the reader of the last stream.
   return copies(pipeline(copies(body), DECOMPRESSORS[encoding](), () => {}))
 }
 
-/** The blob store reuses the memory of its pieces, and so does zlib. */
+/** Yields a copy of each piece, because the blob store and zlib reuse their buffers. */
 export async function* copies(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   for await (const piece of pieces) yield new Uint8Array(piece)
 }

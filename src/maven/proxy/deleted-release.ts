@@ -9,12 +9,15 @@ import { type RecordKey, recordKeyOf } from '../store/partition-key.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import { hasLocalRemovalNote, wasRemovedDeliberately } from '../write/removal-note.ts'
 
-/** A 404 must stay cheap, also after a cleanup of thousands of versions. */
+/**
+ * Limit on scanned trash entries. A 404 must stay cheap after a cleanup of thousands of versions.
+ */
 const TRASH_ENTRIES_MAX = 10_000
 
 /**
- * `repository` has only the members that the client may read, and with them their trash. Most
- * missing files were never here, so other nodes are queried only for claimed artifacts.
+ * Returns a 404 with restore advice if the file is in the trash. `repository` must have only the
+ * members that the client may read, which also limits the trash searched. Most missing files were
+ * never stored here, so other nodes are queried only for claimed artifacts.
  */
 export async function explainDeletion(
   store: ArtifactStore,
@@ -38,10 +41,10 @@ export async function explainDeletion(
   return undefined
 }
 
-/** Returns false if the trash cannot be read: the file is missing in any case. */
+/** Reports whether the file is in the trash. Read errors give false: the response is 404 anyway. */
 async function isInTrash(store: ArtifactStore, place: RecordKey): Promise<boolean> {
-  const noted = await wasRemovedDeliberately(store, place)
-  if (!noted.ok || noted.value === undefined) return false
+  const removal = await wasRemovedDeliberately(store, place)
+  if (!removal.ok || removal.value === undefined) return false
   let entries = 0
   for await (const page of scanPages(store.artifacts, place.partitionKey, 'trash:', {})) {
     if (!page.ok) return false

@@ -37,13 +37,13 @@ import {
   verify,
 } from './verification.ts'
 
-/** What is known when a body begins to arrive. */
-type Arrived = {
+/** The state of a download whose body has begun to arrive. */
+type Download = {
   readonly arriving: Arriving
   readonly answer: RemoteAnswer
   readonly expectation: Promise<Result<Expectation, Fault>>
-  /** The checksums that the file had when it was here before. */
-  readonly before: ExpectedSums
+  /** The checksums of an earlier, evicted copy of the file. */
+  readonly earlierSums: ExpectedSums
   readonly limits: BodyLimits
   readonly timeMs: number
 }
@@ -57,35 +57,35 @@ type ReceiverParts = {
   readonly sleep: (ms: number) => Promise<void>
 }
 
-/** A file that an upstream sends. */
+/** A file that an upstream is sending. */
 export type Arriving = Requested & {
   readonly place: RecordKey
-  /** As in the `Origin` of its record. */
+  /** The redirect target, if it belongs to another proxy. See `Origin`. */
   readonly redirectedTo: string | undefined
-  /** The copy that it replaces. */
+  /** The cached copy that the download replaces. */
   readonly existing: StoredFile | undefined
-  /** Clients can read the file from now on: a large one, or one for which the disk has no room. */
+  /** Called when clients can start to read the file, which may be before it is stored. */
   readonly begin: (file: ArrivingFile) => void
-  /** What they read was not right after all. */
+  /** Called if the download fails after clients may have started to read it. */
   readonly fail: () => void
-  /** The waiting clients got the file, but it could not be stored. */
+  /** Called if the waiting clients received the file, but it could not be stored. */
   readonly passedOn: (sums: Sums) => void
 }
 
 /**
- * For the latest bytes of all files that are being fetched. They are on the disk too as soon as 4
- * MiB are complete.
+ * Memory limits for the most recent bytes of all downloads, and of one download. Bytes reach the
+ * disk whenever a 4 MiB chunk is complete.
  */
-const WINDOWS_BYTES_MAX = 16 * 1_024 * 1_024
+const ALL_WINDOWS_BYTES_MAX = 16 * 1_024 * 1_024
 const WINDOW_BYTES_MAX = 5 * 1_024 * 1_024
 
 /**
- * Stores what upstreams send. A file gets a record, and so becomes visible, only after it was
- * verified.
+ * Stores the files that upstreams send. A file gets its record, which makes it visible, only after
+ * it is verified.
  */
 export class DownloadReceiver {
   readonly #parts: ReceiverParts
-  #sharedBodies = 0
+  #sharedBodyCount = 0
 
   constructor(parts: ReceiverParts) {
     this.#parts = parts
@@ -95,20 +95,23 @@ export class DownloadReceiver {
     const { headers, body, discard } = answer
     const { store, storage, uploadBytesMax } = this.#parts
     const isMetadata = arriving.layout.kind === 'metadata'
-    const before = overrideOf(arriving) ? ok({}) : await storage.evicted(arriving.place)
-    if (!before.ok || areDifferent(sumsAtOnce(arriving, answer), before.value)) {
+    const evicted = overrideOf(arriving) ? ok({}) : await storage.evicted(arriving.place)
+    if (!evicted.ok || areDifferent(sumsAtOnce(arriving, answer), evicted.value)) {
       discard()
-      return err({ by: 'us', refusal: before.ok ? changed(arriving) : before.error })
+      return err({
+        by: 'us',
+        refusal: evicted.ok ? changedReleaseRefusal(arriving) : evicted.error,
+      })
     }
     const metadataBytesMax = isBuildList(arriving.layout)
       ? BUILD_LIST_BYTES_MAX
       : METADATA_BYTES_MAX
     const length = headers['content-length']
-    const arrived: Arrived = {
+    const download: Download = {
       arriving,
       answer,
       expectation: expectationOf(arriving, answer),
-      before: before.value,
+      earlierSums: evicted.value,
       timeMs: store.nowMs(),
       limits: {
         maxBytes: isMetadata ? metadataBytesMax : uploadBytesMax,
@@ -116,27 +119,27 @@ export class DownloadReceiver {
       },
     }
     const encoding = encodingOf(headers['content-encoding'])
-    const { sizeBytes = 0, maxBytes } = arrived.limits
+    const { sizeBytes = 0, maxBytes } = download.limits
     const isLarge = sizeBytes > INLINE_BODY_BYTES_MAX && sizeBytes <= maxBytes
     if (isLarge && !isMetadata && encoding === undefined)
-      return this.#takeShared(arrived, sizeBytes)
-    const content = await receiveBody(body, store.blobs, arrived.limits)
+      return this.#receiveShared(download, sizeBytes)
+    const content = await receiveBody(body, store.blobs, download.limits)
     if (!content.ok) return err(faultOf(content.error))
-    if (encoding === undefined) return this.#keepWhole(arrived, content.value)
-    return this.#keepEncoded(arrived, content.value, encoding)
+    if (encoding === undefined) return this.#storeReceived(download, content.value)
+    return this.#storeEncoded(download, content.value, encoding)
   }
 
-  async #keepEncoded(arrived: Arrived, body: Content, encoding: Encoding): Promise<Taken> {
-    const expected = await arrived.expectation
+  async #storeEncoded(download: Download, body: Content, encoding: Encoding): Promise<Taken> {
+    const expected = await download.expectation
     if (!expected.ok) {
       await this.#parts.store.release(body)
       return expected
     }
-    const { path } = arrived.arriving.layout
-    const { maxBytes } = arrived.limits
-    const labelled = { path, encoding, body, expected: expected.value.sums, maxBytes }
-    const file = await fileIn(this.#parts, labelled)
-    if (file.ok) return this.#keepWhole(arrived, file.value)
+    const { path } = download.arriving.layout
+    const { maxBytes } = download.limits
+    const encoded = { path, encoding, body, expected: expected.value.sums, maxBytes }
+    const file = await fileIn(this.#parts, encoded)
+    if (file.ok) return this.#storeReceived(download, file.value)
     if (file.error.kind !== 'interrupted') return err(faultOf(file.error))
     return err({
       by: 'file',
@@ -144,11 +147,11 @@ export class DownloadReceiver {
     })
   }
 
-  /** Keeps a file that has arrived whole. A long list of builds is verified, then shortened. */
-  async #keepWhole(arrived: Arrived, content: Content): Promise<Taken> {
-    const { arriving, answer } = arrived
+  /** Stores a fully received file. A long build list is first verified, then shortened. */
+  async #storeReceived(download: Download, content: Content): Promise<Taken> {
+    const { arriving, answer } = download
     const isLong = isBuildList(arriving.layout) && content.sizeBytes > SHORT_BUILD_LIST_BYTES_MAX
-    if (!isLong) return this.#keep(arrived, content)
+    if (!isLong) return this.#verifyAndRecord(download, content)
     const { store, sleep } = this.#parts
     const mismatch = checksumMismatch(content.sums, sumsAtOnce(arriving, answer))
     const bytes = mismatch
@@ -159,71 +162,75 @@ export class DownloadReceiver {
     const limits = { maxBytes: METADATA_BYTES_MAX }
     const short = await receiveBody(streamOf([bytes.value]), store.blobs, limits)
     if (!short.ok) return err(faultOf(short.error))
-    return this.#keep({ ...arrived, expectation: Promise.resolve(ok({ sums: {} })) }, short.value)
+    return this.#verifyAndRecord(
+      { ...download, expectation: Promise.resolve(ok({ sums: {} })) },
+      short.value,
+    )
   }
 
-  /** Clients read the body while it is stored. On a full disk they still get it. */
-  async #takeShared(arrived: Arrived, sizeBytes: number): Promise<Taken> {
-    const { arriving, answer, expectation, limits } = arrived
+  /** Stores a body while clients read it. They still receive the file if the disk is full. */
+  async #receiveShared(download: Download, sizeBytes: number): Promise<Taken> {
+    const { arriving, answer, expectation, limits } = download
     const { store } = this.#parts
     const body = this.#share(answer.body, sizeBytes)
     const { path } = arriving.layout
     const begin = (first: Uint8Array) => {
       if (isErrorPage(path, first)) return
-      offer(arrived, body, sumsAtOnce(arriving, answer))
+      offer(download, body, sumsAtOnce(arriving, answer))
     }
-    this.#sharedBodies += 1
+    this.#sharedBodyCount += 1
     try {
       const begun = (stored: PartialBlob) => {
         body.storedIn(stored)
-        void this.#verifyEarly(arrived, body, stored)
+        void this.#verifyEarly(download, body, stored)
       }
       const content = await receiveBody(body.taken(begin), store.blobs, { ...limits, begun })
-      const taken = content.ok
-        ? await this.#keep(arrived, content.value, body)
+      const result = content.ok
+        ? await this.#verifyAndRecord(download, content.value, body)
         : err(faultOf(content.error))
       if (!content.ok && content.error.kind === 'no-space') {
         const sums = await body.passOn()
-        if (sums !== undefined && (await hasChecksum(expectation, sums))) {
+        if (sums !== undefined && (await matchesExpectedSums(expectation, sums))) {
           arriving.passedOn(sums)
           body.verify(sums)
-          return taken
+          return result
         }
       }
-      if (taken.ok) body.recorded()
+      if (result.ok) body.recorded()
       else {
         body.fail('the file could not be fetched')
         arriving.fail()
       }
-      return taken
+      return result
     } finally {
-      this.#sharedBodies -= 1
+      this.#sharedBodyCount -= 1
       await body.close()
     }
   }
 
-  /** Clients need not wait for the end of the file until all of it is on the disk. */
+  /** Verifies the body once it is received, so that clients need not wait until it is stored. */
   async #verifyEarly(
-    { expectation, before }: Arrived,
+    { expectation, earlierSums }: Download,
     body: SharedBody,
     { whole }: PartialBlob,
   ): Promise<void> {
     const blob = await whole
     if (blob === undefined) return
     const sums = { sha256: blob.digest, sha1: blob.sha1 }
-    if ((await hasChecksum(expectation, sums)) && !areDifferent(sums, before)) body.verify(sums)
+    const isVerified = await matchesExpectedSums(expectation, sums)
+    if (isVerified && !areDifferent(sums, earlierSums)) body.verify(sums)
   }
 
   #share(source: AsyncIterable<Uint8Array>, sizeBytes: number): SharedBody {
     const windowBytesMax = () =>
-      Math.min(WINDOW_BYTES_MAX, WINDOWS_BYTES_MAX / Math.max(1, this.#sharedBodies))
+      Math.min(WINDOW_BYTES_MAX, ALL_WINDOWS_BYTES_MAX / Math.max(1, this.#sharedBodyCount))
     return new SharedBody(source, sizeBytes, { blobs: this.#parts.store.blobs, windowBytesMax })
   }
 
-  /** Verifies and records what has arrived. */
-  async #keep(arrived: Arrived, content: Content, body?: SharedBody): Promise<Taken> {
-    const { arriving, expectation, before } = arrived
-    const { headers } = arrived.answer
+  /** Verifies the received content, and writes its record. */
+  async #verifyAndRecord(download: Download, content: Content, body?: SharedBody): Promise<Taken> {
+    const { arriving, expectation, earlierSums } = download
+    const { headers } = download.answer
     const expected = await expectation
     const received = { content, contentType: headers['content-type'] }
     const checked = expected.ok
@@ -232,32 +239,33 @@ export class DownloadReceiver {
           expectation: expected.value,
         })
       : expected
-    if (checked.ok && areDifferent(content.sums, before)) {
+    if (!checked.ok) {
       await this.#parts.store.release(content)
-      return err({ by: 'us', refusal: changed(arriving) })
+      return checked
     }
-    if (checked.ok) {
-      body?.store(content.sums)
-      if (arriving.layout.kind !== 'metadata') this.#passOn(arrived, content)
-      const { etag, 'last-modified': lastModified } = headers
-      const { proxy, redirectedTo } = arriving
-      const { url, standsInFor } = proxy
-      const origin = { url, etag, lastModified, redirectedTo, standsInFor }
-      const verified = expected.ok ? algorithmsOf(expected.value.sums) : []
-      return this.#record(arrived, content, { origin, verified })
+    if (areDifferent(content.sums, earlierSums)) {
+      await this.#parts.store.release(content)
+      return err({ by: 'us', refusal: changedReleaseRefusal(arriving) })
     }
-    await this.#parts.store.release(content)
-    return checked
+
+    body?.store(content.sums)
+    if (arriving.layout.kind !== 'metadata') this.#offerInline(download, content)
+    const { etag, 'last-modified': lastModified } = headers
+    const { proxy, redirectedTo } = arriving
+    const { url, standsInFor } = proxy
+    const origin = { url, etag, lastModified, redirectedTo, standsInFor }
+    const verified = expected.ok ? algorithmsOf(expected.value.sums) : []
+    return this.#record(download, content, { origin, verified })
   }
 
-  /** If another node has recorded the file meanwhile, its record stays. */
+  /** Writes the file's record. If another node has written one meanwhile, that record is kept. */
   async #record(
-    arrived: Arrived,
+    download: Download,
     content: Content,
     { origin, verified }: Pick<FileRecord, 'verified'> & { origin: Omit<Origin, 'checkedMs'> },
   ): Promise<Taken> {
-    const { timeMs } = arrived
-    const { proxy, layout, existing } = arrived.arriving
+    const { timeMs } = download
+    const { proxy, layout, existing } = download.arriving
     const { sizeBytes, sums, source, reference } = content
     const record: FileRecord = {
       sizeBytes,
@@ -274,29 +282,31 @@ export class DownloadReceiver {
       { actor: serverActor('fetch'), repository: proxy },
       { layout, record, source, existing },
     )
-    return admitted.ok ? ok(undefined) : this.#unrecorded(arrived, content, admitted.error)
+    return admitted.ok ? ok(undefined) : this.#handleRecordError(download, content, admitted.error)
   }
 
-  /**
-   * Clients get a small file as soon as it is verified. They need not wait until it is on the disk.
-   */
-  #passOn(arrived: Arrived, { source, sums }: Content): void {
+  /** Offers a small, verified file to the waiting clients before it is stored. */
+  #offerInline(download: Download, { source, sums }: Content): void {
     if (source.kind !== 'inline') return
-    offer(arrived, SharedBody.of(source.bytes, sums, this.#parts.store.blobs), sums)
+    offer(download, SharedBody.of(source.bytes, sums, this.#parts.store.blobs), sums)
   }
 
-  #unrecorded(arrived: Arrived, content: Content, refusal: Refusal): Taken {
-    const { arriving } = arrived
+  #handleRecordError(download: Download, content: Content, refusal: Refusal): Taken {
+    const { arriving } = download
     if (refusal.kind === 'no-space' && content.source.kind === 'inline') {
       arriving.passedOn(content.sums)
-      if (arriving.layout.kind === 'metadata') this.#passOn(arrived, content)
+      if (arriving.layout.kind === 'metadata') this.#offerInline(download, content)
     }
     return err({ by: 'us', refusal })
   }
 }
 
-/** Lets the clients that wait for the file read it. */
-function offer({ arriving, answer, timeMs }: Arrived, body: SharedBody, sums: Partial<Sums>): void {
+/** Lets the waiting clients read the file. */
+function offer(
+  { arriving, answer, timeMs }: Download,
+  body: SharedBody,
+  sums: Partial<Sums>,
+): void {
   const repository = arriving.proxy.name
   const lastModified = answer.headers['last-modified']
   arriving.begin({
@@ -312,20 +322,26 @@ function offer({ arriving, answer, timeMs }: Arrived, body: SharedBody, sums: Pa
   })
 }
 
-/** Like a release that changes here: whoever wants the new bytes has to say so. */
-function changed({ proxy, layout }: Arriving): Refusal {
+/**
+ * Returns the error for a release that has changed upstream. As for a hosted release, new content
+ * is accepted only on explicit request.
+ */
+function changedReleaseRefusal({ proxy, layout }: Arriving): Refusal {
   const detail = `${layout.path} has changed at ${proxy.url} since '${proxy.name}' first fetched it. Release files must not change, so the new content was rejected.`
   return refusal('withheld', detail)
 }
 
-/** Whether a checksum is known, and the file has it. */
-async function hasChecksum(expectation: Arrived['expectation'], sums: Sums): Promise<boolean> {
+/** Reports whether an expected checksum is known and matches the file. */
+async function matchesExpectedSums(
+  expectation: Download['expectation'],
+  sums: Sums,
+): Promise<boolean> {
   const expected = await expectation
   if (!expected.ok || algorithmsOf(expected.value.sums).length === 0) return false
   return checksumMismatch(sums, expected.value.sums) === undefined
 }
 
-/** Whose fault it is that a body could not be taken in. */
+/** Attributes an error in receiving a body to the upstream, the file or this server. */
 function faultOf(refusal: Refusal): Fault {
   switch (refusal.kind) {
     case 'interrupted':

@@ -1,19 +1,19 @@
-/** Checks of a file that came from an upstream: by its checksums, and by its format. */
+/** Validates a file from an upstream by its checksums and its format. */
 import { text } from '../../base/bytes.ts'
 import { parseChecksumFile } from '../model/checksum.ts'
 import type { Sums } from '../store/record.ts'
 import { isErrorPage, latin1Of, START_BYTES, textOf } from './error-page.ts'
 
-/** What a server says of a file; empty when it says nothing. */
+/** The checksums that an upstream publishes for a file. Empty if it publishes none. */
 export type ExpectedSums = Partial<Pick<Sums, 'sha256' | 'sha1'>>
 
 /**
- * Central, Nexus and Artifactory send the first; copies of Central in the stores of Google and
- * Amazon the others.
+ * Prefixes of checksum headers. Central, Nexus and Artifactory send the first. Mirrors of Central
+ * in Google Cloud Storage and S3 send the others.
  */
 const SUM_HEADERS = ['x-checksum-', 'x-goog-meta-checksum-', 'x-amz-meta-checksum-']
 
-/** The checksums that a server sends along with a file. */
+/** Returns the checksums in a response's headers. */
 export function announcedSums(headers: Readonly<Record<string, string | undefined>>): ExpectedSums {
   const found = (['sha256', 'sha1'] as const).flatMap((algorithm) => {
     const sums = SUM_HEADERS.flatMap((name) => headers[name + algorithm] ?? [])
@@ -23,7 +23,7 @@ export function announcedSums(headers: Readonly<Record<string, string | undefine
   return Object.fromEntries(found) as ExpectedSums
 }
 
-/** The checksum in a checksum file; nothing when the file contains anything else. */
+/** Parses a checksum file. The result is empty if the file contains no valid checksum. */
 export function sumInFile(bytes: Uint8Array, algorithm: keyof ExpectedSums = 'sha1'): ExpectedSums {
   try {
     const sum = parseChecksumFile(text(bytes), algorithm)
@@ -33,10 +33,11 @@ export function sumInFile(bytes: Uint8Array, algorithm: keyof ExpectedSums = 'sh
   }
 }
 
-/** What the checksums show to be wrong with the file; undefined when all match. */
+/** Describes the first checksum mismatch, or returns undefined if all checksums match. */
 export function checksumMismatch(sums: Sums, expected: ExpectedSums): string | undefined {
   for (const algorithm of algorithmsOf(expected)) {
-    const [actual, wanted] = [sums[algorithm], expected[algorithm]]
+    const actual = sums[algorithm]
+    const wanted = expected[algorithm]
     if (actual !== wanted) {
       return `the ${algorithm} of the received file is ${actual} instead of ${wanted}`
     }
@@ -44,10 +45,10 @@ export function checksumMismatch(sums: Sums, expected: ExpectedSums): string | u
   return undefined
 }
 
-/** Whether the checksums are those of two different files. */
-export function areDifferent(some: ExpectedSums, others: ExpectedSums): boolean {
-  return algorithmsOf(some).some(
-    (algorithm) => others[algorithm] !== undefined && others[algorithm] !== some[algorithm],
+/** Reports whether two sets of checksums differ in an algorithm that both have. */
+export function areDifferent(first: ExpectedSums, second: ExpectedSums): boolean {
+  return algorithmsOf(first).some(
+    (algorithm) => second[algorithm] !== undefined && second[algorithm] !== first[algorithm],
   )
 }
 
@@ -55,7 +56,9 @@ export function algorithmsOf(sums: ExpectedSums): readonly ('sha256' | 'sha1')[]
   return (['sha256', 'sha1'] as const).filter((algorithm) => sums[algorithm] !== undefined)
 }
 
-/** How much of a file's end is checked. A zip ends with 22 bytes and a comment of up to 64 KiB. */
+/**
+ * Bytes checked at the end of a file: a zip's 22-byte end record, and a comment of up to 64 KiB.
+ */
 export const END_BYTES = 22 + 65_535
 
 const ZIP = /\.(?:jar|war|ear|aar|rar|hpi|zip)$/i
@@ -65,38 +68,45 @@ const SIGNATURE = /\.[a-z]\w*\.asc$/i
 const BINARY =
   /\.(?:t?gz|t?xz|bz2|zst|7z|tar|exe|dll|so|dylib|msi|pkg|dmg|deb|rpm|apk|klib|jpi|nbm|png|jpe?g)$/i
 
-/** Whether the name says enough about a file to tell it from a web page. */
+const JSON_START = /^\s*[[{]/
+const JSON_END = /[\]}]\s*$/
+
+/** Reports whether the extension implies a format that can be told apart from a web page. */
 export function hasKnownFormat(path: string): boolean {
   return [ZIP, XML, JSON_FILE, SIGNATURE, BINARY].some((format) => format.test(path))
 }
 
 /**
- * What the format shows to be wrong, for a file without a known checksum. `start` and `end` are its
- * first and last bytes.
+ * Describes the format error of a file without a known checksum, if it has one. `start` and `end`
+ * are its first and last bytes.
  */
 export function formatError(path: string, start: Uint8Array, end: Uint8Array): string | undefined {
   if (isErrorPage(path, start)) return 'it sent a web page or an error message instead of the file'
   if (ZIP.test(path) && !endsAsZip(end)) return 'the received file is not a complete zip file'
-  if (XML.test(path) && !(/^\W*</.test(latin1Of(start)) && endsAsXml(path, end))) {
+  if (XML.test(path) && !(startsAsXml(start) && endsAsXml(path, end))) {
     return 'the received file is not a complete XML file'
   }
   const text = textOf(start)
   if (text === undefined) return undefined
   const ending = latin1Of(end.subarray(-START_BYTES)).replaceAll('\0', '')
-  if (JSON_FILE.test(path) && !(/^\s*[[{]/.test(text) && /[\]}]\s*$/.test(ending))) {
+  if (JSON_FILE.test(path) && !(JSON_START.test(text) && JSON_END.test(ending))) {
     return 'the received file is not a complete JSON file'
   }
   if (SIGNATURE.test(path) && !ending.includes('-----END ')) {
     return 'the received file is not a complete PGP signature file'
   }
-  // Plugins of protoc are called `.exe` on all systems, and some are scripts.
+  // protoc plugins are named `.exe` on all systems, and some of them are scripts.
   if (BINARY.test(path) && !text.startsWith('#!')) return 'it sent text instead of a binary file'
   return undefined
 }
 
+function startsAsXml(start: Uint8Array): boolean {
+  return /^\W*</.test(latin1Of(start))
+}
+
 /**
- * Works for UTF-16 too: without its zero bytes, element names are the same in all encodings that
- * POMs use.
+ * Reports whether the file ends like complete XML. Dropping zero bytes makes this work for UTF-16,
+ * and element names are then the same in all encodings that POMs use.
  */
 function endsAsXml(path: string, end: Uint8Array): boolean {
   const ending = latin1Of(end.subarray(-START_BYTES)).replaceAll('\0', '')
@@ -104,8 +114,8 @@ function endsAsXml(path: string, end: Uint8Array): boolean {
 }
 
 /**
- * The end of the central directory, which says how long the comment after it is (PKWARE's APPNOTE,
- * 4.3.16).
+ * Reports whether the bytes end with a zip end-of-central-directory record, followed by a comment
+ * of the declared length (PKWARE's APPNOTE, 4.3.16).
  */
 function endsAsZip(end: Uint8Array): boolean {
   for (let at = end.length - 22; at >= 0; at--) {

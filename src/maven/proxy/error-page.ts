@@ -1,16 +1,18 @@
 /**
- * Recognises error pages. Many servers and proxies send them with status 200, and Maven would keep
- * such a page as a jar for ever.
+ * Recognises error pages. Many servers and proxies send them with status 200, and Maven would cache
+ * such a page as a jar permanently.
  */
 import { parseJsonObject } from '../../base/json.ts'
 
-/** How much of a file's beginning is examined. Pages may begin with long comments. */
+/** Bytes examined at the start of a file. Pages may begin with long comments. */
 export const START_BYTES = 4_096
 
-/** An error in plain text is a line or two. A longer text that begins like one is a document. */
+/** Length limit of a plain-text error. A longer text with the same beginning is a real document. */
 const PLAIN_ERROR_LENGTH_MAX = 512
 
-/** Whether a file that begins like this is an error message in HTML, XML, JSON or plain text. */
+/**
+ * Reports whether the first bytes of a file are an error message in HTML, XML, JSON or plain text.
+ */
 export function isErrorPage(path: string, start: Uint8Array): boolean {
   const text = textOf(start)?.trim()
   if (text === undefined) return false
@@ -25,7 +27,9 @@ export function isHtmlName(path: string): boolean {
   return /\.x?html?$/i.test(path)
 }
 
-/** The ASCII of a text in any usual encoding; undefined when the bytes are no text. */
+/**
+ * Decodes the ASCII characters of a text in any common encoding. Returns undefined for binary data.
+ */
 export function textOf(bytes: Uint8Array): string | undefined {
   const latin1 = latin1Of(bytes.subarray(0, START_BYTES))
   const isUtf16 = /^(?:\xff\xfe|\xfe\xff)/.test(latin1)
@@ -33,7 +37,7 @@ export function textOf(bytes: Uint8Array): string | undefined {
   return /[^\t\n\f\r\x20-\xff]/.test(text) ? undefined : text
 }
 
-/** For some kilobytes at most. Spreading the bytes would take ten times as long. */
+/** Decodes at most a few KB as Latin-1. Spread syntax would be ten times slower than `apply`. */
 export function latin1Of(bytes: Uint8Array): string {
   return Reflect.apply(String.fromCharCode, undefined, bytes)
 }
@@ -42,10 +46,10 @@ const XML_PROLOG = /^(?:(?:<\?xml[^>]*>|<!--.*?-->)\s*)+/s
 
 const HTML_DOCUMENT = /^<(?:!doctype\s+html|html|head|body|title|h1|center)[\s>]/i
 
-/** These elements may also be the root of an XML file. */
+/** HTML elements that may also be the root of a real XML file. */
 const HTML_FRAGMENT = /^<(?:script|meta|style|link|iframe|div|span|table|pre|h\d|br|[abp])[\s/>]/i
 
-/** S3, Google Cloud Storage and Azure. */
+/** Root elements of errors from S3, Google Cloud Storage and Azure. */
 const XML_ERROR = /^<(?:errors?|errorresponse)[\s>]/i
 
 const REASONS = [
@@ -71,9 +75,9 @@ const HTML_ERROR_TITLE = new RegExp(
   'i',
 )
 
-/** The keys of errors of Artifactory, GitLab, GitHub, Spring, OAuth and RFC 9457. */
+/** JSON keys in errors from Artifactory, GitLab, GitHub, Spring, OAuth and RFC 9457. */
 const ERROR_KEY = /^(?:errors?|message|detail)$/i
-const KEY_BESIDE_ERROR = new RegExp(
+const ERROR_CONTEXT_KEY = new RegExp(
   '^(?:status|status_?code|code|type|title|instance|path|timestamp|success|request_?id|' +
     'error_[a-z]+|documentation_url)$',
   'i',
@@ -83,5 +87,5 @@ function isJsonError(text: string): boolean {
   if (!text.startsWith('{')) return false
   const keys = Object.keys(parseJsonObject(text) ?? {})
   const others = keys.filter((key) => !ERROR_KEY.test(key))
-  return others.length < keys.length && others.every((key) => KEY_BESIDE_ERROR.test(key))
+  return others.length < keys.length && others.every((key) => ERROR_CONTEXT_KEY.test(key))
 }

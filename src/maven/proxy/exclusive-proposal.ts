@@ -5,20 +5,21 @@ import { type EvidenceParts, hasCopies } from '../policy/claims/claim-evidence.t
 import type { ProxyRepository } from '../repositories/repository.ts'
 import { hasCredentials } from './classification.ts'
 
-/** An upstream with more groupIds probably mirrors public libraries. */
+/** Limit on proposed groupIds. An upstream with more probably mirrors public libraries. */
 const GROUPS_MAX = 10
 
-/** The proposal is part of every list of the repositories, so it must take few reads. */
+/** Limit on reads, since every repository listing includes the proposal. */
 const LOOKUPS_MAX = 100
 
-/** Checks whether other upstreams are excluded from the artifacts that the proxy has supplied. */
+/** Reports whether other upstreams are excluded from the artifacts that this proxy has supplied. */
 export function keepsItsArtifacts(proxy: ProxyRepository): boolean {
   return proxy.exclusive === undefined && hasCredentials(proxy)
 }
 
 /**
- * Returns the proxy's allowed or cached groupIds, without those that other proxies have cached.
- * The list is empty if they are unknown: a partial list would leave the rest unprotected.
+ * Returns the proxy's allowed or cached groupIds, except those that other proxies have cached.
+ * Returns none if they cannot all be determined, since a partial list would leave the rest
+ * unprotected.
  */
 export async function exclusiveProposal(
   parts: EvidenceParts,
@@ -50,7 +51,8 @@ async function cachedGroups(
     const children = names.value.map((name) => (directory === '' ? name : `${directory}/${name}`))
     let isGroup = false
     for (const artifactDirectory of children) {
-      if (++lookups >= LOOKUPS_MAX) return ok([])
+      lookups += 1
+      if (lookups >= LOOKUPS_MAX) return ok([])
       const isArtifact = await hasCopies(store, { repository, artifactDirectory })
       if (!isArtifact.ok) return isArtifact
       isGroup = isArtifact.value

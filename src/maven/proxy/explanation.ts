@@ -4,27 +4,27 @@ import { parseJsonObject } from '../../base/json.ts'
 import { decodeUserText } from '../../base/user-text.ts'
 import type { RemoteAnswer } from '../../slice/index.ts'
 
-/** Error pages have their styles before their text. */
+/** Read limit for an error body. It leaves room for the styles before an error page's text. */
 const BODY_BYTES_MAX = 16 * 1_024
 
-/** An error body arrives with its head. A stalled body must not delay the build. */
+/** Read timeout. An error body usually arrives with the headers, and must not delay the build. */
 const BODY_MS_MAX = 1_500
 
-/** Fits a status line, which is all that Gradle prints. */
+/** Length limit. The explanation must fit in a status line, which is all that Gradle prints. */
 const LENGTH_MAX = 300
 
-/** Consumes the body of an error response. */
+/** Consumes the body of an error response, and returns its explanation. */
 export async function readExplanation(
-  answer: RemoteAnswer,
+  response: RemoteAnswer,
   sleep: (ms: number) => Promise<void>,
 ): Promise<string | undefined> {
-  const reading = startOf(answer.body, BODY_BYTES_MAX).catch(() => undefined)
+  const reading = startOf(response.body, BODY_BYTES_MAX).catch(() => undefined)
   const body = await Promise.race([reading, sleep(BODY_MS_MAX)])
-  if (!body) answer.discard()
-  return explanationOf(answer.statusText ?? '', body || new Uint8Array())
+  if (!body) response.discard()
+  return explanationOf(response.statusText ?? '', body || new Uint8Array())
 }
 
-/** Standard reason phrases are shorter. Nexus puts its explanation there. */
+/** A reason phrase this long is not a standard one. Nexus puts its explanation there. */
 const CUSTOM_PHRASE_LENGTH_MIN = 32
 
 export function explanationOf(statusText: string, body: Uint8Array): string | undefined {
@@ -56,7 +56,7 @@ const ENTITIES: Readonly<Record<string, string>> = {
 function visibleText(text: string): string {
   const isBinary = text.includes('\0')
   if (isBinary) return ''
-  // The other elements of S3's errors repeat the signature of the request.
+  // Use only the message of an S3 error, since its other elements repeat the request's signature.
   const markup = /<Message>([^<]*)/.exec(text)?.[1] ?? squidErrorIn(text) ?? text
   return markup
     .replace(/<(script|style)\b.*?(?:<\/\1>|$)|<!--.*?(?:-->|$)/gis, ' ')

@@ -3,22 +3,22 @@ import { isSameVersion } from '../../base/write-version.ts'
 import type { RecordKey } from '../store/partition-key.ts'
 import type { ArtifactStore } from '../store/store.ts'
 
-/** A fetch that takes longer is announced to other nodes. Most are over by then. */
+/** Delay before a fetch is announced to other nodes. Most fetches finish sooner. */
 const ANNOUNCE_AFTER_MS = 250
 const RENEW_MS = 2_000
 
-/** While another node fetches a file, this one polls whether it is here. */
+/** Interval at which a waiting node polls another node's lease. */
 const POLL_INTERVAL_MS = 100
 
-/** The node that fetched has died, or is cut off. */
-const SILENCE_MS_MAX = 10_000
+/** A lease that is not renewed for this long belongs to a crashed or unreachable node. */
+const LEASE_TIMEOUT_MS = 10_000
 
 /**
- * Clients give up after 30 seconds without a byte. Until then a second fetch is the better choice.
+ * Wait limit, after which this node fetches too. Clients time out after 30 seconds without data.
  */
 const WAIT_MS_MAX = 20_000
 
-const NOTHING = new Uint8Array()
+const EMPTY_VALUE = new Uint8Array()
 
 export type FetchLeasesParts = {
   readonly store: ArtifactStore
@@ -26,8 +26,8 @@ export type FetchLeasesParts = {
 }
 
 /**
- * Lets one node fetch a file while others wait for its copy. No clocks are compared: a lease is
- * alive while its version changes. If anything goes wrong, each node fetches for itself.
+ * Lets one node fetch a file while the others wait for its copy. No clocks are compared: a lease is
+ * alive while its version keeps changing. On any failure, each node fetches the file itself.
  */
 export class FetchLeases {
   readonly #parts: FetchLeasesParts
@@ -37,7 +37,8 @@ export class FetchLeases {
   }
 
   /**
-   * Does `fetch`, unless another node is at it; then its outcome is that there may be a copy now.
+   * Runs `fetch` under a lease. If another node holds the lease, waits for its release and returns
+   * `may-be-here` instead.
    */
   async share<Outcome>(
     place: RecordKey,
@@ -56,20 +57,23 @@ export class FetchLeases {
     }
   }
 
-  /** Returns a dead node's lease that was taken over; undefined when there is none to take. */
+  /**
+   * Waits for another node's lease. Returns `may-be-here` if it was released, the new lease version
+   * after a takeover from a dead node, and otherwise undefined.
+   */
   async #wait(place: RecordKey): Promise<Version | undefined | 'may-be-here'> {
     const { store, sleep } = this.#parts
     let last: Version | undefined
-    let silenceMs = 0
+    let unrenewedMs = 0
     for (let waitedMs = 0; waitedMs < WAIT_MS_MAX; waitedMs += POLL_INTERVAL_MS) {
       const found = await store.tree.get(place.partitionKey, keyOf(place))
       if (!found.ok) return undefined
       if (found.value === undefined) return last === undefined ? undefined : 'may-be-here'
       const { version } = found.value
-      silenceMs =
-        last !== undefined && isSameVersion(last, version) ? silenceMs + POLL_INTERVAL_MS : 0
+      const isUnchanged = last !== undefined && isSameVersion(last, version)
+      unrenewedMs = isUnchanged ? unrenewedMs + POLL_INTERVAL_MS : 0
       last = version
-      if (silenceMs >= SILENCE_MS_MAX) {
+      if (unrenewedMs >= LEASE_TIMEOUT_MS) {
         const taken = await this.#write(place, version)
         if (taken !== undefined) return taken
       }
@@ -90,7 +94,7 @@ export class FetchLeases {
   async #write(place: RecordKey, condition: Condition): Promise<Version | undefined> {
     const { store } = this.#parts
     const written = await store.write(store.tree, place.partitionKey, [
-      { kind: 'put', sortKey: keyOf(place), value: NOTHING, condition },
+      { kind: 'put', sortKey: keyOf(place), value: EMPTY_VALUE, condition },
     ])
     return written.ok ? written.value.version : undefined
   }
@@ -105,7 +109,10 @@ export class FetchLeases {
 
 type Lease = { isHeld: boolean; written: Promise<Version | undefined> }
 
-/** Beside the directories below this one; no name contains a colon. */
+/**
+ * Returns the lease's key in the tree space. It cannot clash with a directory, whose name never
+ * contains a colon.
+ */
 function keyOf({ path }: RecordKey): string {
   return `fetch:${path}`
 }

@@ -1,6 +1,5 @@
 /**
- * Repositories of upstreams: who is asked, what their answers mean, and the copies that are
- * kept.
+ * Proxy repositories: selecting upstreams, interpreting their responses, and caching their files.
  */
 
 export { isBelow, reasonNotToAsk } from '../repositories/upstream-policy.ts'

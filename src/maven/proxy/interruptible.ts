@@ -1,6 +1,6 @@
 /**
- * A body whose reading can be ended by others. A source that is silent then ends by itself, some
- * time later.
+ * Wraps a body so that another task can interrupt its reader. A stalled source is not cancelled,
+ * and finishes later on its own.
  */
 export class Interruptible implements AsyncIterable<Uint8Array> {
   readonly #source: AsyncIterator<Uint8Array>
@@ -11,7 +11,7 @@ export class Interruptible implements AsyncIterable<Uint8Array> {
     this.#source = source[Symbol.asyncIterator]()
   }
 
-  /** The reader gets this error. */
+  /** Rejects the pending read, and all later reads, with this error. */
   interrupt(cause: Error): void {
     this.#cause = cause
     this.#reject?.(cause)
@@ -26,7 +26,7 @@ export class Interruptible implements AsyncIterable<Uint8Array> {
           this.#source.next().then(resolve, reject)
         }),
       return: async () => {
-        // A generator that waits for its source would return only after that.
+        // Not awaited: a generator that is waiting for data returns only after the data arrives.
         void this.#source.return?.().catch(() => {})
         return { done: true, value: undefined }
       },

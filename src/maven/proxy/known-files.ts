@@ -7,13 +7,13 @@ import type { Tree } from '../store/tree.ts'
 
 export type KnownFilesParts = { readonly store: ArtifactStore; readonly tree: Tree }
 
-/** The upstream may have deleted one. More probes would only add to a rate limit. */
+/** Files per probe. The upstream may have deleted one, and more would worsen a rate limit. */
 const PROBED_MAX = 2
 
-/** One more, since the file in question may be among them. */
+/** Recent files kept. One extra is needed, because the failing file may be among them. */
 const RECENT_MAX = PROBED_MAX + 1
 
-/** Directories searched for a stored file. The first artifact is a handful below the root. */
+/** Limit on directories searched for a stored file. The first artifact is a few levels deep. */
 const DIRECTORIES_MAX = 50
 
 /**
@@ -23,7 +23,7 @@ const DIRECTORIES_MAX = 50
 export class KnownFiles {
   readonly #parts: KnownFilesParts
   readonly #proxy: ProxyRepository
-  /** The latest first. */
+  /** Recently served paths, newest first. */
   #recent: readonly string[] = []
 
   constructor(parts: KnownFilesParts, proxy: ProxyRepository) {
@@ -40,7 +40,7 @@ export class KnownFiles {
     this.#recent = this.#recent.filter((each) => each !== path)
   }
 
-  /** What to probe with; empty when no node has fetched another file. */
+  /** Returns files to probe with, other than `path`. Empty if no node has fetched another file. */
   async except(path: string): Promise<readonly string[]> {
     const found = new Set(this.#recent.filter((each) => each !== path))
     if (found.size >= PROBED_MAX) return [...found].slice(0, PROBED_MAX)
@@ -51,7 +51,7 @@ export class KnownFiles {
     return [...found]
   }
 
-  /** Files that other nodes fetched, or this one before its restart. */
+  /** Yields stored files, which include those fetched by other nodes or before a restart. */
   async *#stored(): AsyncGenerator<string> {
     const { store, tree } = this.#parts
     const { name, url } = this.#proxy

@@ -1,4 +1,7 @@
-/** Shortens the metadata of a SNAPSHOT with many builds before it is stored, so it is parsed once. */
+/**
+ * Shortens the metadata of a SNAPSHOT with many builds before it is stored, so that the full list
+ * is parsed only once.
+ */
 import type { BlobStore } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { LayoutPath } from '../model/layout.ts'
@@ -7,13 +10,13 @@ import { renderMetadata } from '../model/metadata/metadata-xml.ts'
 import { eachPiece, type Source } from '../store/content.ts'
 import type { Fault } from './upstream.ts'
 
-/** About 30,000 builds at GitHub Packages, each with sources, Javadoc and all checksums. */
+/** Size limit: about 30,000 builds at GitHub Packages, with sources, Javadoc and all checksums. */
 export const BUILD_LIST_BYTES_MAX = 128 * 1_024 * 1_024
 
-/** A list of this size still passes the limits of `parseMetadataHint`, and is stored as it is. */
+/** A list up to this size is within the limits of `parseMetadataHint`, and is stored unchanged. */
 export const SHORT_BUILD_LIST_BYTES_MAX = 256 * 1_024
 
-/** Parsing this much holds up other requests for about 10 ms. */
+/** Bytes parsed per step. One step blocks other requests for about 10 ms. */
 const STEP_BYTES = 128 * 1_024
 
 export function isBuildList(layout: LayoutPath): boolean {

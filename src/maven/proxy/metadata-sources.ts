@@ -1,22 +1,22 @@
-/** Collects the `maven-metadata.xml` of several upstreams, of which some may fail. */
+/** Collects the `maven-metadata.xml` of several upstreams, some of which may fail. */
 import { err, ok, type Result } from '../../base/result.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import type { ProxyRepository } from '../repositories/repository.ts'
 import type { Listing, ListingResult } from './upstream-metadata.ts'
 
 type Sources = {
-  /** Returns the cached list while the upstream fails. Repeated calls share one request. */
+  /** Reads an upstream's list, or its cached list on failure. Repeated calls share one request. */
   readonly read: (proxy: ProxyRepository) => Promise<ListingResult>
   readonly hasCopy: (proxy: ProxyRepository) => Promise<boolean>
-  /** Whether a request would have to wait for an upstream that may be skipped. */
+  /** Reports whether a request would have to wait for an upstream that may be skipped. */
   readonly isPaused: (proxy: ProxyRepository) => boolean
-  /** Resolves when a client has waited long enough for additions to what is cached. */
+  /** Resolves when the client should stop waiting for uncached lists. */
   readonly deadline: () => Promise<void>
 }
 
 type Collected = Result<readonly Listing[], Refusal>
 
-/** Returns the lists of all upstreams that have one. Without any list, a failure is the result. */
+/** Returns the lists of all upstreams that have one. Returns an error only if there is no list. */
 export async function collectMetadata(
   upstreams: readonly ProxyRepository[],
   sources: Sources,
@@ -26,12 +26,12 @@ export async function collectMetadata(
   const cached = await Promise.all(upstreams.map(hasCopy))
   const ready = upstreams.filter((proxy, at) => cached[at] || !isPaused(proxy))
   if (cached.includes(true)) {
-    const late = cached.includes(false) ? deadline().then(() => err(LATE)) : undefined
-    const responses = ready.map((proxy) =>
-      late === undefined || cached[upstreams.indexOf(proxy)]
-        ? read(proxy)
-        : Promise.race([read(proxy), late]),
-    )
+    const timeout = cached.includes(false) ? deadline().then(() => err(LATE)) : undefined
+    const responses = ready.map((proxy) => {
+      const isCached = cached[upstreams.indexOf(proxy)]
+      if (isCached || timeout === undefined) return read(proxy)
+      return Promise.race([read(proxy), timeout])
+    })
     const merged = merge(await Promise.all(responses))
     if (hasLists(merged) || ready.length === upstreams.length) return merged
   } else if (ready.length < upstreams.length) {
@@ -41,7 +41,10 @@ export async function collectMetadata(
   return readInOrder(upstreams, sources)
 }
 
-/** No list is fetched from behind an upstream that must not be skipped: it may be an impostor's. */
+/**
+ * Reads the upstreams in order until one has a list, and then the rest concurrently. It stops at a
+ * failed upstream that must not be skipped, since a later list could come from an impostor.
+ */
 async function readInOrder(
   upstreams: readonly ProxyRepository[],
   { read }: Sources,
@@ -64,13 +67,16 @@ function hasLists(collected: Collected): boolean {
   return collected.ok && collected.value.length > 0
 }
 
-/** Without any metadata a failure counts, since it must not become "not found". */
+/** Returns all lists. If there is none, returns the first failure, which must not become a 404. */
 function merge(responses: readonly ListingResult[]): Collected {
   const found = responses.flatMap((response) => (response.ok ? (response.value ?? []) : []))
-  return found.length > 0 ? ok(found) : (responses.find(isFailure) ?? ok([]))
+  if (found.length > 0) return ok(found)
+  return responses.find(isFailure) ?? ok([])
 }
 
-/** An upstream that has asked us for the same file has nothing to add. */
+/**
+ * Reports whether a response is a failure. A proxy loop is not: that upstream has nothing to add.
+ */
 function isFailure(response: ListingResult): response is Extract<ListingResult, { ok: false }> {
   return !response.ok && response.error.kind !== 'looped'
 }

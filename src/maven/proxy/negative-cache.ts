@@ -1,63 +1,65 @@
-/** The negative cache of proxy repositories: the files that an upstream answered with 404. */
+/** The negative cache of proxy repositories: files for which an upstream returned 404. */
 import { backOffMs } from '../../base/back-off.ts'
 import { boundedMap } from '../../base/bounded-map.ts'
 
-/** How long a missing file is remembered: this, and twice as long after each confirmation. */
-const BELIEVED = { firstMs: 60_000, maxMs: 6 * 60 * 60_000 }
+/** Lifetime of a cached miss. It doubles with each consecutive miss. */
+const MISS_TTL = { firstMs: 60_000, maxMs: 6 * 60 * 60_000 }
 
-/** Each takes a few hundred bytes. */
-const KNOWN_MAX = 50_000
+/** Entry limit. Each entry takes a few hundred bytes. */
+const ENTRIES_MAX = 50_000
 
 type CachedMiss = {
   readonly sinceMs: number
   readonly misses: number
-  /** The URL of a redirect that another proxy's rules have stopped. */
+  /** The redirect target, if another proxy's rules prevented following the redirect. */
   readonly excludedUrl: string | undefined
 }
 
-/** Each node has its own, in memory. */
+/** An in-memory cache of missing files. Each node has its own. */
 export class NegativeCache {
-  readonly #known = boundedMap<string, CachedMiss>(KNOWN_MAX)
+  readonly #entries = boundedMap<string, CachedMiss>(ENTRIES_MAX)
 
-  /** How many times in a row the upstream did not have the file; 0 when that is too long ago. */
+  /** Returns the number of consecutive misses for the file, or 0 if the entry has expired. */
   countMiss(key: string, nowMs: number): number {
-    const known = this.#known.get(key)
-    if (known === undefined) return 0
-    const believedMs = backOffMs(BELIEVED, known.misses)
-    const passedMs = nowMs - known.sinceMs
-    return passedMs >= 0 && passedMs < believedMs ? known.misses : 0
+    const entry = this.#entries.get(key)
+    if (entry === undefined) return 0
+    const ttlMs = backOffMs(MISS_TTL, entry.misses)
+    const ageMs = nowMs - entry.sinceMs
+    return ageMs >= 0 && ageMs < ttlMs ? entry.misses : 0
   }
 
-  /** Records that the upstream does not have the file. Returns how many times in a row. */
+  /** Records that the upstream does not have the file. Returns the number of consecutive misses. */
   add(key: string, nowMs: number, excludedUrl?: string): number {
-    const misses = (this.#known.get(key)?.misses ?? 0) + 1
-    this.#known.set(key, { sinceMs: nowMs, misses, excludedUrl })
+    const misses = (this.#entries.get(key)?.misses ?? 0) + 1
+    this.#entries.set(key, { sinceMs: nowMs, misses, excludedUrl })
     return misses
   }
 
   excludedUrl(key: string): string | undefined {
-    return this.#known.get(key)?.excludedUrl
+    return this.#entries.get(key)?.excludedUrl
   }
 
   forgetPrefix(prefix: string): void {
-    for (const key of [...this.#known.keys()]) if (key.startsWith(prefix)) this.#known.delete(key)
+    for (const key of [...this.#entries.keys()]) {
+      if (key.startsWith(prefix)) this.#entries.delete(key)
+    }
   }
 
   forget(key: string): void {
-    this.#known.delete(key)
+    this.#entries.delete(key)
   }
 
-  /** Forgets the missing files of an artifact, whichever upstream did not have them. */
+  /** Forgets the missing files of an artifact, for all upstreams. */
   forgetArtifact(artifactDirectory: string): void {
-    for (const key of [...this.#known.keys()])
-      if (key.includes(`/${artifactDirectory}/`)) this.#known.delete(key)
+    for (const key of [...this.#entries.keys()])
+      if (key.includes(`/${artifactDirectory}/`)) this.#entries.delete(key)
   }
 
   /** Forgets the missing files in these directories. */
   forgetBelow(directories: ReadonlySet<string>): void {
     if (directories.size === 0) return
-    for (const key of [...this.#known.keys()]) {
-      if (directories.has(key.slice(0, key.lastIndexOf('/')))) this.#known.delete(key)
+    for (const key of [...this.#entries.keys()]) {
+      if (directories.has(key.slice(0, key.lastIndexOf('/')))) this.#entries.delete(key)
     }
   }
 }

@@ -24,19 +24,20 @@ type OfflineParts = { readonly store: ArtifactStore; readonly facts: FactSource 
 /** The partition key of the paths that bundles have declared not to exist. */
 const ABSENT = 'absent'
 
-/** What an offline `proxy` repository answers in place of its upstream. */
+/** Responds on behalf of the upstream of an offline proxy repository. */
 export class OfflineAnswers {
   readonly #parts: OfflineParts
-  /** The files of an artifact with the packagings of their POMs, while no file changes. */
-  readonly #packaged = new WeakMap<ArtifactFacts, readonly FileFact[]>()
+  /** An artifact's files with their POM packagings, cached until its facts change. */
+  readonly #filesWithPackaging = new WeakMap<ArtifactFacts, readonly FileFact[]>()
 
   constructor(parts: OfflineParts) {
     this.#parts = parts
   }
 
   /**
-   * True when the file is here, false when it does not exist, and `withheld` when it may exist
-   * upstream: clients remember a 404 for a day, and would miss the file after the next import.
+   * Returns true if the file is cached, and false if it does not exist. Fails with `withheld` if it
+   * may exist upstream: clients cache a 404 for a day, and would miss the file after the next
+   * import.
    */
   async has(
     { name }: ProxyRepository,
@@ -47,14 +48,15 @@ export class OfflineAnswers {
     if (!known.ok) return known
     const files = known.value.files.filter(({ baseVersion }) => baseVersion === layout.baseVersion)
     if (files.some(({ path }) => path === layout.path)) return ok(true)
-    const mayArrive = files.length === 0 ? ok(true) : await this.#lacksMainFile(name, layout, files)
+    const mayArrive =
+      files.length === 0 ? ok(true) : await this.#isMainFileMissing(name, layout, files)
     if (!mayArrive.ok || !mayArrive.value) return mayArrive
     const isAbsent = await isDeclaredAbsent(this.#parts.store, layout.path)
     if (!isAbsent.ok) return isAbsent
     if (isAbsent.value) return ok(false)
     const { groupId, artifactId, version } = layout.coordinates
-    const held = files.length === 0 ? 'No files are cached' : 'Only the POM is cached'
-    const detail = `'${name}' is offline. ${held} for ${groupId}:${artifactId}:${version}.`
+    const cacheState = files.length === 0 ? 'No files are cached' : 'Only the POM is cached'
+    const detail = `'${name}' is offline. ${cacheState} for ${groupId}:${artifactId}:${version}.`
     return err(refusal('withheld', detail))
   }
 
@@ -72,9 +74,10 @@ export class OfflineAnswers {
   }
 
   /**
-   * Builds read only the POM of a version that loses a conflict. Its jar may come with a later one.
+   * Reports whether the request is for a main file of which only the POM is cached. Builds read
+   * only the POM of a version that loses a conflict, so its jar may arrive with a later import.
    */
-  async #lacksMainFile(
+  async #isMainFileMissing(
     repository: string,
     { artifactDirectory, coordinates }: ArtifactPath,
     files: readonly FileFact[],
@@ -87,7 +90,9 @@ export class OfflineAnswers {
     return packaging.ok ? ok(packaging.value !== 'pom') : packaging
   }
 
-  /** Lists what is here, so that builds resolve ranges to versions that they can get. */
+  /**
+   * Returns metadata with only the cached versions, so that ranges resolve to available versions.
+   */
   async metadata(
     { name }: ProxyRepository,
     { level, artifactDirectory }: MetadataPath,
@@ -106,27 +111,29 @@ export class OfflineAnswers {
     return ok(mergeMetadata([{ ...level.artifact, ...listed }]))
   }
 
-  /** Records of fetched POMs have no packaging, so those without a main file are read. */
+  /** Adds the packaging to POMs without a main file. Records of fetched POMs do not store it. */
   async #withPackagings(
     partitionKey: PartitionKey,
     facts: ArtifactFacts,
   ): Promise<Result<readonly FileFact[], Refusal>> {
-    const known = this.#packaged.get(facts)
+    const known = this.#filesWithPackaging.get(facts)
     if (known !== undefined) return ok(known)
-    const hasMain = new Set(facts.files.filter(isMainFile).map(({ baseVersion }) => baseVersion))
+    const versionsWithMainFile = new Set(
+      facts.files.filter(isMainFile).map(({ baseVersion }) => baseVersion),
+    )
     const files: FileFact[] = []
     for (const file of facts.files) {
-      const isAlone = isPom(file) && !hasMain.has(file.baseVersion)
+      const isPomOnly = isPom(file) && !versionsWithMainFile.has(file.baseVersion)
       const place = { partitionKey, path: file.path }
-      const packaging = isAlone ? await this.#packagingOf(place) : ok(file.packaging)
+      const packaging = isPomOnly ? await this.#packagingOf(place) : ok(file.packaging)
       if (!packaging.ok) return packaging
       files.push({ ...file, packaging: packaging.value })
     }
-    this.#packaged.set(facts, files)
+    this.#filesWithPackaging.set(facts, files)
     return ok(files)
   }
 
-  /** A relocation counts as `pom`: it has no main file either. */
+  /** Reads a POM's packaging. A relocation counts as `pom`, since it has no main file either. */
   async #packagingOf(place: RecordKey): Promise<Result<string | undefined, Refusal>> {
     const { store } = this.#parts
     const found = await store.file(place)
@@ -149,7 +156,7 @@ export async function isDeclaredAbsent(
   return found.ok ? ok(found.value !== undefined) : err(storeRefusal(found.error))
 }
 
-/** From now on offline repositories answer 404 for these paths, unless they have the file. */
+/** Makes offline repositories return 404 for these paths, unless they have the file. */
 export async function declareAbsent(
   store: ArtifactStore,
   paths: readonly string[],

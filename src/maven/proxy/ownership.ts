@@ -1,4 +1,4 @@
-/** The guard against dependency confusion: our own groups are never fetched from an upstream. */
+/** Guards against dependency confusion: our own groups are never fetched from an upstream. */
 import { proposeExclusive } from '../../api-types/exclusive-text.ts'
 import { ok, type Result } from '../../base/result.ts'
 import type { FileFact } from '../model/file-fact.ts'
@@ -25,24 +25,24 @@ type OwnershipParts = {
   readonly tree: Tree
   readonly claims: Claims
   readonly repositories: Repositories
-  /** Each includes all groups below it. */
+  /** The private groupIds. Each includes its subgroups. */
   readonly privateGroups: readonly string[]
 }
 
 type UpstreamPath = ArtifactPath | MetadataPath | OtherPath
 
-/** Which upstreams are asked for a path; none if it is our own. */
+/** The upstreams to query for a path. There are none if the path is our own. */
 export type Verdict = {
-  /** The proxies that are asked, in this order. */
+  /** The proxies to query, in order. */
   readonly asked: readonly ProxyRepository[]
-  /** The others. */
+  /** The excluded proxies, each with the reason. */
   readonly spared: readonly Spared[]
 }
 
 /**
  * Decides which artifacts are our own, and which upstreams may supply the others. Otherwise anyone
- * who publishes a higher version under the same name elsewhere would get into every build
- * (dependency confusion). An upstream whose `allow` names a group is trusted with it.
+ * who publishes a higher version under the same name elsewhere could get it into every build
+ * (dependency confusion). An upstream is trusted for the groups in its `allow` setting.
  */
 export class Ownership {
   readonly #parts: OwnershipParts
@@ -58,24 +58,24 @@ export class Ownership {
     const group = coveringGroup(this.#parts.privateGroups, layout.artifactDirectory)
     if (group !== undefined) {
       const reason = `${group} is listed in private_groups`
-      return ok(verdictOf(proxies, [], { reason, remedy: DEPLOY_IT }))
+      return ok(verdictOf(proxies, [], { reason, remedy: DEPLOY_THE_VERSION }))
     }
     const spared: Spared[] = []
-    const willing = proxies.filter((proxy) => {
-      const why = exclusionBySettings(proxy, layout)
-      if (why !== undefined) spared.push({ proxy, ...why })
-      return why === undefined
+    const permitted = proxies.filter((proxy) => {
+      const exclusion = exclusionBySettings(proxy, layout)
+      if (exclusion !== undefined) spared.push({ proxy, ...exclusion })
+      return exclusion === undefined
     })
-    if (willing.length === 0) return ok({ asked: [], spared })
-    const decided = await this.#decide(willing, layout)
+    if (permitted.length === 0) return ok({ asked: [], spared })
+    const decided = await this.#decide(permitted, layout)
     if (!decided.ok) return decided
     return ok({ ...decided.value, spared: [...spared, ...decided.value.spared] })
   }
 
   /**
-   * Decides who is asked for the plugin prefixes of a directory that `judge` has taken for an
-   * artifact of a claimed group. Undefined unless it is evidently a group of its own, since the
-   * request would reveal the name of an internal artifact.
+   * Selects the upstreams for the plugin prefixes of a directory that `judge` has treated as an
+   * artifact of a claimed group. Returns undefined unless the directory is evidently a separate
+   * group, since the request would otherwise reveal the name of an internal artifact.
    */
   async judgeAsGroup(
     proxies: readonly ProxyRepository[],
@@ -85,15 +85,15 @@ export class Ownership {
     if (proxies.length === 0) return ok(undefined)
     let isGroup = PLUGIN_GROUP.test(directory)
     for (const { name } of isGroup ? [] : proxies) {
-      const below = await this.#parts.tree.directories(name, directory)
-      if (!below.ok) return below
-      isGroup ||= !below.value.every(isVersionNumber)
+      const subdirectories = await this.#parts.tree.directories(name, directory)
+      if (!subdirectories.ok) return subdirectories
+      isGroup ||= !subdirectories.value.every(isVersionNumber)
     }
     const anyPlugin = parseLayout(`${directory}/_/${METADATA_FILE}`)
     if (!isGroup || anyPlugin.kind !== 'metadata') return ok(undefined)
-    const own = await this.#parts.claims.find([targetAt('artifact', directory)])
-    if (!own.ok) return own
-    const isArtifact = own.value.some(({ target, entry }) => holdsFor(target, entry))
+    const artifactClaims = await this.#parts.claims.find([targetAt('artifact', directory)])
+    if (!artifactClaims.ok) return artifactClaims
+    const isArtifact = artifactClaims.value.some(({ target, entry }) => holdsFor(target, entry))
     return isArtifact ? ok(undefined) : this.judge(proxies, anyPlugin)
   }
 
@@ -107,10 +107,11 @@ export class Ownership {
     const shared = proxies.filter((it) => found.value.some(({ entry }) => isSharedWith(entry, it)))
     const claim = found.value.find(({ target, entry }) => holdsFor(target, entry))
     if (claim?.target.kind === 'group') {
-      // An import or a bundle has a group's hosted files and copies in any order.
-      const brought = await this.#sourcesOf(proxies, layout, ({ isBrought }) => isBrought === true)
-      if (!brought.ok) return brought
-      return ok(claimedVerdict(proxies, [...shared, ...trusted, ...brought.value], claim))
+      // An import or bundle delivers a group's hosted files and proxy copies in any order, so
+      // proxies with imported copies stay allowed.
+      const imported = await this.#sourcesOf(proxies, layout, ({ isBrought }) => isBrought === true)
+      if (!imported.ok) return imported
+      return ok(claimedVerdict(proxies, [...shared, ...trusted, ...imported.value], claim))
     }
     if (claim !== undefined) {
       const isOwn = shared.length === 0 ? ok(false) : await this.#isVersionDeployed(layout)
@@ -118,11 +119,14 @@ export class Ownership {
       if (isOwn.value) return ok(verdictOf(proxies, [], OWN_VERSION))
       return ok(claimedVerdict(proxies, shared, claim))
     }
-    return this.#withKeptArtifacts(proxies, [...trusted, ...shared], layout)
+    return this.#limitToPreviousSources(proxies, [...trusted, ...shared], layout)
   }
 
-  /** Until a proxy with credentials has an `exclusive` list, its artifacts get no new upstream. */
-  async #withKeptArtifacts(
+  /**
+   * Limits an artifact to its previous sources and the trusted proxies, if it came from a proxy
+   * that has credentials but no `exclusive` list.
+   */
+  async #limitToPreviousSources(
     proxies: readonly ProxyRepository[],
     trusted: readonly ProxyRepository[],
     layout: UpstreamPath,
@@ -135,7 +139,7 @@ export class Ownership {
     const sources = await this.#sourcesOf(proxies, layout, () => true)
     if (!sources.ok) return sources
     const asked = proxies.filter((it) => sources.value.includes(it) || trusted.includes(it))
-    // A command with only this groupId would leave the partner's other groupIds unprotected.
+    // A command with only this groupId would leave the upstream's other groupIds unprotected.
     const { groupId } = idsOf(layout.artifactDirectory)
     const proposal =
       keeper.allow.length > 0
@@ -149,23 +153,26 @@ export class Ownership {
     )
   }
 
-  /** The upstreams from which files of the artifact came before. */
+  /** Returns the proxies that have cached a file of the artifact that satisfies `matches`. */
   async #sourcesOf(
     proxies: readonly ProxyRepository[],
     { kind, artifactDirectory }: UpstreamPath,
-    counts: (file: FileFact) => boolean,
+    matches: (file: FileFact) => boolean,
   ): Promise<Result<readonly ProxyRepository[], Refusal>> {
     if (kind === 'other') return ok([])
     const sources: ProxyRepository[] = []
     for (const proxy of proxies) {
       const known = await this.#parts.facts.of(proxy.name, artifactDirectory)
       if (!known.ok) return known
-      if (known.value.files.some(counts)) sources.push(proxy)
+      if (known.value.files.some(matches)) sources.push(proxy)
     }
     return ok(sources)
   }
 
-  /** A version of ours gets no further files from an upstream, even if its artifact is shared. */
+  /**
+   * Reports whether the version was deployed here. Such a version gets no files from an upstream,
+   * even if its artifact is shared.
+   */
   async #isVersionDeployed(layout: UpstreamPath): Promise<Result<boolean, Refusal>> {
     const named = layout.kind === 'metadata' ? layout.level : layout
     if (named.kind !== 'artifact' && named.kind !== 'version') return ok(false)
@@ -181,7 +188,7 @@ export class Ownership {
 /** The usual names of plugin groups, whose prefixes Maven requests before any of their files. */
 const PLUGIN_GROUP = /\/(?:plugins?|maven|mojo)$/
 
-const DEPLOY_IT = 'If you need this version, deploy it to this server.'
+const DEPLOY_THE_VERSION = 'If you need this version, deploy it to this server.'
 
 const OWN_VERSION = {
   reason: 'this version was deployed to a hosted repository on this server',
@@ -209,8 +216,8 @@ function claimedVerdict(
   claim: FoundClaim,
 ): Verdict {
   const { target, entry } = claim
-  const what = target.kind === 'group' ? `the group ${target.name}` : target.name
-  const reason = `${what} is claimed as your own, since it was deployed to '${entry.repository}'`
+  const subject = target.kind === 'group' ? `the group ${target.name}` : target.name
+  const reason = `${subject} is claimed as your own, since it was deployed to '${entry.repository}'`
   const asked = proxies.filter((proxy) => allowed.includes(proxy))
   return verdictOf(proxies, asked, { reason, remedy: generalRemedy(target), claim })
 }
@@ -218,9 +225,9 @@ function claimedVerdict(
 function verdictOf(
   proxies: readonly ProxyRepository[],
   asked: readonly ProxyRepository[],
-  why: Omit<Spared, 'proxy'>,
+  exclusion: Omit<Spared, 'proxy'>,
 ): Verdict {
   const others = proxies.filter((proxy) => !asked.includes(proxy))
-  const spared = others.map((proxy) => ({ proxy, ...why }))
+  const spared = others.map((proxy) => ({ proxy, ...exclusion }))
   return { asked, spared }
 }

@@ -29,16 +29,18 @@ export type ProxyCacheParts = UpstreamCopiesParts &
   ClaimAdviceParts
 
 type UpstreamBuilds = {
-  /** As if all their files were here. */
+  /** Each upstream's builds, described as if all their files were cached. */
   readonly facts: readonly ArtifactFacts[]
-  /** Metadata whose build is no timestamp, and so cannot be merged: JitPack names a commit. */
+  /**
+   * Metadata that cannot be merged, because its build is not a timestamp. JitPack uses a commit.
+   */
   readonly opaque: Metadata | undefined
 }
 
 /**
- * The files of `proxy` repositories. Each is fetched at its first request, and is then a record
- * like any other: all nodes serve it, even when the upstream is down. This decides which upstreams
- * are asked, and what their answers mean together.
+ * The cache of proxy repositories. A file is fetched on its first request and then stored as a
+ * normal record, so all nodes can serve it even when the upstream is down. This class selects the
+ * upstreams to query, and combines their responses.
  */
 export class ProxyCache {
   readonly #parts: ProxyCacheParts
@@ -63,7 +65,7 @@ export class ProxyCache {
     this.#report = new UpstreamReport(this.#copies, parts.storage)
   }
 
-  /** Asks the upstreams for a file that no member has. */
+  /** Fetches a file that no member has from the upstreams. */
   async fetch(
     repository: Repository,
     layout: ArtifactPath | OtherPath,
@@ -73,12 +75,12 @@ export class ProxyCache {
     )
   }
 
-  /** The same, but a large file can be read as soon as it begins to arrive. */
+  /** Fetches like `fetch`, but returns a large file as soon as it begins to arrive. */
   async open(
     repository: Repository,
     layout: ArtifactPath | OtherPath,
   ): Promise<Result<FetchOutcome | ArrivingFile, Refusal>> {
-    // A verified file counts as a stored copy, so its checksum request repeats no ownership check.
+    // A verified file counts as stored, so its checksum request skips the ownership check.
     for (const proxy of proxiesOf(repository)) {
       const verified = this.#copies.verified(proxy, layout)
       if (verified === undefined) continue
@@ -93,9 +95,9 @@ export class ProxyCache {
   }
 
   /**
-   * Refreshes an old copy of a file that can change, such as `archetype-catalog.xml`, at the
-   * upstream that it came from. True when its record has to be read again. The copy stays if that
-   * fails, or if the upstream has deleted the file.
+   * Refreshes a stale copy of a mutable file, such as `archetype-catalog.xml`, from its upstream.
+   * Returns true if the caller must read the record again. The copy is kept if the refresh fails,
+   * or if the upstream has deleted the file.
    */
   async refresh(repository: Repository, layout: OtherPath, found: FoundFile): Promise<boolean> {
     if (isImmutable(layout)) return false
@@ -110,8 +112,9 @@ export class ProxyCache {
   }
 
   /**
-   * Fetches a POM for the date that `min_age` needs, and returns the proxy that has the copy. A
-   * substitute's copy is used instead, since a new copy would replace the bytes that builds got.
+   * Fetches a POM for the date that `min_age` needs, and returns the proxy that has the copy. If
+   * another proxy supplied the POM while this one was skipped, that copy is used, since a new copy
+   * would replace the bytes that builds already received.
    */
   async fetchForAge(proxy: ProxyRepository, pom: ArtifactPath): Promise<ProxyRepository> {
     const { store, repositories } = this.#parts
@@ -124,17 +127,17 @@ export class ProxyCache {
     return proxy
   }
 
-  /** When this resolves nothing more is fetched or stored. */
+  /** Stops the cache. Nothing is fetched or stored after this resolves. */
   close(): Promise<void> {
     return this.#copies.close()
   }
 
-  /** Call it for each file that a client gets; it is cheap. */
+  /** Records that a client was served a file. It is cheap enough to call for every file. */
   served(found: FoundFile): void {
     this.#report.served(found)
   }
 
-  /** All proxy repositories, ascending by name. */
+  /** Returns the status of all proxy repositories, sorted by name. */
   async status(): Promise<Result<readonly UpstreamStatus[], Refusal>> {
     const { repositories } = this.#parts
     const proxies = repositories.proxies()
@@ -147,21 +150,18 @@ export class ProxyCache {
     return ok(found)
   }
 
-  /** Whether this node is fetching or recording the file. */
+  /** Reports whether this node is fetching or recording the file. */
   isUnderWay(repository: Repository, layout: ArtifactPath | OtherPath): boolean {
     return proxiesOf(repository).some((proxy) => this.#copies.isUnderWay(proxy, layout))
   }
 
-  /** The checksums of a file that was fetched and could not be stored. */
+  /** Returns the checksums of a file that was fetched but could not be stored. */
   sumsOf(repository: Repository, layout: ArtifactPath | OtherPath): Sums | undefined {
     const sums = proxiesOf(repository).map((proxy) => this.#copies.passedOn(proxy, layout))
     return sums.find((known) => known !== undefined)
   }
 
-  /**
-   * The next requests ask for files of the artifact in this directory that were missing a moment
-   * ago.
-   */
+  /** Clears the negative cache for an artifact, so that its missing files are requested again. */
   forget(artifactDirectory: string): void {
     this.#copies.forget(artifactDirectory)
   }
@@ -172,7 +172,7 @@ export class ProxyCache {
     if (proxy !== undefined) this.#copies.reset(proxy)
   }
 
-  /** What the upstreams list of an artifact or a group; nothing for our own artifacts. */
+  /** Returns the upstreams' metadata for an artifact or group. Our own artifacts have none. */
   async metadata(
     repository: Repository,
     layout: MetadataPath,
@@ -180,7 +180,7 @@ export class ProxyCache {
     return this.#lists.ofUpstreams(proxiesOf(repository), layout)
   }
 
-  /** As `metadata`, but of the versions that have copies here. It asks no upstream. */
+  /** Returns metadata with only the cached versions, without querying any upstream. */
   async metadataOfCopies(
     repository: Repository,
     layout: MetadataPath,
@@ -188,7 +188,7 @@ export class ProxyCache {
     return this.#lists.ofCopies(proxiesOf(repository), layout)
   }
 
-  /** The builds of a `-SNAPSHOT` version that the upstreams list. */
+  /** Returns the builds of a `-SNAPSHOT` version that the upstreams list. */
   async builds(
     repository: Repository,
     layout: MetadataPath,
@@ -220,20 +220,20 @@ export class ProxyCache {
     const request = { repository, layout, upstreams: verdict.value.asked, fetch }
     const found = await new UpstreamSearch(parts, request).run()
     if (!found.ok || found.value.kind !== 'absent') return found
-    return this.#missing(repository, layout, verdict.value)
+    return this.#explainMiss(repository, layout, verdict.value)
   }
 
   /** Explains why no member has the file. */
-  async #missing(
+  async #explainMiss(
     repository: Repository,
     layout: ArtifactPath | OtherPath,
     { asked, spared }: Verdict,
   ): Promise<Searched<never>> {
-    const isUnasked = asked.length === 0
-    const ifUnknown = isUnasked
+    const isNoneQueried = asked.length === 0
+    const ifUnknown = isNoneQueried
       ? await this.#offline.refusalOf(proxiesOf(repository), layout)
       : undefined
-    if (isUnasked && layout.kind === 'artifact') {
+    if (isNoneQueried && layout.kind === 'artifact') {
       const awaited = await this.#awaited.check(repository, layout, ifUnknown)
       if (awaited) return err(awaited)
     }
@@ -242,13 +242,16 @@ export class ProxyCache {
     if (deleted !== undefined) return err(deleted)
     const advised = await withClaimAdvice(this.#parts, layout, spared)
     // A proxy's own settings are worth mentioning only if no upstream was queried.
-    const reason = advised.find(({ remedy }) => remedy) ?? (isUnasked ? advised[0] : undefined)
+    const reason = advised.find(({ remedy }) => remedy) ?? (isNoneQueried ? advised[0] : undefined)
     if (reason) return err({ ...sparedRefusal(repository, layout, reason, advised), ifUnknown })
     const hasUpstreams = this.#parts.repositories.proxies().length > 0
-    return hasUpstreams ? ABSENT : withoutUpstreams(repository, layout)
+    return hasUpstreams ? ABSENT : missWithoutUpstreams(repository, layout)
   }
 
-  /** Upstreams take requests for directories, pages and their index for a sign of scraping. */
+  /**
+   * Reports whether the path may be an ordinary file. Upstreams treat requests for directories,
+   * pages and their index as scraping.
+   */
   async #mayBeFile(
     repository: Repository,
     layout: ArtifactPath | OtherPath,
@@ -261,19 +264,24 @@ export class ProxyCache {
   }
 }
 
-/** Every build with Maven wants these, and only Central can have them. */
-const MAVEN_HOME = 'org/apache/maven/'
+/**
+ * Path prefix of Maven's own artifacts. Every Maven build needs them, and only Central has them.
+ */
+const MAVEN_PREFIX = 'org/apache/maven/'
 
-function withoutUpstreams(
+function missWithoutUpstreams(
   { name }: Repository,
   { path }: ArtifactPath | OtherPath,
 ): Result<FetchOutcome, Refusal> {
-  if (!path.startsWith(MAVEN_HOME)) return ABSENT
+  if (!path.startsWith(MAVEN_PREFIX)) return ABSENT
   const detail = `'${name}' has no ${path}, and no upstream is configured. To add Maven Central: aether repo add central.`
   return err(refusal('not-found', detail))
 }
 
-/** A request to the proxy repository itself must learn that the file may exist upstream. */
+/**
+ * Returns the error for a file whose upstream is excluded. A request to the proxy repository itself
+ * gets `withheld` instead of a 404, because the file may exist upstream.
+ */
 function sparedRefusal(
   repository: Repository,
   { path }: ArtifactPath | OtherPath,
@@ -281,15 +289,16 @@ function sparedRefusal(
   all: readonly Spared[],
 ): Refusal {
   const others = all.filter((it) => it.reason === reason && it.proxy !== proxy)
-  const nor = others.map((it) => ` (nor is '${it.proxy.name}')`).join('')
-  const choose =
+  const otherProxies = others.map((it) => ` (nor is '${it.proxy.name}')`).join('')
+  const choiceAdvice =
     others.some((it) => it.remedy !== remedy) && remedy !== ''
       ? ' Find out which upstream publishes this library. Allow downloads only from the proxy for that upstream.'
       : ''
-  const why = `'${proxy.name}' is not queried${nor} because ${reason}.${choose} ${remedy}`.trim()
-  const refused =
+  const explanation =
+    `'${proxy.name}' is not queried${otherProxies} because ${reason}.${choiceAdvice} ${remedy}`.trim()
+  const error =
     repository.type === 'proxy'
-      ? refusal('withheld', why)
-      : refusal('not-found', `'${repository.name}' has no ${path}. ${why}`)
-  return { ...refused, namesOtherRepository: remedy !== '' }
+      ? refusal('withheld', explanation)
+      : refusal('not-found', `'${repository.name}' has no ${path}. ${explanation}`)
+  return { ...error, namesOtherRepository: remedy !== '' }
 }

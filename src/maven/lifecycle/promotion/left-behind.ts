@@ -10,76 +10,82 @@ import type { Build } from './modules.ts'
 type Move = Build & {
   readonly from: string
   readonly to: string
-  /** Whether the caller may know that the source has this artifact. */
+  /** Reports whether the caller may know that the source repository has this artifact. */
   readonly isVisible: (artifactDirectory: string) => boolean
 }
 
-/** `warnings` name the versions whose needs are not all known. */
+/** Dependencies that a promotion leaves behind, and warnings about incomplete dependency lists. */
 type LeftBehind = { readonly needed: readonly Needed[]; readonly warnings: readonly string[] }
 
-/** Far more than anybody promotes by hand. */
+/** Limit on reported dependencies. It is far more than anyone would promote by hand. */
 const LISTED_MAX = 1_000
 
-/** What the promoted versions need, directly or through others, and only the source has. */
+/**
+ * Returns the direct and transitive dependencies of the promoted versions that exist in the source
+ * repository but not in the destination.
+ */
 export async function leftBehind(
   stored: StoredNeeds,
   move: Move,
 ): Promise<Result<LeftBehind, Refusal>> {
-  const users = move.artifactDirectories.map((artifactDirectory) => ({
+  const dependents = move.artifactDirectories.map((artifactDirectory) => ({
     repository: move.from,
     artifactDirectory,
     version: move.version,
   }))
   const seen = new Set(
-    users.map(({ artifactDirectory, version }) => versionName(artifactDirectory, version)),
+    dependents.map(({ artifactDirectory, version }) => versionName(artifactDirectory, version)),
   )
   const needed: Needed[] = []
   const warnings: string[] = []
-  // The loop also visits what it adds.
-  for (const user of users) {
-    const found = await stored.of(user)
+  // The loop also visits the entries that it appends.
+  for (const dependent of dependents) {
+    const found = await stored.of(dependent)
     if (!found.ok) return found
     const { fault } = found.value
-    // It is usual that nobody has fetched a parent of an upstream.
+    // A missing POM is normal: often nobody has fetched an upstream parent yet.
     if (fault !== undefined && !isMissingPom(fault)) {
       warnings.push(
-        `The dependency list of ${versionName(user.artifactDirectory, user.version)} may be incomplete: ${fault}.`,
+        `The dependency list of ${versionName(dependent.artifactDirectory, dependent.version)} may be incomplete: ${fault}.`,
       )
     }
     for (const need of found.value.needs) {
       const artifactDirectory = artifactDirectoryOf(need)
-      const asked = versionName(artifactDirectory, need.version)
-      if (seen.has(asked) || !move.isVisible(artifactDirectory)) continue
-      const version = await versionLeft(stored, move, need)
+      const requested = versionName(artifactDirectory, need.version)
+      if (seen.has(requested) || !move.isVisible(artifactDirectory)) continue
+      const version = await versionLeftBehind(stored, move, need)
       if (!version.ok) return version
       const artifact = version.value && versionName(artifactDirectory, version.value)
       if (version.value && artifact && !seen.has(artifact)) {
-        if (needed.push({ artifact, reason: reasonOf(need, user) }) === LISTED_MAX)
-          return ok({ needed, warnings })
-        users.push({ repository: move.from, artifactDirectory, version: version.value })
+        needed.push({ artifact, reason: reasonOf(need, dependent) })
+        if (needed.length === LISTED_MAX) return ok({ needed, warnings })
+        dependents.push({ repository: move.from, artifactDirectory, version: version.value })
         seen.add(artifact)
       }
-      seen.add(asked)
+      seen.add(requested)
     }
   }
   return ok({ needed, warnings })
 }
 
-/** The version of the source that meets a need, if the destination has none. */
-async function versionLeft(
+/**
+ * Returns the source version that satisfies `need`, or undefined if the destination or the
+ * promotion itself satisfies it.
+ */
+async function versionLeftBehind(
   stored: StoredNeeds,
   move: Move,
   need: Need,
 ): Promise<Result<string | undefined, Refusal>> {
   const artifactDirectory = artifactDirectoryOf(need)
-  const range = rangeOf(need.version) ?? ((version: string) => version === need.version)
-  if (move.artifactDirectories.includes(artifactDirectory) && range(move.version))
+  const matches = rangeOf(need.version) ?? ((version: string) => version === need.version)
+  if (move.artifactDirectories.includes(artifactDirectory) && matches(move.version))
     return ok(undefined)
-  const here = await stored.usable({ repository: move.from, artifactDirectory })
-  if (!here.ok) return here
-  const chosen = here.value.chosenFor(need.version).at(-1)
+  const inSource = await stored.usable({ repository: move.from, artifactDirectory })
+  if (!inSource.ok) return inSource
+  const chosen = inSource.value.chosenFor(need.version).at(-1)
   if (chosen === undefined) return ok(undefined)
-  const there = await stored.usable({ repository: move.to, artifactDirectory })
-  if (!there.ok) return there
-  return ok(there.value.chosenFor(need.version).length > 0 ? undefined : chosen)
+  const inDestination = await stored.usable({ repository: move.to, artifactDirectory })
+  if (!inDestination.ok) return inDestination
+  return ok(inDestination.value.chosenFor(need.version).length > 0 ? undefined : chosen)
 }

@@ -1,4 +1,7 @@
-/** Finds the artifacts of a build, which have its version and lie in or below its group. */
+/**
+ * Finds the artifacts of a multi-module build. They share its version, and are in its group or a
+ * subgroup.
+ */
 import { err, ok, type Result } from '../../../base/result.ts'
 import { parseDeclaredPom } from '../../dependencies/declared-pom.ts'
 import { isUnknown } from '../../dependencies/needs.ts'
@@ -19,14 +22,15 @@ type ModulesParts = { readonly store: ArtifactStore; readonly tree: Tree }
 
 export type Build = {
   readonly version: string
-  /** The directories of its artifacts. */
+  /** Directories of the build's artifacts. */
   readonly artifactDirectories: readonly string[]
   readonly unknownModules?: readonly UnknownModules[]
 }
 
 /**
- * The artifacts that `g:a:v` names in a repository. An artifactId that ends with `*` names all
- * that begin so. `withModules` adds their modules, and those that inherit from them.
+ * Finds the artifacts that `text` (`g:a:v`) selects in a repository. An artifactId that ends with
+ * `*` matches by prefix. `withModules` adds their modules, and the artifacts that inherit from
+ * them.
  */
 export async function findBuild(
   parts: ModulesParts,
@@ -34,39 +38,41 @@ export async function findBuild(
   text: string,
   withModules: boolean,
 ): Promise<Result<Build, Refusal>> {
-  const hasStar = isPattern(text)
-  const selector = parseArtifactSelector(hasStar ? text.replace('*', '_') : text)
+  const hasWildcard = isPattern(text)
+  const selector = parseArtifactSelector(hasWildcard ? text.replace('*', '_') : text)
   if (!selector.ok) return selector
   const { artifactDirectory, version, artifactId } = selector.value
   if (version === undefined)
     return err(refusal('invalid', `Specify a version, for example ${text}:1.0`))
-  if (!hasStar && !withModules) return ok({ version, artifactDirectories: [artifactDirectory] })
-  const all = await artifactsWith(parts, repository, parentOf(artifactDirectory), version)
+  if (!hasWildcard && !withModules) return ok({ version, artifactDirectories: [artifactDirectory] })
+  const all = await artifactsWithVersion(parts, repository, parentOf(artifactDirectory), version)
   if (!all.ok) return all
-  const isNamed = (each: string) =>
-    hasStar
+  const isSelected = (each: string) =>
+    hasWildcard
       ? each.slice(each.lastIndexOf('/') + 1).startsWith(artifactId.slice(0, -1))
       : each === artifactDirectory
-  const named = all.value.filter(isNamed)
-  if (!withModules) return ok({ version, artifactDirectories: named })
+  const selected = all.value.filter(isSelected)
+  if (!withModules) return ok({ version, artifactDirectories: selected })
   const projects: Project[] = []
   for (const each of all.value) {
     const project = await readProject(parts.store, repository, each, version)
     if (!project.ok) return project
     projects.push(project.value)
   }
-  const { artifactDirectories, unknown } = reactorOf(named, projects)
+  const { artifactDirectories, unknown } = reactorOf(selected, projects)
   return ok({ version, artifactDirectories, unknownModules: unknown })
 }
 
-/** The topmost ancestor of an artifact that has its version, and is in the same repository. */
+/**
+ * Returns the directory of the artifact's topmost ancestor with the same version and repository.
+ */
 export async function findRootOfBuild(
   store: ArtifactStore,
   repository: string,
   artifactDirectory: string,
   version: string,
 ): Promise<Result<string, Refusal>> {
-  // A set, since POMs may name each other. Iteration sees what is added meanwhile.
+  // A set stops the loop if parents form a cycle. Iteration also visits the added entries.
   const lineage = new Set([artifactDirectory])
   let root = artifactDirectory
   for (const each of lineage) {
@@ -81,7 +87,7 @@ export async function findRootOfBuild(
   return ok(root)
 }
 
-/** The entries of `<modules>` in these versions that none of them is known to be. */
+/** Returns the `<modules>` entries of these versions that match none of the given artifacts. */
 export async function findUnknownModules(
   store: ArtifactStore,
   repository: string,
@@ -96,7 +102,7 @@ export async function findUnknownModules(
   return ok(unknown.map((it) => ({ ...it, version: versionOf.get(it.artifactDirectory) ?? '' })))
 }
 
-async function artifactsWith(
+async function artifactsWithVersion(
   { store, tree }: ModulesParts,
   repository: string,
   group: string,
@@ -120,24 +126,25 @@ async function readProject(
   artifactDirectory: string,
   version: string,
 ): Promise<Result<Project, Refusal>> {
-  const alone = ok({ artifactDirectory, parent: undefined, modules: [] })
-  const path = `${artifactDirectory}/${version}/${artifactDirectory.slice(artifactDirectory.lastIndexOf('/') + 1)}-${version}.pom`
+  const standalone = ok({ artifactDirectory, parent: undefined, modules: [] })
+  const artifactId = artifactDirectory.slice(artifactDirectory.lastIndexOf('/') + 1)
+  const path = `${artifactDirectory}/${version}/${artifactId}-${version}.pom`
   const key = { partitionKey: partitionKeyOf(repository, artifactDirectory), path }
   const found = await store.file(key)
   if (!found.ok) return found
-  if (!found.value || found.value.record.sizeBytes > POM_BYTES_MAX) return alone
+  if (!found.value || found.value.record.sizeBytes > POM_BYTES_MAX) return standalone
   const source = await store.sourceOf(key, found.value)
   const bytes = source.ok ? await bytesOf(store.blobs, source.value) : source
   if (!bytes.ok) return bytes
   const pom = parseDeclaredPom(bytes.value)
-  if (!pom.ok) return alone
+  if (!pom.ok) return standalone
   const { parent, profiles } = pom.value
-  // A version made of properties, such as `${revision}`, is that of the whole build.
-  const isOfBuild = parent && (parent.version === version || isUnknown(parent.version))
+  // A parent version with properties, such as `${revision}`, is assumed to be the build's version.
+  const isParentInBuild = parent && (parent.version === version || isUnknown(parent.version))
   const modules = new Set([pom.value, ...profiles].flatMap((each) => each.modules))
   return ok({
     artifactDirectory,
-    parent: isOfBuild ? artifactDirectoryOf(parent) : undefined,
+    parent: isParentInBuild ? artifactDirectoryOf(parent) : undefined,
     modules: [...modules],
   })
 }

@@ -28,7 +28,7 @@ type Parts = PromotionParts &
     readonly outbox: Outbox
   }
 
-/** Sentences on the advisories for versions `g:a:v` of a repository. */
+/** Returns warnings about the security advisories that affect these versions (`g:a:v`). */
 export type WarnOfFindings = (
   versions: readonly string[],
   reader: { readonly principal: Principal; readonly repository: string },
@@ -36,7 +36,7 @@ export type WarnOfFindings = (
 
 export function promotionMethod(parts: () => Parts, warnOfFindings: WarnOfFindings): AdminMethod {
   return defineAdminMethod(promote, async (input, call) => {
-    const promoted = await run(parts(), input, call)
+    const promoted = await runPromotion(parts(), input, call)
     if (promoted.ok) {
       const { artifacts, warnings } = promoted.value
       const versions = artifacts.map(({ artifact }) => artifact)
@@ -44,30 +44,33 @@ export function promotionMethod(parts: () => Parts, warnOfFindings: WarnOfFindin
       const findings = await warnOfFindings(versions, reader)
       return ok({ ...promoted.value, warnings: [...warnings, ...findings] })
     }
-    // The node has a status for neither kind.
-    const isPolicy = ['blocked', 'quota'].includes(promoted.error.kind)
-    return isPolicy ? err(refusal('policy', promoted.error.detail)) : promoted
+    // The admin API has no HTTP status for these two kinds, so they are reported as `policy`.
+    const isPolicyError = ['blocked', 'quota'].includes(promoted.error.kind)
+    return isPolicyError ? err(refusal('policy', promoted.error.detail)) : promoted
   })
 }
 
-async function run(
+async function runPromotion(
   parts: Parts,
   input: z.output<typeof promote.input>,
   { principal, progress, from: address }: AdminCall,
 ) {
   const { artifact, modules = false, dryRun = false } = input
-  // Modules lie in or below this group, and a permission covers the groups below its own.
-  const [groupId, named] = artifact.split(':')
-  const artifactId = modules ? undefined : named
+  // Checking this group is enough: modules are in it or in a subgroup, and a permission covers
+  // subgroups.
+  const [groupId, requestedArtifactId] = artifact.split(':')
+  const artifactId = modules ? undefined : requestedArtifactId
   const needed: readonly Permission[] = [
     { action: 'read', repository: input.from, groupId },
     { action: 'deploy', repository: input.to, groupId },
   ]
-  const lacking = needed.find((each) => !principal.may(each.action, { ...each, artifactId }))
-  if (lacking !== undefined) return err(forbidden(lacking))
-  const from = hosted(parts.repositories, input.from)
+  const missingPermission = needed.find(
+    (each) => !principal.may(each.action, { ...each, artifactId }),
+  )
+  if (missingPermission !== undefined) return err(forbidden(missingPermission))
+  const from = findHosted(parts.repositories, input.from)
   if (!from.ok) return from
-  const to = hosted(parts.repositories, input.to)
+  const to = findHosted(parts.repositories, input.to)
   if (!to.ok) return to
   if (to.value.adminOnly && !principal.may('administer')) return err(forbidden())
   if (input.from === input.to) return err(refusal('invalid', '--from and --to are the same.'))
@@ -111,7 +114,7 @@ async function run(
     artifacts: promoted.value,
     leftBehind: left.value.needed,
     warnings: [
-      ...warningsOn(build.value, input.from),
+      ...unknownModuleWarnings(build.value, input.from),
       ...missing,
       ...snapshots,
       ...left.value.warnings,
@@ -119,14 +122,17 @@ async function run(
   })
 }
 
-function warningsOn({ version, unknownModules = [] }: Build, from: string): readonly string[] {
+function unknownModuleWarnings(
+  { version, unknownModules = [] }: Build,
+  from: string,
+): readonly string[] {
   return unknownModules.map(({ artifactDirectory, modules }) => {
-    const which = `These modules of ${versionName(artifactDirectory, version)} were not found in '${from}'`
-    return `${which}: ${modules.join(', ')}. Aether looks for each module under the listed name, with the groupId and version of the parent. If a module has other coordinates, promote the module separately by its coordinates.`
+    const heading = `These modules of ${versionName(artifactDirectory, version)} were not found in '${from}'`
+    return `${heading}: ${modules.join(', ')}. Aether looks for each module under the listed name, with the groupId and version of the parent. If a module has other coordinates, promote the module separately by its coordinates.`
   })
 }
 
-function hosted(repositories: Repositories, name: string): Result<HostedRepository, Refusal> {
+function findHosted(repositories: Repositories, name: string): Result<HostedRepository, Refusal> {
   const found = repositories.find(name)
   if (!found.ok) return found
   if (found.value.type === 'hosted') return ok(found.value)

@@ -28,27 +28,27 @@ export type PromotionRequest = Build & {
   readonly from: HostedRepository
   readonly to: HostedRepository
   readonly actor: Actor<'promotion'>
-  /** As in `ReleaseNeeds`. */
+  /** Dependency level of each version. See `ReleaseNeeds.levels`. */
   readonly levels: ReadonlyMap<string, number>
   readonly isDryRun: boolean
   readonly onProgress: OnProgress
 }
 
-/** `isNew` is false when the destination had all its files already. */
+/** A promoted version. `isNew` is false if the destination already had all its files. */
 export type Promoted = Amount & { readonly artifact: string; readonly isNew: boolean }
 
-/** A version that has passed all checks. */
+/** The copy plan for a version that has passed all checks. */
 type Plan = {
   readonly promoted: Promoted
   readonly level: number
   readonly own: ModulePlan
-  /** The directories in and below the version's that have files outside Maven's layout. */
+  /** Plans for files outside Maven's layout, in the version directory and its subdirectories. */
   readonly others: readonly ModulePlan[]
 }
 
 const CONTENDED = err(refusal('unavailable', 'Other requests are writing this version. Try again.'))
 
-/** Makes releases of one hosted repository appear in another. They stay where they were, too. */
+/** Copies releases from one hosted repository to another. The source keeps them. */
 export class Promotion {
   readonly #parts: PromotionParts
 
@@ -56,7 +56,7 @@ export class Promotion {
     this.#parts = parts
   }
 
-  /** Promotes all artifacts or none. It may be repeated. */
+  /** Promotes all artifacts or none. It is safe to repeat. */
   async promote(request: PromotionRequest): Promise<Result<readonly Promoted[], Refusal>> {
     const { version, artifactDirectories, to, isDryRun } = request
     if (isSnapshot(version)) {
@@ -90,19 +90,20 @@ export class Promotion {
     if (!found.ok) return found
     const [first, ...rest] = partsOfVersion(artifactDirectory, { version, files: found.value })
     if (first === undefined) {
-      const see = `aether versions ${shellWord(artifact.slice(0, -version.length - 1))} --repository ${shellWord(from.name)}`
+      const groupAndArtifact = artifact.slice(0, -version.length - 1)
+      const command = `aether versions ${shellWord(groupAndArtifact)} --repository ${shellWord(from.name)}`
       return err(
         refusal(
           'not-found',
-          `'${from.name}' does not contain ${artifact}. List the available versions: ${see}`,
+          `'${from.name}' does not contain ${artifact}. List the available versions: ${command}`,
         ),
       )
     }
-    const own = await this.#check(request, first)
+    const own = await this.#planChecked(request, first)
     if (!own.ok) return own
     const others: ModulePlan[] = []
     for (const part of rest) {
-      const other = await this.#check(request, part)
+      const other = await this.#planChecked(request, part)
       if (!other.ok) return other
       others.push(other.value)
     }
@@ -111,17 +112,21 @@ export class Promotion {
     return ok({ promoted, level: levels.get(artifact) ?? 1, own: own.value, others })
   }
 
-  /** Refuses unless each file may be at the destination, and is missing or the same there. */
-  async #check(request: PromotionRequest, module: SourceModule) {
+  /**
+   * Plans the copy of a module. Fails if the module is incomplete, or if the destination rejects a
+   * file or has it with different content.
+   */
+  async #planChecked(request: PromotionRequest, module: SourceModule) {
     const plan = await planModule(this.#parts, request, module)
     if (!plan.ok) return plan
-    const fault = plan.value.incomplete ?? plan.value.refusals[0] ?? plan.value.clashes[0]
-    return fault === undefined ? plan : err(fault)
+    const problem = plan.value.incomplete ?? plan.value.refusals[0] ?? plan.value.clashes[0]
+    return problem === undefined ? plan : err(problem)
   }
 
   #write(request: PromotionRequest, plans: readonly Plan[], newBytes: number) {
     const [only] = plans
-    // A version without Maven names has no mark, so only a publication makes it final.
+    // A version without Maven file names gets no completion mark, so only a publication can make it
+    // final.
     if (only?.own.version !== undefined && plans.length === 1) return this.#copy(request, only)
     return this.#publish(request, plans, newBytes)
   }
@@ -138,7 +143,7 @@ export class Promotion {
       source: from.name,
       actor,
       modules: plans.flatMap(({ promoted, level, own, others }) => [
-        { ...own, level, audited: auditedOf(promoted) },
+        { ...own, level, audited: auditedAmount(promoted) },
         ...others.map((other) => ({ ...other, level: 0, audited: NOTHING })),
       ]),
       async confirm() {
@@ -152,15 +157,18 @@ export class Promotion {
     return published
   }
 
-  /** One version needs no decision: its last write has the POM, the main file and the mark. */
+  /**
+   * Copies a single version without the journal. It needs no separate commit point, because its
+   * last write contains the POM, the main file and the completion mark.
+   */
   async #copy({ actor, from, to, version }: PromotionRequest, { promoted, own, others }: Plan) {
     const { store, tree, admission } = this.#parts
     const { artifactDirectory, plugin } = own
     const writes = [...others, own].flatMap((module) =>
       essentialsFirst(module.files, (file) => file.to.path, FILES_PER_WRITE)
         .map((batch, at) => {
-          const marked = at === 0 ? module.version : undefined
-          return new CopyWrite(store, module.artifactDirectory, batch, marked)
+          const versionToMark = at === 0 ? module.version : undefined
+          return new CopyWrite(store, module.artifactDirectory, batch, versionToMark)
         })
         .reverse(),
     )
@@ -169,7 +177,7 @@ export class Promotion {
       artifactDirectory,
       version,
       path: `${artifactDirectory}/${version}`,
-      ...auditedOf(promoted),
+      ...auditedAmount(promoted),
       note: `from ${from.name}`,
     }
     const admitted = await admission.admit({ actor, repository: to, writes, summary })
@@ -180,6 +188,6 @@ export class Promotion {
   }
 }
 
-function auditedOf({ files, bytes, isNew }: Promoted): Amount {
+function auditedAmount({ files, bytes, isNew }: Promoted): Amount {
   return isNew ? { files, bytes } : NOTHING
 }

@@ -1,25 +1,25 @@
-/** Which artifacts of one version were built together. Pure. */
+/** Determines which artifacts of one version were built together (Maven's reactor). No I/O. */
 import { idsOf } from '../../policy/access/scope.ts'
 
-/** An artifact, by its directory, with what its POM says of the build. */
+/** An artifact, with the parent and the modules that its POM declares. */
 export type Project = {
   readonly artifactDirectory: string
-  /** The directory of its parent, if that has the same version. */
+  /** Directory of the parent artifact, if the parent has the same version. */
   readonly parent: string | undefined
-  /** The entries of `<modules>`: directories of the source tree. */
+  /** The `<modules>` entries, which are directories in the source tree. */
   readonly modules: readonly string[]
 }
 
-/**
- * Entries of the `<modules>` of the artifact in `artifactDirectory` that no artifact is known to
- * be.
- */
+/** The `<modules>` entries of one artifact that match no known artifact. */
 export type UnknownModules = {
   readonly artifactDirectory: string
   readonly modules: readonly string[]
 }
 
-/** The `roots` with all projects that inherit from them or are their modules, at any depth. */
+/**
+ * Returns the `roots` and, recursively, all projects that inherit from them or are their modules.
+ * Also returns the module entries that match no project.
+ */
 export function reactorOf(
   roots: readonly string[],
   projects: readonly Project[],
@@ -37,22 +37,28 @@ export function reactorOf(
   )
   const unmatched = new Map<Project, readonly string[]>()
   const matched = new Set<Project>()
-  // The loop also visits what it adds.
+  // The loop also visits the members that it adds.
   for (const project of members) {
     const children = childrenOf.get(project.artifactDirectory) ?? []
     for (const child of children) members.add(child)
-    const others: string[] = []
+    const unmatchedEntries: string[] = []
     for (const module of project.modules) {
       const found = childNamed(module, children) ?? projectNamed(module, project, byName)
-      if (found === undefined) others.push(module)
-      else for (const set of [members, matched]) set.add(found)
+      if (found === undefined) unmatchedEntries.push(module)
+      else {
+        members.add(found)
+        matched.add(found)
+      }
     }
-    unmatched.set(project, others)
+    unmatched.set(project, unmatchedEntries)
   }
-  // A child may be named quite unlike its directory, so each explains one entry.
+  // A child's artifactId may differ completely from its directory name, so each unmatched child
+  // accounts for one unmatched entry.
   const unknown = [...unmatched].flatMap(([{ artifactDirectory }, modules]) => {
-    const spare = (childrenOf.get(artifactDirectory) ?? []).filter((child) => !matched.has(child))
-    return modules.length > spare.length ? { artifactDirectory, modules } : []
+    const unmatchedChildren = (childrenOf.get(artifactDirectory) ?? []).filter(
+      (child) => !matched.has(child),
+    )
+    return modules.length > unmatchedChildren.length ? { artifactDirectory, modules } : []
   })
   return {
     artifactDirectories: Array.from(members, ({ artifactDirectory }) => artifactDirectory),
@@ -69,8 +75,9 @@ function childNamed(module: string, children: readonly Project[]): Project | und
 }
 
 /**
- * A POM names the directory of a module, not its artifactId. A promotion is final, so only the
- * usual names count: for `bom` below `crm-parent` these are `crm-bom` and `bom`.
+ * Finds the project for a `<module>` entry, which names a directory and not an artifactId. A
+ * promotion cannot be undone, so only conventional names match: for the module `bom` of
+ * `crm-parent`, these are `crm-bom` and `bom`.
  */
 function projectNamed(
   module: string,
@@ -84,12 +91,13 @@ function projectNamed(
   for (const name of [...names.map((each) => `${stem}-${each}`), ...names]) {
     const named = byName.get(name) ?? []
     const inGroup = named.find((each) => idsOf(each.artifactDirectory).groupId === groupId)
-    if (named.length > 0) return inGroup ?? (named.length === 1 ? named[0] : undefined)
+    if (named.length === 1) return named[0]
+    if (named.length > 1) return inGroup
   }
   return undefined
 }
 
-/** An entry may also be the path of a POM. */
+/** Splits a `<module>` entry into directory names. The entry may also be the path of a POM file. */
 function segmentsOf(module: string): readonly string[] {
   return module.split(/[/\\]/).filter((segment) => !/^\.{0,2}$|\.xml$/.test(segment))
 }

@@ -20,8 +20,8 @@ type Done = Promise<Result<unknown, Refusal>>
 const RESTORING = refusal('unavailable', 'A backup is being restored. Try again after the restore.')
 
 /**
- * Carries out what was decided on a publication. Each write has a condition, so several nodes at
- * once are harmless.
+ * Completes a publication after it was committed or aborted. Every write is conditional, so several
+ * nodes may do this concurrently.
  */
 export class Completion {
   readonly #parts: CompletionParts
@@ -30,10 +30,10 @@ export class Completion {
     this.#parts = parts
   }
 
-  /** Resolves with false if the publication is not decided yet. */
+  /** Completes the publication. Resolves with false if it is still being prepared. */
   async complete(id: string, onProgress?: OnProgress): Promise<Result<boolean, Refusal>> {
     const { journal, outbox } = this.#parts
-    const current = await this.#current(id)
+    const current = await this.#readCurrent(id)
     if (!current.ok) return current
     const publication = current.value
     if (publication === undefined || publication.isFinished) return ok(true)
@@ -41,15 +41,17 @@ export class Completion {
     const modules = await journal.modules(id)
     if (!modules.ok) return modules
     const progress = new Progress(this.#parts, publication, onProgress)
-    const done = await this.#carryOut(publication, modules.value, progress)
-    const told = done.ok ? await this.#tellStage(publication) : done
-    const finished = told.ok ? await journal.update(id, () => ({ isFinished: true })) : told
+    const done = await this.#applyState(publication, modules.value, progress)
+    if (!done.ok) return done
+    const stageUpdated = await this.#updateStage(publication)
+    if (!stageUpdated.ok) return stageUpdated
+    const finished = await journal.update(id, () => ({ isFinished: true }))
     if (!finished.ok) return finished
-    await Promise.all([outbox.confirm(), this.#forget(id)])
+    await Promise.all([outbox.confirm(), this.#removeRecord(id)])
     return ok(true)
   }
 
-  /** Takes over what nodes have left when they died, and what a restored backup has brought. */
+  /** Completes or aborts the publications of crashed nodes and of a restored backup. */
   async recover(signal: AbortSignal): Promise<Result<unknown, Refusal>> {
     const { journal, store } = this.#parts
     const all = await journal.all()
@@ -57,11 +59,11 @@ export class Completion {
     const restoreState = await this.restoreState()
     if (!restoreState.ok) return restoreState.error === RESTORING ? ok(undefined) : restoreState
     let failure: Refusal | undefined
-    for (const { id, isFinished, renewedMs, restoreState: writtenIn } of all.value) {
+    for (const { id, isFinished, renewedMs, restoreState: recordedRestoreState } of all.value) {
       if (signal.aborted) break
-      const isRestored = writtenIn !== restoreState.value
+      const isRestored = recordedRestoreState !== restoreState.value
       const isAbandoned = Math.abs(store.nowMs() - renewedMs) >= ABANDONED_AFTER_MS
-      if (isFinished && !isRestored) await this.#forget(id)
+      if (isFinished && !isRestored) await this.#removeRecord(id)
       else if (isRestored || isAbandoned) {
         const aborted = await journal.abort(id)
         const completed = aborted.ok ? await this.complete(id) : aborted
@@ -71,7 +73,10 @@ export class Completion {
     return failure === undefined ? ok(undefined) : err(failure)
   }
 
-  /** Differs from what a record says if a backup has brought that record. */
+  /**
+   * Returns the cluster's restore state, or fails while a restore is running. A publication with a
+   * different state was restored from a backup.
+   */
   async restoreState(): Promise<Result<string | undefined, Refusal>> {
     const state = (await this.#parts.hosting?.restoreState()) ?? ok(undefined)
     if (!state.ok) return err(storeRefusal(state.error))
@@ -79,10 +84,11 @@ export class Completion {
   }
 
   /**
-   * A backup reads partitions at different moments, and this record last. So a restored publication
-   * is done again: forward if the backup has all its files, prepared or visible, and else backward.
+   * Reads a publication, and reopens it if it was restored from a backup. A backup reads partitions
+   * at different times, and the journal last. A restored publication is therefore rolled forward if
+   * the backup has all its files, prepared or visible, and rolled back otherwise.
    */
-  async #current(id: string): Promise<Result<Publication | undefined, Refusal>> {
+  async #readCurrent(id: string): Promise<Result<Publication | undefined, Refusal>> {
     const { journal } = this.#parts
     const [found, restore] = await Promise.all([journal.read(id), this.restoreState()])
     if (!restore.ok) return restore
@@ -91,8 +97,8 @@ export class Completion {
     if (found.value.restoreState === restoreState) return found
     const state = await this.#stateAfterRestore(found.value)
     if (!state.ok) return state
-    return journal.update(id, (now) =>
-      now.restoreState === restoreState
+    return journal.update(id, (latest) =>
+      latest.restoreState === restoreState
         ? undefined
         : { state: state.value, restoreState, isFinished: false },
     )
@@ -104,17 +110,29 @@ export class Completion {
     const modules = await this.#parts.journal.modules(id)
     if (!modules.ok) return modules
     const steps = new ModuleSteps(this.#parts, publication)
-    const whole = await mapModules(modules.value, (module) => steps.hasAllFiles(module))
-    if (!whole.ok) return whole
-    return ok(whole.value.length > 0 && whole.value.every(Boolean) ? state : ('undone' as const))
+    const completeness = await mapModules(modules.value, (module) => steps.hasAllFiles(module))
+    if (!completeness.ok) return completeness
+    const isComplete = completeness.value.length > 0 && completeness.value.every(Boolean)
+    return ok(isComplete ? state : ('undone' as const))
   }
 
-  /** All files, needed modules first, and only then the version lists in the same order. */
-  async #carryOut(publication: Publication, modules: readonly Module[], progress: Progress): Done {
+  /**
+   * Applies the publication's state to its modules. A committed publication first serves all files,
+   * dependencies first, and then updates the version lists in the same order.
+   */
+  async #applyState(
+    publication: Publication,
+    modules: readonly Module[],
+    progress: Progress,
+  ): Done {
     const steps = new ModuleSteps(this.#parts, publication)
     const ascending = modules.toSorted((a, b) => a.level - b.level)
     const levels = [...Map.groupBy(ascending, ({ level }) => level).values()]
-    const inTurn = async (message: string, order: typeof levels, step: (it: Module) => Done) => {
+    const runByLevel = async (
+      message: string,
+      order: typeof levels,
+      step: (it: Module) => Done,
+    ) => {
       progress.begin(message, modules.length)
       for (const level of order) {
         const done = await mapModules(level, async (module) => {
@@ -127,32 +145,38 @@ export class Completion {
       return ok(undefined)
     }
     if (publication.state === 'undone')
-      return inTurn('removing the files', levels.reverse(), (it) => steps.undo(it))
+      return runByLevel('removing the files', levels.reverse(), (it) => steps.undo(it))
     if (publication.state === 'aborted')
-      return inTurn('cancelling the version reservations', [ascending], (it) => steps.release(it))
-    const served = await inTurn('publishing the files', levels, (it) => steps.serve(it))
-    return served.ok ? inTurn('updating the version lists', levels, (it) => steps.list(it)) : served
+      return runByLevel('cancelling the version reservations', [ascending], (it) =>
+        steps.release(it),
+      )
+    const served = await runByLevel('publishing the files', levels, (it) => steps.serve(it))
+    if (!served.ok) return served
+    return runByLevel('updating the version lists', levels, (it) => steps.list(it))
   }
 
-  async #tellStage({ id, stage, state, actor }: Publication): Done {
+  async #updateStage({ id, stage, state, actor }: Publication): Done {
     const { stageStore, store } = this.#parts
     if (stage === undefined) return ok(undefined)
-    return stageStore.update(stage, (now): Partial<StageRecord> | undefined => {
-      if (now.publication?.id !== id) return undefined
+    return stageStore.update(stage, (latest): Partial<StageRecord> | undefined => {
+      if (latest.publication?.id !== id) return undefined
       const endedMs = store.nowMs()
       if (state === 'undone') {
         const outcome =
           'the restored backup was taken while the release was being published and contains only part of the release'
         return { state: 'dropped', endedMs, outcome }
       }
-      if (now.state !== 'publishing') return undefined
+      if (latest.state !== 'publishing') return undefined
       if (state === 'aborted') return { state: 'open' }
       return { state: 'published', endedMs, outcome: `${actor.name} has published it` }
     })
   }
 
-  /** A backup that runs now may have a part of the publication, and must get its record. */
-  async #forget(id: string): Promise<void> {
+  /**
+   * Removes the journal record, unless a backup is running. That backup may contain part of the
+   * publication, and then needs the record too.
+   */
+  async #removeRecord(id: string): Promise<void> {
     const { hosting, journal } = this.#parts
     if (!(await hosting?.isBackupRunning?.())) await journal.remove(id)
   }

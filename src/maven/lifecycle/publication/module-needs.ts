@@ -1,4 +1,7 @@
-/** What the modules of a release need: of each other, and what builds would not find. */
+/**
+ * Analyzes the dependencies of a release: the order of its modules, and the dependencies that
+ * builds could not resolve.
+ */
 import { ok, type Result } from '../../../base/result.ts'
 import { isMissingPom } from '../../dependencies/effective-poms.ts'
 import { isUnknown, type Need, rangeOf } from '../../dependencies/needs.ts'
@@ -16,25 +19,25 @@ export type Release = {
   readonly from: string
   readonly to: string
   readonly versions: readonly Version[]
-  /** Whether the caller may know if a repository has this artifact. */
+  /** Reports whether the caller may know that a repository has this artifact. */
   readonly isVisible: (repository: string, artifactDirectory: string) => boolean
 }
 
-/** Each list has sentences. */
+/** Result of the analysis. The lists contain messages for the user. */
 export type ReleaseNeeds = {
-  /** By `g:a:v`, from 1 on. A module needs only modules of lower levels. */
+  /** Dependency level by `g:a:v`, starting at 1. A module depends only on lower levels. */
   readonly levels: ReadonlyMap<string, number>
   readonly missing: readonly string[]
   readonly snapshots: readonly string[]
-  /** Versions whose needs are not all known. */
+  /** Warnings about versions whose dependency list may be incomplete. */
   readonly unread: readonly string[]
 }
 
-/** Maven's properties for versions that the releasing build gets on its command line. */
+/** Maven's CI-friendly version properties, which the release build sets on its command line. */
 const CI_FRIENDLY = /\$\{(?:revision|sha1|changelist)\}/
 
-/** A need with the first module that has it. */
-type Asked = { readonly need: Need; readonly user: Version }
+/** A dependency outside the release, and the first module that declares it. */
+type ExternalNeed = { readonly need: Need; readonly dependent: Version }
 
 export async function needsOfRelease(
   parts: { readonly stored: StoredNeeds; readonly repositories: Repositories },
@@ -43,18 +46,18 @@ export async function needsOfRelease(
   const { from, versions } = release
   const byDirectory = Map.groupBy(versions, ({ artifactDirectory }) => artifactDirectory)
   const edges = new Map<string, Set<string>>()
-  const outside = new Map<string, Asked>()
+  const outside = new Map<string, ExternalNeed>()
   const unread: string[] = []
   const unresolved: string[] = []
-  for (const user of versions) {
-    const found = await parts.stored.of({ repository: from, ...user })
+  for (const dependent of versions) {
+    const found = await parts.stored.of({ repository: from, ...dependent })
     if (!found.ok) return found
     const { needs, fault } = found.value
-    // It is usual that nobody has fetched a parent of an upstream.
+    // A missing POM is normal: often nobody has fetched an upstream parent yet.
     if (fault !== undefined && !isMissingPom(fault))
-      unread.push(`The dependency list of ${nameOf(user)} may be incomplete: ${fault}.`)
+      unread.push(`The dependency list of ${nameOf(dependent)} may be incomplete: ${fault}.`)
     const needed = new Set<string>()
-    edges.set(nameOf(user), needed)
+    edges.set(nameOf(dependent), needed)
     for (const need of needs) {
       const artifactDirectory = artifactDirectoryOf(need)
       const matches = matcherOf(need)
@@ -62,24 +65,26 @@ export async function needsOfRelease(
       const name = versionName(artifactDirectory, need.version)
       if (fault === undefined && need.isTransitive && CI_FRIENDLY.test(need.version))
         unresolved.push(
-          `${nameOf(user)} depends on ${name}, but the dependency's version uses a property that no POM defines.`,
+          `${nameOf(dependent)} depends on ${name}, but the dependency's version uses a property that no POM defines.`,
         )
       if (sibling !== undefined) {
         if (need.isTransitive) needed.add(nameOf(sibling))
-      } else if (concernsUsers({ need, user }) && !outside.get(name)?.need.isTransitive) {
-        outside.set(name, { need, user })
+      } else if (affectsConsumers({ need, dependent }) && !outside.get(name)?.need.isTransitive) {
+        outside.set(name, { need, dependent })
       }
     }
   }
-  const describe = ([name, { need, user }]: readonly [string, Asked]) =>
-    `${name}, ${reasonOf(need, { repository: from, ...user })},`
+  const describe = ([name, { need, dependent }]: readonly [string, ExternalNeed]) =>
+    `${name}, ${reasonOf(need, { repository: from, ...dependent })},`
   const released = [...outside].filter(([, { need }]) => !isSnapshot(need.version))
-  const lacking = await mapModules(released, ([, asked]) => isLacking(parts, release, asked))
-  if (!lacking.ok) return lacking
+  const missingFlags = await mapModules(released, ([, external]) =>
+    isMissing(parts, release, external),
+  )
+  if (!missingFlags.ok) return missingFlags
   return ok({
     levels: levelsOf(edges),
     missing: released
-      .filter((_, at) => lacking.value[at])
+      .filter((_, at) => missingFlags.value[at])
       .map((each) => `${describe(each)} is neither in '${from}' nor in '${release.to}'.`)
       .concat(unresolved),
     snapshots: [...outside]
@@ -89,68 +94,83 @@ export async function needsOfRelease(
   })
 }
 
-/** A version such as `${revision}` that no POM defines is taken for that of the release. */
+/**
+ * Returns a predicate for the versions that satisfy a dependency. A version with an undefined
+ * property, such as `${revision}`, is assumed to be the release's version.
+ */
 function matcherOf({ version: needed }: Need): (version: string) => boolean {
   if (isUnknown(needed)) return () => true
   return rangeOf(needed) ?? ((version) => version === needed)
 }
 
-/** A BOM of others manages hundreds of versions that nobody asks for. */
-function concernsUsers({ need, user }: Asked): boolean {
+/**
+ * Reports whether a dependency matters to consumers of the release. Plugins do not, and neither do
+ * managed versions of other organisations: a BOM manages hundreds that nobody uses.
+ */
+function affectsConsumers({ need, dependent }: ExternalNeed): boolean {
   if (need.role === 'plugin') return false
-  return need.role !== 'managed dependency' || isSameOrganisation(need, user)
+  return need.role !== 'managed dependency' || isSameOrganisation(need, dependent)
 }
 
 /**
- * Whether a need is a module of the same build, a parent of our own or a deleted release, and no
- * group with the destination has it. Anything else may still come from an upstream.
+ * Reports whether a dependency is certainly missing: it is a module of the same build, one of our
+ * own parents or a deleted release, and no group that includes the destination has it. Any other
+ * dependency may still come from an upstream.
  */
-async function isLacking(
+async function isMissing(
   { stored, repositories }: Parameters<typeof needsOfRelease>[0],
   { from, to, isVisible }: Release,
-  { need, user }: Asked,
+  { need, dependent }: ExternalNeed,
 ): Promise<Result<boolean, Refusal>> {
   const { version, role, isTransitive } = need
   const artifactDirectory = artifactDirectoryOf(need)
   if (!isTransitive || isUnknown(version) || rangeOf(version) !== undefined) return ok(false)
-  const isOfBuild = version === user.version && isSameOrganisation(need, user)
+  const isSameBuild = version === dependent.version && isSameOrganisation(need, dependent)
   if (!isVisible(to, artifactDirectory)) return ok(false)
-  const beside = repositories
+  const groupsWithDestination = repositories
     .all()
     .map((repository) => membersOf(repository).map(({ name }) => name))
     .filter((names) => names.includes(to))
   let wasRemoved = false
-  for (const repository of new Set([from, to, ...beside.flat()])) {
+  for (const repository of new Set([from, to, ...groupsWithDestination.flat()])) {
     if (!isVisible(repository, artifactDirectory)) continue
-    const has = await stored.has({ repository, artifactDirectory, version })
-    if (!has.ok || has.value) return has.ok ? ok(false) : has
+    const isStored = await stored.has({ repository, artifactDirectory, version })
+    if (!isStored.ok) return isStored
+    if (isStored.value) return ok(false)
     const removed = await stored.wasRemoved({ repository, artifactDirectory, version })
     if (!removed.ok) return removed
     wasRemoved ||= removed.value && repositories.hosted().some(({ name }) => name === repository)
   }
   if (wasRemoved) return ok(true)
-  if (!isOfBuild && role !== 'parent') return ok(false)
-  if (isOfBuild || need.groupId === idsOf(user.artifactDirectory).groupId) return ok(true)
-  const others = await stored.usable({ repository: to, artifactDirectory })
-  return others.ok ? ok(others.value.size > 0) : others
+  if (!isSameBuild && role !== 'parent') return ok(false)
+  if (isSameBuild || need.groupId === idsOf(dependent.artifactDirectory).groupId) return ok(true)
+  const otherVersions = await stored.usable({ repository: to, artifactDirectory })
+  return otherVersions.ok ? ok(otherVersions.value.size > 0) : otherVersions
 }
 
-/** `com.acme.shop` and `com.acme.web` are; `com.acme` and `com.other` are not. */
+/**
+ * Reports whether two groupIds share their first two segments, as `com.acme.shop` and
+ * `com.acme.web` do.
+ */
 function isSameOrganisation({ groupId }: Need, { artifactDirectory }: Version): boolean {
-  const [mine, other] = [idsOf(artifactDirectory).groupId.split('.'), groupId.split('.')]
+  const mine = idsOf(artifactDirectory).groupId.split('.')
+  const other = groupId.split('.')
   return mine.slice(0, 2).every((name, at) => name === (other[at] ?? name))
 }
 
-/** Modules that need each other in a circle share the last level with those that need them. */
+/**
+ * Assigns each module a level above its dependencies. Modules in a dependency cycle, and their
+ * dependents, share the last level.
+ */
 function levelsOf(edges: ReadonlyMap<string, ReadonlySet<string>>): ReadonlyMap<string, number> {
   const levels = new Map<string, number>()
-  let left = [...edges]
-  for (let level = 1; left.length > 0; level++) {
-    const ready = left.filter(([name, needed]) =>
+  let remaining = [...edges]
+  for (let level = 1; remaining.length > 0; level++) {
+    const ready = remaining.filter(([name, needed]) =>
       [...needed].every((other) => other === name || levels.has(other)),
     )
-    for (const [name] of ready.length > 0 ? ready : left) levels.set(name, level)
-    left = left.filter(([name]) => !levels.has(name))
+    for (const [name] of ready.length > 0 ? ready : remaining) levels.set(name, level)
+    remaining = remaining.filter(([name]) => !levels.has(name))
   }
   return levels
 }

@@ -1,4 +1,4 @@
-/** What it takes to copy one module to another repository, and what speaks against it. */
+/** Plans the copy of one module to another repository, and collects the errors that prevent it. */
 import { concurrently } from '../../../base/concurrently.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import type { PluginPrefix } from '../../model/file-fact.ts'
@@ -30,7 +30,7 @@ export type Copying = {
   readonly actor: Actor<WayIn>
 }
 
-/** A version, or the files of a directory that are outside Maven's layout. */
+/** The files of a version, or the files of a directory outside Maven's layout. */
 export type SourceModule = VersionFiles & { readonly artifactDirectory: string }
 
 export type ModulePlan = {
@@ -38,18 +38,23 @@ export type ModulePlan = {
   readonly version: string | undefined
   readonly files: readonly CopiedFile[]
   readonly plugin: PluginPrefix | undefined
-  /** Whether the destination has any file of the version, and whether it lists the version. */
+  /**
+   * State of the version at the destination. `unlisted` means that it has files but is not listed.
+   */
   readonly presence: 'absent' | 'unlisted' | 'listed'
-  /** Why builds could not use the version. */
+  /** The error if builds could not use the version. */
   readonly incomplete: Refusal | undefined
-  /** Rules of the destination that files break. */
+  /** Errors for files that violate the destination's rules. */
   readonly refusals: readonly Refusal[]
-  /** Files that the destination has with other bytes. */
+  /** Errors for files that the destination has with different content. */
   readonly clashes: readonly Refusal[]
 }
 
-/** They share their syncs. Other clients' writes wait behind no more than these. */
-const MODULES_AT_ONCE = 32
+/**
+ * Modules processed concurrently. Their writes share disk syncs, and other clients wait behind at
+ * most this many writes.
+ */
+const MODULE_CONCURRENCY = 32
 
 export async function planModule(
   { store, tree, admission }: PlanParts,
@@ -65,8 +70,8 @@ export async function planModule(
   if (!present.ok) return present
   if (!plugin.ok) return plugin
   if (!isUsable.ok) return isUsable
-  const isThere = await isListed(store, to, { ...module, files: present.value })
-  if (!isThere.ok) return isThere
+  const isListedAtDestination = await isListed(store, to, { ...module, files: present.value })
+  if (!isListedAtDestination.ok) return isListedAtDestination
   const existing = new Map(present.value.map((entry) => [entry.sortKey, store.decode(entry)]))
   const files = module.files.map((entry): CopiedFile => {
     const path = entry.sortKey
@@ -92,14 +97,14 @@ export async function planModule(
     version,
     files,
     plugin: plugin.value,
-    presence: isThere.value ? 'listed' : present.value.length > 0 ? 'unlisted' : 'absent',
-    incomplete: isIncomplete ? notComplete(from, module) : undefined,
+    presence: presenceOf(isListedAtDestination.value, present.value),
+    incomplete: isIncomplete ? incompleteRefusal(from, module) : undefined,
     refusals,
-    clashes: files.filter(isClash).map(({ to: { path } }) => hasOtherBytes(to, path)),
+    clashes: files.filter(isClash).map(({ to: { path } }) => clashRefusal(to, path)),
   })
 }
 
-/** `g:a:v`, or the directory of files outside Maven's layout. */
+/** Returns `g:a:v`, or the directory for files outside Maven's layout. */
 export function moduleName({
   artifactDirectory,
   version,
@@ -116,14 +121,17 @@ export function isNew({ existing }: CopiedFile): boolean {
   return existing === undefined
 }
 
-/** The results of `work` in order. After a refusal nothing more is begun. */
+/**
+ * Runs `work` on the modules concurrently, and returns the results in order. After the first error
+ * it starts no further module.
+ */
 export async function mapModules<In, Out>(
   modules: readonly In[],
   work: (module: In) => Promise<Result<Out, Refusal>>,
 ): Promise<Result<readonly Out[], Refusal>> {
   const results: Out[] = []
   let failure: Refusal | undefined
-  await concurrently(modules.entries(), MODULES_AT_ONCE, async ([index, module]) => {
+  await concurrently(modules.entries(), MODULE_CONCURRENCY, async ([index, module]) => {
     if (failure !== undefined) return
     const done = await work(module)
     if (done.ok) results[index] = done.value
@@ -132,7 +140,10 @@ export async function mapModules<In, Out>(
   return failure === undefined ? ok(results) : err(failure)
 }
 
-/** All files of the version, or those of a directory that have the module's paths. */
+/**
+ * Reads a repository's files of the module: all files of its version or, without a version, the
+ * files at the module's paths.
+ */
 async function filesAt(
   store: ArtifactStore,
   { name }: HostedRepository,
@@ -161,18 +172,23 @@ async function isListed(
   return ok(mark !== undefined && listedVersions(facts, [mark]).length > 0)
 }
 
+function presenceOf(isVersionListed: boolean, files: readonly Entry[]): ModulePlan['presence'] {
+  if (isVersionListed) return 'listed'
+  return files.length > 0 ? 'unlisted' : 'absent'
+}
+
 function isClash({ stored, existing }: CopiedFile): boolean {
-  const there = existing?.record
-  if (there === undefined) return false
-  return there.sums.sha256 !== stored.record.sums.sha256 || isQuarantined(there)
+  const existingRecord = existing?.record
+  if (existingRecord === undefined) return false
+  return existingRecord.sums.sha256 !== stored.record.sums.sha256 || isQuarantined(existingRecord)
 }
 
-function notComplete({ name }: HostedRepository, module: SourceModule): Refusal {
-  const why = 'a POM or main file is missing, or a checksum did not match'
-  return refusal('policy', `${moduleName(module)} is not complete in '${name}': ${why}.`)
+function incompleteRefusal({ name }: HostedRepository, module: SourceModule): Refusal {
+  const reason = 'a POM or main file is missing, or a checksum did not match'
+  return refusal('policy', `${moduleName(module)} is not complete in '${name}': ${reason}.`)
 }
 
-function hasOtherBytes({ name }: HostedRepository, path: string): Refusal {
+function clashRefusal({ name }: HostedRepository, path: string): Refusal {
   return refusal(
     'exists',
     `'${name}' already has ${path} with different content. Releases cannot be overwritten.`,

@@ -41,12 +41,12 @@ export type ModuleStepsParts = {
 
 type Done = Promise<Result<unknown, Refusal>>
 
-/** What happens to one module after the decision. Each step may be repeated. */
+/** The steps that complete or roll back one module of a publication. Each step is idempotent. */
 export class ModuleSteps {
   readonly #parts: ModuleStepsParts
   readonly #publication: Publication
   readonly #repository: HostedRepository
-  #undoing: RemovalCause | undefined
+  #undoCause: RemovalCause | undefined
 
   constructor(parts: ModuleStepsParts, publication: Publication) {
     this.#parts = parts
@@ -54,7 +54,9 @@ export class ModuleSteps {
     this.#repository = parts.repositories.hostedOrRemoved(publication.repository)
   }
 
-  /** Renames the prepared files to their paths. The reservation still keeps the version unlisted. */
+  /**
+   * Renames the prepared files to their paths. The reservation still keeps the version unlisted.
+   */
   serve(module: Module): Done {
     const { store, reservations } = this.#parts
     const key = this.#keyOf(module)
@@ -63,24 +65,27 @@ export class ModuleSteps {
     return retryOnConflict(FILE_CONTENDED, async (conflicts) => {
       const prepared = await reservations.prepared(this.#publication.id, key)
       if (!prepared.ok) return prepared
-      // An `artifact-repo` before 0.5.0 ignores reservations. What it has deployed meanwhile stays.
+      // `artifact-repo` before 0.5.0 ignores reservations. Files that it has deployed in the
+      // meantime are kept.
       const paths = conflicts === 0 ? [] : prepared.value.map(pathOf)
       const taken = await readEntries(store, partitionKeyOfModule(key), paths)
       if (!taken.ok) return taken
-      const isTaken = new Set(taken.value.map(({ sortKey }) => sortKey))
+      const takenPaths = new Set(taken.value.map(({ sortKey }) => sortKey))
       const writes = essentialsFirst(prepared.value, pathOf, MOVES_PER_WRITE)
         .map((batch) =>
           batch.map((entry) => ({
             entry,
-            to: isTaken.has(pathOf(entry)) ? undefined : pathOf(entry),
+            to: takenPaths.has(pathOf(entry)) ? undefined : pathOf(entry),
           })),
         )
-        .map((moves) => this.#moving(key, moves))
+        .map((moves) => this.#moveWrite(key, moves))
       return this.#admit({ ...module, audited: NOTHING }, writes.reverse())
     })
   }
 
-  /** One write ends the reservation, makes the version final, and tells the audit log. */
+  /**
+   * Releases the reservation, marks the version complete and adds the audit event, in one write.
+   */
   list(module: Module): Done {
     const { store, tree, reservations } = this.#parts
     const { id, repository, timeMs } = this.#publication
@@ -111,31 +116,35 @@ export class ModuleSteps {
   /** Moves the files that the publication has added to the trash. */
   async undo(module: Module): Done {
     const { store, remover } = this.#parts
-    const served = await this.#served(module)
+    const served = await this.#servedFiles(module)
     if (!served.ok) return served
     if (served.value.length === 0) return this.release(module)
-    this.#undoing ??= newRemovalCause(store, serverActor('partialRelease'))
+    this.#undoCause ??= newRemovalCause(store, serverActor('partialRelease'))
     const removed = await remover.removeFiles(
       this.#repository,
       module.artifactDirectory,
       { version: module.version, files: served.value },
-      { cause: this.#undoing },
+      { cause: this.#undoCause },
     )
     return removed.ok ? this.release(module) : removed
   }
 
-  /** Prepared files are read first, so none is missed while another node renames it. */
+  /**
+   * Reports whether all new files of the module exist, prepared or served. Prepared files are read
+   * first, so none is missed while another node renames it.
+   */
   async hasAllFiles(module: Module): Promise<Result<boolean, Refusal>> {
     const prepared = await this.#parts.reservations.prepared(
       this.#publication.id,
       this.#keyOf(module),
     )
-    const served = prepared.ok ? await this.#served(module) : prepared
-    if (!prepared.ok || !served.ok) return served.ok ? ok(false) : served
+    if (!prepared.ok) return prepared
+    const served = await this.#servedFiles(module)
+    if (!served.ok) return served
     return ok(prepared.value.length + served.value.length >= module.newFiles)
   }
 
-  async #served({ artifactDirectory, version }: Module) {
+  async #servedFiles({ artifactDirectory, version }: Module) {
     const { id, repository } = this.#publication
     const all = versionsIn(this.#parts.store, repository, artifactDirectory, version)
     const found = await firstOf(version === undefined ? looseFilesOf(all) : all)
@@ -144,7 +153,7 @@ export class ModuleSteps {
     return ok(files.filter(({ value }) => decodeRecord(value).publication === id))
   }
 
-  #moving(key: ModuleKey, moves: readonly Move[]): AdmittedWrite {
+  #moveWrite(key: ModuleKey, moves: readonly Move[]): AdmittedWrite {
     const { store } = this.#parts
     return {
       artifactDirectory: key.artifactDirectory,

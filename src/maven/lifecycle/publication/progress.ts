@@ -10,10 +10,16 @@ export type OnProgress = (event: AdminProgress) => void
 
 const RENEW_MS = 2_000
 
-/** Without a renewal for this long, other nodes take over. Doing so wrongly costs only time. */
+/**
+ * Other nodes take over a publication that is not renewed for this long. A mistaken takeover costs
+ * only time.
+ */
 export const ABANDONED_AFTER_MS = 5 * RENEW_MS
 
-/** Tells the client how far a publication is, and other nodes that this one still works on it. */
+/**
+ * Reports a publication's progress to the client, and renews its journal record so that other nodes
+ * do not take over.
+ */
 export class Progress {
   readonly #parts: ProgressParts
   readonly #publication: Publication
@@ -38,15 +44,18 @@ export class Progress {
     this.#onProgress?.(this.#step)
   }
 
-  /** Writes only now and then. Resolves with false if it finds the publication in another state. */
+  /**
+   * Renews the journal record, at most once per `RENEW_MS`. Resolves with false if the renewal
+   * finds that the publication's state has changed.
+   */
   async renew(): Promise<Result<boolean, Refusal>> {
     const { store, journal } = this.#parts
     const { id, state } = this.#publication
     const renewedMs = store.nowMs()
     if (Math.abs(renewedMs - this.#renewedMs) < RENEW_MS) return ok(true)
     this.#renewedMs = renewedMs
-    const renewed = await journal.update(id, (now) =>
-      now.state === state ? { renewedMs } : undefined,
+    const renewed = await journal.update(id, (latest) =>
+      latest.state === state ? { renewedMs } : undefined,
     )
     return renewed.ok ? ok(renewed.value?.state === state) : renewed
   }

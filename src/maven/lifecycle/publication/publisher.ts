@@ -17,20 +17,22 @@ export type PlannedModule = ModulePlan & { readonly level: number; readonly audi
 
 export type PublishRequest = Pick<Publication, 'repository' | 'actor' | 'source' | 'stage'> & {
   readonly modules: readonly PlannedModule[]
-  /** Operations for the first write of the publication with this id, such as to close a stage. */
+  /** Returns extra operations for the publication's first write, for example to close a stage. */
   readonly alongside?: (id: string) => readonly MapOperation[]
-  /** The last word before the decision. False means that the plan is outdated. */
+  /** Runs the final check before the commit. Resolves with false if the plan is outdated. */
   readonly confirm: () => Promise<Result<boolean, Refusal>>
   readonly onProgress: OnProgress
 }
 
-/** `conflict`: nothing was published, since the plan is outdated. The caller plans again. */
+/** Result of a publication. On `conflict` nothing was published, and the caller must plan again. */
 export type Published = Result<'published' | 'conflict', Refusal>
 
-/** A small file takes three operations: its record, its body, and that its path is free. */
+/**
+ * Batch size. A small file takes three operations: record, body, and a check that its path is free.
+ */
 const FILES_PER_WRITE = 20
 
-/** Longer than it takes the other nodes to abort the publication of a node that has died. */
+/** Wait limit. It exceeds the time that other nodes need to abort a crashed node's publication. */
 const WAIT_MS_MAX = 60_000
 const POLL_MS = 50
 
@@ -45,8 +47,9 @@ const BUSY = refusal(
 )
 
 /**
- * Makes several modules appear together. It reserves each and copies its files to hidden keys of
- * the destination. Then one write decides, and `Completion` does the rest, on any node.
+ * Publishes several modules atomically. It reserves each module and copies its files to hidden keys
+ * in the destination. One write then commits the publication, and `Completion` does the rest on any
+ * node.
  */
 export class Publisher {
   readonly #parts: PublisherParts
@@ -60,7 +63,8 @@ export class Publisher {
   async publish(request: PublishRequest): Promise<Published> {
     const { journal } = this.#parts
     const begun = await this.#begin(request)
-    if (!begun.ok || begun.value === undefined) return begun.ok ? ok('conflict') : begun
+    if (!begun.ok) return begun
+    if (begun.value === undefined) return ok('conflict')
     const { id } = begun.value
     const prepared = await this.#prepareAll(begun.value, request)
     const decided = prepared.ok
@@ -71,24 +75,29 @@ export class Publisher {
     if (!decided.ok) return prepared.ok ? decided : prepared
     const completed = await this.#completion.complete(id, request.onProgress)
     if (!prepared.ok) return prepared.error === OUTDATED ? ok('conflict') : prepared
-    // Without a record another node has finished it, in one way or the other.
+    // If the record is gone, another node has finished the publication, with either outcome.
     if (decided.value?.state !== 'decided') return ok('conflict')
-    return completed.ok ? ok('published') : err(unfinished(completed.error))
+    return completed.ok ? ok('published') : err(unfinishedRefusal(completed.error))
   }
 
-  /** Resolves when the publication is finished. Helps with that once it is decided or aborted. */
+  /**
+   * Waits until the publication is finished, and helps to complete it once it is committed or
+   * aborted.
+   */
   async waitFor(id: string, onWaiting?: () => Promise<Result<void, Refusal>>) {
     for (let waitedMs = 0; waitedMs < WAIT_MS_MAX; waitedMs += POLL_MS) {
       const isFinished = await this.#completion.complete(id)
       if (!isFinished.ok || isFinished.value) return isFinished
-      const goesOn = await onWaiting?.()
-      if (goesOn?.ok === false) return goesOn
+      const mayContinue = await onWaiting?.()
+      if (mayContinue?.ok === false) return mayContinue
       await this.#parts.sleep(POLL_MS)
     }
     return err(BUSY)
   }
 
-  /** Undefined if a condition of the request has failed. */
+  /**
+   * Writes a new publication to the journal. Returns undefined if a condition of the request fails.
+   */
   async #begin(request: PublishRequest): Promise<Result<Publication | undefined, Refusal>> {
     const { store, journal } = this.#parts
     const { repository, source, stage, actor } = request
@@ -114,14 +123,16 @@ export class Publisher {
     })
     const alongside = request.alongside?.(publication.id) ?? []
     const isBegun = await journal.begin(publication, modules, alongside)
-    return isBegun.ok ? ok(isBegun.value ? publication : undefined) : isBegun
+    if (!isBegun.ok) return isBegun
+    return ok(isBegun.value ? publication : undefined)
   }
 
   async #prepareAll(publication: Publication, request: PublishRequest) {
     const progress = new Progress(this.#parts, publication, request.onProgress)
     const renew = async () => {
       const isCurrent = await progress.renew()
-      return isCurrent.ok && !isCurrent.value ? err(OUTDATED) : isCurrent.ok ? DONE : isCurrent
+      if (!isCurrent.ok) return isCurrent
+      return isCurrent.value ? DONE : err(OUTDATED)
     }
     progress.begin('reserving the versions', request.modules.length)
     const prepared = await mapModules(request.modules, async (module) => {
@@ -129,11 +140,15 @@ export class Publisher {
       progress.advance()
       return done.ok ? renew() : done
     })
-    const isConfirmed = prepared.ok ? await request.confirm() : prepared
+    if (!prepared.ok) return prepared
+    const isConfirmed = await request.confirm()
     return isConfirmed.ok && !isConfirmed.value ? err(OUTDATED) : isConfirmed
   }
 
-  /** The first write takes the reservation, and the others depend on it. */
+  /**
+   * Reserves a module and copies its files. The first write takes the reservation, and later writes
+   * are conditional on it.
+   */
   async #prepare(
     publication: Publication,
     { artifactDirectory, version, files, presence }: PlannedModule,
@@ -144,11 +159,12 @@ export class Publisher {
     const value = encodeReservation({ publication: publication.id, hides: presence !== 'listed' })
     let reserved: Version | undefined
     for (let at = 0; at < files.length; ) {
-      const own: MapOperation =
+      const reservationOperation: MapOperation =
         reserved === undefined
           ? { kind: 'put', sortKey, value, condition: 'absent' }
           : { kind: 'check', sortKey, condition: reserved }
-      const written = await this.#copy(publication, key, files.slice(at, at + FILES_PER_WRITE), own)
+      const batch = files.slice(at, at + FILES_PER_WRITE)
+      const written = await this.#copy(publication, key, batch, reservationOperation)
       if (!written.ok) return written
       if (written.value !== 'reserved') {
         reserved ??= written.value
@@ -156,44 +172,52 @@ export class Publisher {
         continue
       }
       if (reserved !== undefined) return err(OUTDATED)
-      const freed = await this.#outlast(publication, key, renew)
+      const freed = await this.#waitForHolder(publication, key, renew)
       if (!freed.ok) return freed
     }
     return DONE
   }
 
-  /** One write. `reserved` means that the condition on the reservation has failed. */
+  /**
+   * Copies a batch of files in one write. Returns `reserved` if the condition on the reservation
+   * fails.
+   */
   async #copy(
     { id, timeMs }: Publication,
     key: ModuleKey,
     files: readonly CopiedFile[],
-    own: MapOperation,
+    reservationOperation: MapOperation,
   ): Promise<Result<Version | 'reserved', Refusal>> {
     const { store } = this.#parts
     const fields = { timeMs, publication: id }
     const prefix = preparedPrefix(id, key)
     const copies = await Promise.all(files.map((file) => prepareCopy(store, file, fields, prefix)))
-    const made = copies.flatMap((copy) => (copy.ok ? copy.value : []))
-    const release = () => Promise.all(made.map(({ record }) => record && store.release(record)))
+    const preparedCopies = copies.flatMap((copy) => (copy.ok ? copy.value : []))
+    const release = () =>
+      Promise.all(preparedCopies.map(({ record }) => record && store.release(record)))
     const failed = copies.find((copy) => !copy.ok)
     if (failed !== undefined) return release().then(() => failed)
-    const free = files.filter(isNew).map(({ to }): MapOperation => {
+    const absenceChecks = files.filter(isNew).map(({ to }): MapOperation => {
       return { kind: 'check', sortKey: to.path, condition: 'absent' }
     })
-    const operations = [own, ...free, ...made.flatMap((copy) => copy.operations)]
+    const operations = [
+      reservationOperation,
+      ...absenceChecks,
+      ...preparedCopies.flatMap((copy) => copy.operations),
+    ]
     const written = await store.write(store.artifacts, partitionKeyOfModule(key), operations)
     if (written.ok) return ok(written.value.version)
     const { error } = written
     if (error.kind !== 'outcome-unknown') await release()
     if (error.kind !== 'conflict') return err(storeRefusal(error))
-    return error.key === own.sortKey ? ok('reserved') : err(OUTDATED)
+    return error.key === reservationOperation.sortKey ? ok('reserved') : err(OUTDATED)
   }
 
   /**
-   * Resolves when the holder of a reservation has ended. The older publication aborts the younger,
-   * and the younger waits, so two that hold a part each never wait for each other (wound-wait).
+   * Waits until the publication that holds the reservation is finished. An older publication aborts
+   * a newer holder, while a newer publication only waits, so they cannot deadlock (wound-wait).
    */
-  async #outlast(
+  async #waitForHolder(
     { id }: Publication,
     key: ModuleKey,
     renew: () => Promise<Result<void, Refusal>>,
@@ -203,14 +227,15 @@ export class Publisher {
     if (!holder.ok || holder.value === undefined) return holder
     const other = holder.value.id
     const aborted = id < other ? await journal.abort(other) : DONE
-    const ended = aborted.ok ? await this.waitFor(other, renew) : aborted
-    return ended.ok ? renew() : ended
+    const finished = aborted.ok ? await this.waitFor(other, renew) : aborted
+    return finished.ok ? renew() : finished
   }
 }
 
 const DONE = ok(undefined)
 
-function unfinished({ detail }: Refusal): Refusal {
-  const rest = 'The release is committed and will appear as soon as the nodes can write again.'
-  return refusal('outcome-unknown', `${rest} The write failed: ${detail}`)
+function unfinishedRefusal({ detail }: Refusal): Refusal {
+  const explanation =
+    'The release is committed and will appear as soon as the nodes can write again.'
+  return refusal('outcome-unknown', `${explanation} The write failed: ${detail}`)
 }

@@ -1,4 +1,4 @@
-/** Copies the records of one version to another repository. Large files share their bytes. */
+/** Copies the records of one version to another repository. Large files share their blobs. */
 import type { MapOperation } from '../../../base/port.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { parseLayout } from '../../model/layout.ts'
@@ -10,7 +10,7 @@ import { recordOperations } from '../../store/record-operations.ts'
 import type { ArtifactStore, StoredFile } from '../../store/store.ts'
 import { ADMITTED_OPERATIONS_MAX, type AdmittedWrite, type NewFile } from '../../write/admission.ts'
 
-/** A file of the version, and the same file at the destination if it is there already. */
+/** A file to copy. `existing` is the file that the destination already has at that path. */
 export type CopiedFile = {
   readonly from: RecordKey
   readonly to: RecordKey
@@ -18,24 +18,26 @@ export type CopiedFile = {
   readonly existing: StoredFile | undefined
 }
 
-/** A small file takes two operations, and the version's mark one. */
+/** Batch size. A small file takes two operations, and the version's completion mark takes one. */
 export const FILES_PER_WRITE = Math.floor((ADMITTED_OPERATIONS_MAX - 1) / 2)
 
-/** One write of files of `artifactDirectory`. With `marked`, that version becomes final in it. */
+/** One write that copies files of an artifact. It also marks `versionToMark` complete, if given. */
 export class CopyWrite implements AdmittedWrite {
   readonly artifactDirectory: string
   readonly files: readonly NewFile[]
   readonly #store: ArtifactStore
   readonly #copied: readonly CopiedFile[]
-  readonly #marked: string | undefined
-  /** Their blob references are in no record yet. */
+  readonly #versionToMark: string | undefined
+  /**
+   * Prepared records that are not stored yet. Their blob references must be released on failure.
+   */
   #unrecorded: readonly FileRecord[] = []
 
   constructor(
     store: ArtifactStore,
     artifactDirectory: string,
     files: readonly CopiedFile[],
-    marked?: string,
+    versionToMark?: string,
   ) {
     this.artifactDirectory = artifactDirectory
     this.files = files
@@ -43,7 +45,7 @@ export class CopyWrite implements AdmittedWrite {
       .map(({ to, stored }) => ({ layout: parseLayout(to.path), record: stored.record }))
     this.#store = store
     this.#copied = files
-    this.#marked = marked
+    this.#versionToMark = versionToMark
   }
 
   async operations(): Promise<Result<readonly MapOperation[], Refusal>> {
@@ -54,8 +56,8 @@ export class CopyWrite implements AdmittedWrite {
     const prepared = copies.flatMap((copy) => (copy.ok ? copy.value : []))
     this.#unrecorded = prepared.flatMap(({ record }) => record ?? [])
     const operations = prepared.flatMap((copy) => copy.operations)
-    if (this.#marked !== undefined) {
-      const sortKey = completeKey(this.artifactDirectory, this.#marked)
+    if (this.#versionToMark !== undefined) {
+      const sortKey = completeKey(this.artifactDirectory, this.#versionToMark)
       operations.push({ kind: 'put', sortKey, value: encodeMark({ timeMs }) })
     }
     return copies.find((copy) => !copy.ok) ?? ok(operations)
@@ -65,7 +67,9 @@ export class CopyWrite implements AdmittedWrite {
     this.#unrecorded = []
   }
 
-  /** Releases the blobs of a write that has not happened. Call it once, after the admission. */
+  /**
+   * Releases the blob references if the write did not happen. Call it once, after the admission.
+   */
   async end(): Promise<void> {
     await Promise.all(this.#unrecorded.map((record) => this.#store.release(record)))
   }
@@ -73,7 +77,7 @@ export class CopyWrite implements AdmittedWrite {
 
 type Copy = { readonly operations: readonly MapOperation[]; readonly record?: FileRecord }
 
-/** The operations that put a file at the destination, with `prefix` before its path. */
+/** Prepares the operations that store a file at the destination, with `prefix` before its path. */
 export async function prepareCopy(
   store: ArtifactStore,
   { from, to, stored, existing }: CopiedFile,
@@ -94,6 +98,6 @@ export async function prepareCopy(
     }
     record = { ...record, reference: retained.value.reference }
   }
-  const place = { ...to, path: prefix + to.path }
-  return ok({ operations: recordOperations(place, record, source.value, undefined), record })
+  const destination = { ...to, path: prefix + to.path }
+  return ok({ operations: recordOperations(destination, record, source.value, undefined), record })
 }

@@ -7,16 +7,18 @@ import { ILLEGAL, type XmlElement, xmlDecoder } from '../xml.ts'
 import type { Metadata, SnapshotVersion } from './metadata.ts'
 import { metadataIn, parseSnapshotVersion } from './metadata-hint.ts'
 
-/** Older builds stand in while the newest builds are blocked. */
+/** Builds kept per file kind. Older builds are the fallback while the newest are blocked. */
 const BUILDS_MAX = 10
 
-/** With five elements each, this many entries still pass the limits of `parseMetadataHint`. */
+/**
+ * Entry limit. At five elements per entry, the result stays within `parseMetadataHint`'s limits.
+ */
 const ENTRIES_MAX = 3_900
 
-/** Elements in memory at one time. Real metadata has about twenty besides its entries. */
+/** Limit on elements held in memory. Real metadata has about twenty besides its entries. */
 const ELEMENTS_MAX = 1_000
 
-/** The characters of one value, and those between two tags, such as a licence comment. */
+/** Length limits for one value, and for the text between two tags, such as a licence comment. */
 const VALUE_LENGTH_MAX = 512
 const GAP_LENGTH_MAX = 64 * 1_024
 
@@ -27,21 +29,21 @@ type OpenElement = {
   readonly elementsBefore: number
 }
 
-/** `order` sorts the entries of one kind of file by age. */
+/** A `<snapshotVersion>` entry. `order` sorts the entries of one file kind by age. */
 type Entry = { readonly file: SnapshotVersion; readonly order: string }
 
 /**
- * Parses the metadata of a SNAPSHOT as a stream, and keeps the newest builds of each kind of file.
+ * Parses a SNAPSHOT's metadata as a stream, and keeps only the newest builds of each file kind.
  * GitHub Packages lists every file and checksum of every build. Declared entities are not expanded.
  */
 export class BuildListParser {
   readonly #parser = sax.parser(true)
   readonly #document: OpenElement = { name: '', text: '', children: [], elementsBefore: 0 }
-  readonly #open = [this.#document]
-  /** By kind of file, the newest first. */
+  readonly #openElements = [this.#document]
+  /** Entries by file kind, newest first. */
   readonly #entries = new Map<string, Entry[]>()
   #decoder: ReturnType<typeof xmlDecoder>
-  #elements = 0
+  #elementCount = 0
   #lastTagPosition = 0
   #error: string | undefined
 
@@ -57,7 +59,7 @@ export class BuildListParser {
 
   /** Parses the next piece. The first piece must contain the XML declaration, if there is one. */
   write(piece: Uint8Array): void {
-    this.#guarded(() => {
+    this.#recordingErrors(() => {
       this.#decoder ??= xmlDecoder(piece)
       if (this.#decoder === undefined)
         throw new Error('The metadata does not use the encoding in its XML declaration')
@@ -67,18 +69,18 @@ export class BuildListParser {
     })
   }
 
-  /** Returns the metadata, or what is wrong with the document. */
+  /** Finishes parsing, and returns the metadata or an error message. */
   end(): Result<Metadata, string> {
-    this.#guarded(() => this.#parser.close())
+    this.#recordingErrors(() => this.#parser.close())
     if (this.#error !== undefined) return err(this.#error)
     const [root] = this.#document.children
     if (root?.name !== 'metadata') return err('Its root element is not <metadata>')
-    const builds = Math.floor(ENTRIES_MAX / this.#entries.size)
-    const kept = [...this.#entries.values()].flatMap((entries) => entries.slice(0, builds))
+    const buildsPerKind = Math.floor(ENTRIES_MAX / this.#entries.size)
+    const kept = [...this.#entries.values()].flatMap((entries) => entries.slice(0, buildsPerKind))
     return ok({ ...metadataIn(root), snapshotVersions: kept.map(({ file }) => file) })
   }
 
-  #guarded(step: () => void): void {
+  #recordingErrors(step: () => void): void {
     if (this.#error !== undefined) return
     try {
       step()
@@ -89,25 +91,25 @@ export class BuildListParser {
 
   #openElement(name: string): void {
     this.#lastTagPosition = this.#parser.position
-    this.#open.push({ name, text: '', children: [], elementsBefore: this.#elements })
-    this.#elements += 1
-    if (this.#elements > ELEMENTS_MAX) throw new Error('It has too many unknown elements')
+    this.#openElements.push({ name, text: '', children: [], elementsBefore: this.#elementCount })
+    this.#elementCount += 1
+    if (this.#elementCount > ELEMENTS_MAX) throw new Error('It has too many unknown elements')
   }
 
   #addText(text: string): void {
-    const element = this.#open.at(-1) ?? this.#document
+    const element = this.#openElements.at(-1) ?? this.#document
     if (ILLEGAL.test(text)) throw new Error('It contains a character that XML does not allow')
     element.text += text.trim()
     if (element.text.length > VALUE_LENGTH_MAX) throw new Error('A value is too long')
   }
 
   #closeElement(): void {
-    const element = this.#open.pop()
+    const element = this.#openElements.pop()
     if (element?.name === 'snapshotVersion') {
-      this.#elements = element.elementsBefore
+      this.#elementCount = element.elementsBefore
       for (const file of parseSnapshotVersion(element)) this.#keep(file)
     } else if (element !== undefined) {
-      this.#open.at(-1)?.children.push(element)
+      this.#openElements.at(-1)?.children.push(element)
     }
   }
 

@@ -3,38 +3,40 @@ import { endingOf, type FileKind } from '../coordinates.ts'
 import type { FileFact } from '../file-fact.ts'
 
 /**
- * Classifier and extension of an artifact's files. A name such as `app-1.0-disk.img.gz` can be
- * split in several ways, and clients ask for a file in the way its publisher meant. If the
- * publisher has not named them for a file, those of the latest file with the same ending count, and
- * otherwise those of the layout.
+ * Determines the classifier and extension of an artifact's files. A name such as
+ * `app-1.0-disk.img.gz` can be split in several ways, and clients use the split that the publisher
+ * intended. In order of precedence, the kind comes from:
+ * 1. the publisher's declaration for the file,
+ * 2. the latest declaration for a file with the same ending,
+ * 3. the file name.
  */
 export class FileKinds {
-  readonly #said = new Map<string, FileKind>()
+  readonly #statedByEnding = new Map<string, FileKind>()
 
   constructor(files: readonly FileFact[]) {
     for (const { kind } of statedKinds(files))
-      if (kind !== undefined) this.#said.set(endingOf(kind), kind)
+      if (kind !== undefined) this.#statedByEnding.set(endingOf(kind), kind)
   }
 
   of({ kind, classifier, extension }: FileFact): FileKind {
-    const read = { classifier, extension }
-    return kind ?? this.#said.get(endingOf(read)) ?? read
+    const parsed = { classifier, extension }
+    return kind ?? this.#statedByEnding.get(endingOf(parsed)) ?? parsed
   }
 }
 
-/** Returns, for each ending, the latest file whose publisher has named its kind. */
+/** Returns, for each file name ending, the latest file whose publisher declared its kind. */
 export function statedKinds(files: readonly FileFact[]): readonly FileFact[] {
   const withKind = files.filter(({ kind }) => kind !== undefined).sort(compareAge)
   return [...new Map(withKind.map((file) => [endingOf(file), file])).values()]
 }
 
-/** Tells whether other files decide the kind of this file. A signature adds no ambiguity. */
+/** Reports whether the file may take its kind from other files. A `.asc` suffix is unambiguous. */
 export function mayInheritKind({ kind, classifier, extension }: FileFact): boolean {
-  const signed = extension.replace(/\.asc$/, '')
-  return kind === undefined && isAmbiguous({ classifier, extension: signed })
+  const signedExtension = extension.replace(/\.asc$/, '')
+  return kind === undefined && isAmbiguous({ classifier, extension: signedExtension })
 }
 
-/** Whether the name of such a file can be split in other ways. */
+/** Reports whether a file name of this kind has more than one classifier and extension split. */
 export function isAmbiguous({ classifier, extension }: FileKind): boolean {
   return classifier !== undefined && `${classifier}${extension}`.includes('.')
 }

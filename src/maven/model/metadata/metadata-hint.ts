@@ -3,13 +3,13 @@ import type { PluginPrefix } from '../file-fact.ts'
 import { childrenOf, parseXml, textOf, textsOf, type XmlElement, type XmlRefusal } from '../xml.ts'
 import type { Metadata, SnapshotBuild, SnapshotVersion } from './metadata.ts'
 
-/** Reads a `maven-metadata.xml` from outside: a client's upload, or another repository's. */
+/** Parses an untrusted `maven-metadata.xml`, from a client's upload or another repository. */
 export function parseMetadataHint(bytes: Uint8Array): Result<MetadataHint, XmlRefusal> {
   const document = parseXml(bytes, { root: 'metadata', bytesMax: METADATA_BYTES_MAX })
   return document.ok ? ok(metadataIn(document.value)) : document
 }
 
-/** Reads the root element of a `maven-metadata.xml`. */
+/** Extracts the metadata from the root element of a `maven-metadata.xml`. */
 export function metadataIn(metadata: XmlElement): MetadataHint {
   const [versioning] = childrenOf(metadata, 'versioning')
   const [versions] = childrenOf(versioning, 'versions')
@@ -26,12 +26,12 @@ export function metadataIn(metadata: XmlElement): MetadataHint {
 }
 
 /**
- * The content of the file, checked only for its form. A client's claims count only where the
+ * Metadata that is checked only for syntax. A client's statements are trusted only where the stored
  * records confirm them.
  */
 export type MetadataHint = Metadata
 
-/** Metadata with 10,000 versions are a third of this. */
+/** Size limit. Metadata with 10,000 versions takes a third of it. */
 export const METADATA_BYTES_MAX = 1_024 * 1_024
 
 function pick<Name extends string>(
@@ -55,7 +55,9 @@ function itemsOf(
   return childrenOf(items, item)
 }
 
-/** A build without timestamp is a local repository's; it says nothing here. */
+/**
+ * Parses `<snapshot>`. Ignores a build without a timestamp, which comes from a local repository.
+ */
 function parseSnapshot(versioning: XmlElement | undefined): { readonly snapshot?: SnapshotBuild } {
   const [snapshot] = childrenOf(versioning, 'snapshot')
   const timestamp = textOf(snapshot, 'timestamp')
@@ -64,7 +66,7 @@ function parseSnapshot(versioning: XmlElement | undefined): { readonly snapshot?
   return { snapshot: { timestamp, buildNumber: Number(buildNumber) } }
 }
 
-/** An entry without extension is the jar's. */
+/** Parses a `<snapshotVersion>` into zero or one entries. The extension defaults to `jar`. */
 export function parseSnapshotVersion(element: XmlElement): SnapshotVersion[] {
   const {
     extension = 'jar',

@@ -2,11 +2,11 @@ import { Builder } from 'xml2js'
 import { utf8 } from '../../../base/bytes.ts'
 import type { Metadata } from './metadata.ts'
 
-/** The bytes of a `maven-metadata.xml`. Equal metadata give equal bytes. */
+/** Renders a `maven-metadata.xml`. Equal metadata always gives equal bytes. */
 export function renderMetadata(metadata: Metadata): Uint8Array {
   const { groupId, artifactId, version, plugins } = metadata
-  const root = present({
-    // The version of the model that brought `snapshotVersions`; Maven writes it for them only.
+  const root = definedFields({
+    // Model 1.1.0 introduced `snapshotVersions`, and Maven writes the attribute only with them.
     $: metadata.snapshotVersions.length > 0 ? { modelVersion: '1.1.0' } : undefined,
     groupId,
     artifactId,
@@ -15,16 +15,20 @@ export function renderMetadata(metadata: Metadata): Uint8Array {
     plugins: plugins.length > 0 ? { plugin: plugins.map(pluginOf) } : undefined,
   })
   const document = builder.buildObject({ metadata: root })
-  return utf8(`${document.replace(VERSIONS, (list) => list.replaceAll(BETWEEN, TAGS_BETWEEN))}\n`)
+  const xml = document.replace(VERSIONS, (list) =>
+    list.replaceAll(VERSION_SEPARATOR, SEPARATOR_TAGS),
+  )
+  return utf8(`${xml}\n`)
 }
 
 /**
- * xml2js is the project's required library for writing XML. Its builder takes some microseconds for
- * each element, and thousands of versions would delay every request. So it gets them as one text to
- * check and escape, separated by a character that no path, and so no version, contains.
+ * Separator for the version list. xml2js, the project's required XML writer, takes microseconds per
+ * element, so thousands of versions would delay every request. The versions are therefore checked
+ * and escaped as one string, and the separators are then replaced with tags. No path, and hence no
+ * version, contains a tab.
  */
-const BETWEEN = '\t'
-const TAGS_BETWEEN = '</version>\n      <version>'
+const VERSION_SEPARATOR = '\t'
+const SEPARATOR_TAGS = '</version>\n      <version>'
 const VERSIONS = /<versions>[^<]*<version>[^<]*/
 
 const builder = new Builder({
@@ -34,17 +38,17 @@ const builder = new Builder({
 
 function versioningOf(metadata: Metadata): object | undefined {
   const { latest, release, lastUpdated, versions, snapshot, snapshotVersions } = metadata
-  const versioning = present({
+  const versioning = definedFields({
     latest,
     release,
     snapshot: snapshot && { timestamp: snapshot.timestamp, buildNumber: snapshot.buildNumber },
-    versions: versions.length > 0 ? { version: versions.join(BETWEEN) } : undefined,
+    versions: versions.length > 0 ? { version: versions.join(VERSION_SEPARATOR) } : undefined,
     lastUpdated,
     snapshotVersions:
       snapshotVersions.length > 0
         ? {
             snapshotVersion: snapshotVersions.map(({ classifier, extension, value, updated }) =>
-              present({ classifier, extension, value, updated: updated || undefined }),
+              definedFields({ classifier, extension, value, updated: updated || undefined }),
             ),
           }
         : undefined,
@@ -53,10 +57,10 @@ function versioningOf(metadata: Metadata): object | undefined {
 }
 
 function pluginOf({ name, prefix, artifactId }: Metadata['plugins'][number]): object {
-  return present({ name, prefix, artifactId })
+  return definedFields({ name, prefix, artifactId })
 }
 
-/** Without what is undefined; the order of the keys is the order of the elements. */
-function present(fields: { readonly [name: string]: unknown }): object {
+/** Drops the undefined fields. The key order, which becomes the element order, is preserved. */
+function definedFields(fields: { readonly [name: string]: unknown }): object {
   return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined))
 }

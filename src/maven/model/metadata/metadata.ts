@@ -1,8 +1,10 @@
 /**
- * The content of every `maven-metadata.xml`, as pure functions of the files' records; `snapshot.ts`
- * has those of a `-SNAPSHOT` directory. No client's file is ever kept, so concurrent deploys cannot
- * lose a version. Laws: equal records give equal metadata, in whatever order they come;
- * `mergeMetadata` is commutative, associative and, for metadata made here, idempotent.
+ * Derives the content of `maven-metadata.xml` from file records, with pure functions.
+ * `snapshot-builds.ts` does the same for `-SNAPSHOT` directories. Uploaded metadata is never
+ * stored, so concurrent deploys cannot lose a version.
+ *
+ * Invariants: equal records give equal metadata, in any order. `mergeMetadata` is commutative,
+ * associative and, for metadata derived here, idempotent.
  */
 import { compareText } from '../../../base/text.ts'
 import type { FileKind } from '../coordinates.ts'
@@ -16,35 +18,35 @@ import {
 import { isSnapshot, sortVersions } from '../version.ts'
 import { statedKinds } from './file-kind.ts'
 
-/** What the list of an artifact's versions needs to know of one version. */
+/** The facts about one version that an artifact's version list is built from. */
 export type VersionSummary = {
   readonly version: string
   readonly isListed: boolean
-  /** It has a readable file, and is not reserved. */
+  /** Whether the version has a readable file and is not reserved. */
   readonly isStored: boolean
-  /** A client's metadata has named it since its first file came. */
+  /** Whether a client's metadata upload has named the version since its first file arrived. */
   readonly isNamed: boolean
   readonly updatedMs: number
-  /** As `statedKinds`, if there are any. */
+  /** The result of `statedKinds` for the version's files. Undefined instead of empty. */
   readonly statedKinds: readonly FileFact[] | undefined
 }
 
 /** Summarizes a version from its own files and marks. */
 export function summarizeVersion(version: string, { files, marks }: ArtifactFacts): VersionSummary {
-  const own = marks.filter((mark) => mark.version === version)
-  const mark = own.find(({ isReservation }) => !isReservation)
+  const ownMarks = marks.filter((mark) => mark.version === version)
+  const mark = ownMarks.find(({ isReservation }) => !isReservation)
   const stated = statedKinds(files)
   return {
     version,
-    isListed: listedVersions(files, own).length > 0,
-    isStored: listableFiles(files, own).length > 0,
+    isListed: listedVersions(files, ownMarks).length > 0,
+    isStored: listableFiles(files, ownMarks).length > 0,
     isNamed: isNamed(files, mark),
-    updatedMs: newestTimeMs([...files.filter(({ quarantined }) => !quarantined), ...own]),
+    updatedMs: newestTimeMs([...files.filter(({ quarantined }) => !quarantined), ...ownMarks]),
     statedKinds: stated.length > 0 ? stated : undefined,
   }
 }
 
-/** Metadata of an artifact's directory; undefined when no version is listed. */
+/** Returns the metadata of an artifact directory, or undefined if no version is listed. */
 export function artifactMetadata(
   { groupId, artifactId }: { readonly groupId: string; readonly artifactId: string },
   summaries: Iterable<VersionSummary>,
@@ -64,7 +66,7 @@ export function artifactMetadata(
   }
 }
 
-/** Metadata with every version that has a readable file, such as a report without a POM. */
+/** Returns metadata that lists every version with a readable file, even a report without a POM. */
 export function storedMetadata(facts: readonly FileFact[]): Metadata {
   return metadataOfVersions(listableFiles(facts, []).map(({ baseVersion }) => baseVersion))
 }
@@ -74,10 +76,11 @@ export function metadataOfVersions(versions: readonly string[]): Metadata {
 }
 
 /**
- * The versions to list, ascending. A version is listed when it is complete, which means that it has
- * its POM and, unless that has packaging `pom`, a main file; or when a client named it and it has
- * any file. A release that no client has named is not complete while one of its files is
- * quarantined: the next deploy would name it, and be refused. A reserved version is not listed.
+ * Returns the versions to list, in ascending order. A version is listed if it is complete (see
+ * `isComplete`), or if it has any file and a client's metadata has named it.
+ *
+ * A release with a quarantined file does not count as complete: the next deploy would name it in
+ * its metadata, and be rejected. A reserved version is never listed.
  */
 export function listedVersions(
   facts: readonly FileFact[],
@@ -101,8 +104,8 @@ function listableFiles(facts: readonly FileFact[], marks: readonly VersionMark[]
 }
 
 /**
- * Metadata of a group's directory: the plugins by whose prefix Maven finds them; undefined when it
- * has none.
+ * Returns the metadata of a group directory, which maps Maven plugin prefixes to plugins. Returns
+ * undefined if the group has no plugins.
  */
 export function groupMetadata(plugins: readonly PluginPrefix[]): Metadata | undefined {
   if (plugins.length === 0) return undefined
@@ -110,18 +113,17 @@ export function groupMetadata(plugins: readonly PluginPrefix[]): Metadata | unde
 }
 
 /**
- * One metadata out of several of the same path: of the members of a group repository, or of a
- * directory read as a group and as an artifact; `SnapshotBuilds` joins those of a `-SNAPSHOT`
- * directory. Every version of every member is there; `latest` and `release` are the highest that
- * any names.
+ * Merges metadata of the same path: from the members of a group repository, or from a directory
+ * that is both a group and an artifact. The result has the versions of all members, and the highest
+ * `latest` and `release`. `-SNAPSHOT` directories are merged by `SnapshotBuilds` instead.
  */
 export function mergeMetadata(members: readonly Metadata[]): Metadata | undefined {
   if (members.length === 0) return undefined
   const versions = sortVersions(members.flatMap((member) => member.versions))
   const named = members.flatMap(({ latest, release }) => [latest, release]).filter(isDefined)
   return {
-    ...least(members, 'groupId'),
-    ...least(members, 'artifactId'),
+    ...smallestField(members, 'groupId'),
+    ...smallestField(members, 'artifactId'),
     ...highestOf(sortVersions([...versions, ...named])),
     versions,
     snapshotVersions: [],
@@ -130,23 +132,23 @@ export function mergeMetadata(members: readonly Metadata[]): Metadata | undefine
   }
 }
 
-/** An artifact's metadata without some versions; the same object when it lists none of them. */
+/** Removes versions from an artifact's metadata. Returns the same object if no version matches. */
 export function withoutVersions(
   metadata: Metadata,
-  isLeftOut: (version: string) => boolean,
+  isExcluded: (version: string) => boolean,
 ): Metadata {
   const { latest, release, ...rest } = metadata
   const named = [...metadata.versions, latest, release].filter(isDefined)
-  if (!named.some(isLeftOut)) return metadata
-  const versions = metadata.versions.filter((version) => !isLeftOut(version))
+  if (!named.some(isExcluded)) return metadata
+  const versions = metadata.versions.filter((version) => !isExcluded(version))
   return { ...rest, ...highestOf(sortVersions(versions)), versions }
 }
 
-/** The content of a `maven-metadata.xml`, of any level. */
+/** The content of a `maven-metadata.xml` at group, artifact or version level. */
 export type Metadata = {
   readonly groupId?: string
   readonly artifactId?: string
-  /** The version that a `-SNAPSHOT` directory is for. */
+  /** The base version, in the metadata of a `-SNAPSHOT` directory. */
   readonly version?: string
   readonly latest?: string
   readonly release?: string
@@ -165,13 +167,13 @@ export type SnapshotBuild = {
 }
 
 export type SnapshotVersion = FileKind & {
-  /** The version in the file's name. */
+  /** The version in the file name. */
   readonly value: string
-  /** `yyyyMMddHHmmss`, UTC; empty when not known. */
+  /** `yyyyMMddHHmmss`, UTC. Empty if unknown. */
   readonly updated: string
 }
 
-/** Whether the files are a POM and, unless that has packaging `pom`, a main file. */
+/** Reports whether the files include a POM and, unless its packaging is `pom`, a main file. */
 export function isComplete(files: readonly FileFact[]): boolean {
   const poms = files.filter((file) => file.classifier === undefined && file.extension === 'pom')
   return (
@@ -184,8 +186,8 @@ export function marksByVersion(marks: readonly VersionMark[]): ReadonlyMap<strin
 }
 
 /**
- * Whether a client has named the version since the oldest of these files came, so its deploy was
- * complete.
+ * Reports whether a client's metadata named the version after the oldest of these files arrived,
+ * which means that the deploy finished.
  */
 export function isNamed(
   files: readonly Pick<FileFact, 'timeMs'>[],
@@ -200,7 +202,7 @@ function highestOf(ascending: readonly string[]): { latest?: string; release?: s
   return { ...(latest && { latest }), ...(release && { release }) }
 }
 
-/** One for each prefix, since Maven takes the first that it finds. */
+/** Keeps one plugin per prefix, since Maven uses the first match. */
 function uniquePlugins(plugins: readonly PluginPrefix[]): readonly PluginPrefix[] {
   return [...Map.groupBy(plugins, ({ prefix }) => prefix).values()]
     .map((candidates) => greatest(candidates, comparePlugins))
@@ -216,7 +218,7 @@ function comparePlugins(a: PluginPrefix, b: PluginPrefix): number {
   )
 }
 
-function least<Name extends 'groupId' | 'artifactId'>(
+function smallestField<Name extends 'groupId' | 'artifactId'>(
   members: readonly Metadata[],
   name: Name,
 ): { readonly [name in Name]?: string } {
@@ -244,7 +246,7 @@ export function formatTime(timeMs: number): string {
   return new Date(timeMs).toISOString().replace(/[-:T]/g, '').slice(0, 14)
 }
 
-/** Milliseconds of a `yyyyMMddHHmmss`; undefined for anything else. */
+/** Converts `yyyyMMddHHmmss` to epoch milliseconds. Returns undefined for any other format. */
 export function parseTime(time = ''): number | undefined {
   const parts = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)$/.exec(time)
   if (parts === null) return undefined

@@ -1,37 +1,42 @@
 /**
- * Reduces the facts of a `-SNAPSHOT` version with thousands of builds to the few builds that decide
- * its metadata, its entry in the list of versions and its next deploy. Law: these results are the
- * same for the reduced facts as for all, also after files of recent builds are added to both.
+ * Reduces the facts of a `-SNAPSHOT` version with thousands of builds to the few builds that
+ * determine its metadata, its entry in the version list and its next deploy.
+ *
+ * Invariant: the reduced facts give the same results as the full facts, even after files of recent
+ * builds are added to both.
  */
 import { endingOf } from '../coordinates.ts'
 import type { ArtifactFacts, FileFact } from '../file-fact.ts'
 import { statedKinds } from './file-kind.ts'
 import { type Build, buildsOf, LITERAL_UPLOADS_MAX, SnapshotBuilds } from './snapshot-builds.ts'
 
-/** Builds with a timestamp up to `omittedUpTo` may be missing. All later builds are included. */
+/**
+ * Reduced facts. Builds up to the timestamp `omittedUpTo` may be missing, but no later build is.
+ */
 export type RecentFacts = ArtifactFacts & { readonly omittedUpTo?: string | undefined }
 
-/** Deploys that run concurrently may still add files to this many builds before the newest. */
+/** Number of builds before the newest to which concurrent deploys may still add files. */
 const OPEN_BUILDS = 8
 
-/** Omits the old builds that decide nothing. `facts` are those of `baseVersion` alone. */
+/** Omits the old builds that affect no result. `facts` must cover only `baseVersion`. */
 export function withoutOldBuilds(facts: RecentFacts, baseVersion: string): RecentFacts {
   const { builds, offered, newest } = new SnapshotBuilds(facts, {
     groupId: '',
     artifactId: '',
     baseVersion,
   }).order
-  const limit = builds.filter(({ since }) => since < (newest?.since ?? '')).at(-OPEN_BUILDS)?.since
+  const beforeNewest = builds.filter(({ since }) => since < (newest?.since ?? ''))
+  const limit = beforeNewest.at(-OPEN_BUILDS)?.since
   if (limit === undefined || limit <= (facts.omittedUpTo ?? '')) return facts
   const isOld = ({ timestamp }: Build) => timestamp <= limit
   const old = builds.filter(isOld)
   const omitted = new Set(old.map(({ version }) => version))
-  const deciding = [
-    ...decidingFiles(old.flatMap(({ files }) => files)),
+  const relevant = [
+    ...relevantFiles(old.flatMap(({ files }) => files)),
     ...lastOfEachEnding(offered.filter(isOld).flatMap(({ files }) => files)),
     ...facts.files.filter(({ quarantined }) => quarantined),
   ]
-  for (const { fileVersion } of deciding) omitted.delete(fileVersion)
+  for (const { fileVersion } of relevant) omitted.delete(fileVersion)
   return {
     files: facts.files.filter(({ fileVersion }) => !omitted.has(fileVersion)),
     marks: facts.marks.filter(({ version }) => !omitted.has(version)),
@@ -39,21 +44,23 @@ export function withoutOldBuilds(facts: RecentFacts, baseVersion: string): Recen
   }
 }
 
-/** Tells whether `build`, the version in the names of its files, follows all omitted builds. */
+/** Reports whether `build`, a version as in file names, is newer than all omitted builds. */
 export function isRecentBuild({ files, omittedUpTo }: RecentFacts, build: string): boolean {
   if (omittedUpTo === undefined) return true
-  const own = buildsOf(files.filter(({ fileVersion }) => fileVersion === build))
-  return isNamedAfter(build, omittedUpTo) && own.every(({ since }) => since > omittedUpTo)
+  const matching = buildsOf(files.filter(({ fileVersion }) => fileVersion === build))
+  return isNamedAfter(build, omittedUpTo) && matching.every(({ since }) => since > omittedUpTo)
 }
 
-/** Tells whether `build` has a later timestamp in its name, or none. */
+/** Reports whether the timestamp in `build` is later than `timestamp`. True if it has none. */
 export function isNamedAfter(build: string, timestamp: string): boolean {
-  const own = /(\d{8}\.\d{6})-\d+$/.exec(build)?.[1]
-  return own === undefined || own > timestamp
+  const buildTimestamp = /(\d{8}\.\d{6})-\d+$/.exec(build)?.[1]
+  return buildTimestamp === undefined || buildTimestamp > timestamp
 }
 
-/** `files` are in the order of their builds. */
-function decidingFiles(files: readonly FileFact[]): readonly FileFact[] {
+/**
+ * Returns the files of old builds that can still affect a result. `files` must be in build order.
+ */
+function relevantFiles(files: readonly FileFact[]): readonly FileFact[] {
   const byTime = files.toSorted((a, b) => a.timeMs - b.timeMs)
   const byNumber = files.toSorted((a, b) => buildNumberOf(a) - buildNumberOf(b))
   const literalUploads = files.filter(({ assigned }) => assigned)

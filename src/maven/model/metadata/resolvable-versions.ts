@@ -5,28 +5,31 @@ import { sortVersions } from '../version.ts'
 export type VersionFile = Pick<FileFact, 'baseVersion' | 'classifier' | 'extension' | 'packaging'>
 
 /**
- * The versions to list, ascending, of an artifact of which only these files can be had. `published`
- * are the versions that builds were shown when they could still get everything.
+ * Returns the versions to list, in ascending order, when only `files` are available. `published`
+ * holds the versions that were listed while builds could still fetch every file.
  *
- * Builds read only the POM of a version that loses a conflict. Such a version is listed if it was
- * published and a usable one is higher, or none is: a range that loses needs a match as well.
+ * Builds read only the POM of a version that loses a dependency conflict. A version with only a POM
+ * is therefore listed if it was published, and if a higher version is usable or no version is: a
+ * version range must have a match even if it loses.
  */
 export function resolvableVersions(
   files: readonly VersionFile[],
   published: readonly string[],
 ): readonly string[] {
-  const isPublished = new Set(published)
-  const hasPom = versionsWith(files, isPom)
-  const hasMain = versionsWith(files, (file) => isMainFile(file) || file.packaging === 'pom')
-  const hasVariant = versionsWith(files, isVariant)
+  const publishedVersions = new Set(published)
+  const withPom = versionsWith(files, isPom)
+  const withMainFile = versionsWith(files, (file) => isMainFile(file) || file.packaging === 'pom')
+  const withVariant = versionsWith(files, isVariant)
   const known = sortVersions([...new Set(files.map(({ baseVersion }) => baseVersion))])
-  const isUsable = (version: string) =>
-    isPublished.has(version)
-      ? hasMain.has(version) || hasVariant.has(version)
-      : hasPom.has(version) && (hasMain.size > 0 ? hasMain : hasVariant).has(version)
+  const withRequiredFile = withMainFile.size > 0 ? withMainFile : withVariant
+  const isUsable = (version: string) => {
+    if (publishedVersions.has(version)) return withMainFile.has(version) || withVariant.has(version)
+    return withPom.has(version) && withRequiredFile.has(version)
+  }
   const highest = known.findLastIndex(isUsable)
-  return (highest < 0 ? known : known.slice(0, highest + 1)).filter(
-    (version) => isUsable(version) || (isPublished.has(version) && hasPom.has(version)),
+  const candidates = highest < 0 ? known : known.slice(0, highest + 1)
+  return candidates.filter(
+    (version) => isUsable(version) || (publishedVersions.has(version) && withPom.has(version)),
   )
 }
 
@@ -34,7 +37,7 @@ export function isPom({ classifier, extension }: VersionFile): boolean {
   return extension === 'pom' && classifier === undefined
 }
 
-/** A file that builds depend on instead of the main one, such as `-linux-x86_64.jar`. */
+/** Reports whether builds can use the file instead of the main file, like `-linux-x86_64.jar`. */
 function isVariant({ classifier, extension }: VersionFile): boolean {
   if (classifier === undefined || /^(?:sources|javadoc)$/.test(classifier)) return false
   return isMainFile({ extension })

@@ -1,14 +1,14 @@
 /**
- * The builds of a `-SNAPSHOT` version, derived from the files' records: the newest, its files, and
- * the name of the next one.
+ * Derives the builds of a `-SNAPSHOT` version from file records: the newest build, its files, and
+ * the name of the next build.
  *
- * A client names a build and deploys it as a whole. A file with a literal name such as
- * `app-1.0-SNAPSHOT.jar` gets a build of its own from the server; that build inherits all other
- * files from earlier ones, as if the file was replaced in a directory.
+ * Usually a client names a build and deploys all its files. A file with a literal name such as
+ * `app-1.0-SNAPSHOT.jar` instead gets its own server-assigned build. That build inherits all other
+ * files from earlier builds, as if the file were replaced in a directory.
  *
- * Builds are ordered by their timestamps. A timestamp in the future, from a client whose clock is
- * ahead, counts as the time of arrival. Build numbers cannot order them: they start again with each
- * client that may not read the metadata.
+ * Builds are ordered by timestamp. A future timestamp, from a client whose clock is ahead, is
+ * replaced by the arrival time. Build numbers cannot define the order, because they restart for
+ * each client that may not read the metadata.
  */
 
 import { compareText } from '../../../base/text.ts'
@@ -27,21 +27,21 @@ import {
   type SnapshotVersion,
 } from './metadata.ts'
 
-/**
- * The builds of one `-SNAPSHOT` version in one state of the records; quarantined files are ignored.
- */
+/** An immutable view of the builds of one `-SNAPSHOT` version. It ignores quarantined files. */
 export class SnapshotBuilds {
   readonly #directory: SnapshotDirectory
-  /** The oldest first. */
+  /** All builds, oldest first. */
   readonly #builds: readonly Build[]
-  /** Complete builds. Others are still being uploaded, or were interrupted. */
-  readonly #offered: readonly Build[]
-  /** The newest file of each kind, from an incomplete build only if no complete one has it. */
-  readonly #current: ReadonlyMap<string, CurrentFile>
-  /** The newest that has a POM and a main file, or that a client has named. */
+  /** Finished builds. The others are still being uploaded, or were interrupted. */
+  readonly #finished: readonly Build[]
+  /**
+   * The newest file of each kind. It is from an unfinished build only if no finished build has it.
+   */
+  readonly #currentFiles: ReadonlyMap<string, CurrentFile>
+  /** The newest build that has a POM and a main file, or that a client's metadata has named. */
   readonly #newest: Build | undefined
   /** Files stored under their literal names. */
-  readonly #literal: readonly FileFact[]
+  readonly #literalFiles: readonly FileFact[]
   readonly #kinds: FileKinds
   #metadata: Metadata | undefined
 
@@ -51,76 +51,83 @@ export class SnapshotBuilds {
     const markOf = marksByVersion(marks)
     this.#directory = directory
     this.#kinds = new FileKinds(files)
-    this.#literal = readable.filter(({ snapshot }) => snapshot?.kind === 'literal')
+    this.#literalFiles = readable.filter(({ snapshot }) => snapshot?.kind === 'literal')
     this.#builds = buildsOf(readable)
-    this.#offered = this.#builds.filter(
+    this.#finished = this.#builds.filter(
       (build) => build.isOfServer || isFinished(build.files, markOf.get(build.version)),
     )
-    const whole = new Map<string, CurrentFile>()
+    const finishedFiles = new Map<string, CurrentFile>()
     let newest: Build | undefined
-    for (const build of this.#offered) {
-      for (const fact of build.files) whole.set(endingOf(fact), { fact, build })
-      const hasAll = !build.isOfServer || isComplete([...whole.values()].map(({ fact }) => fact))
-      if (hasAll) newest = build
+    for (const build of this.#finished) {
+      for (const fact of build.files) finishedFiles.set(endingOf(fact), { fact, build })
+      const hasRequiredFiles =
+        !build.isOfServer || isComplete([...finishedFiles.values()].map(({ fact }) => fact))
+      if (hasRequiredFiles) newest = build
     }
     this.#newest = newest ?? this.#builds.at(-1)
-    this.#current = new Map([...currentOf(this.#builds), ...whole])
+    this.#currentFiles = new Map([...newestFilesByEnding(this.#builds), ...finishedFiles])
   }
 
   /**
-   * Metadata of the directory; undefined when it has no timestamped file. Gradle takes all files
-   * from the build that it names as the newest, Maven takes each from the newest that has it.
+   * The directory's metadata, or undefined if it has no timestamped file. Gradle takes all files
+   * from the build named as the newest, while Maven takes each file from the newest build that has
+   * it.
    */
   get metadata(): Metadata | undefined {
-    this.#metadata ??= this.#newest && this.#describe(this.#newest)
+    this.#metadata ??= this.#newest && this.#deriveMetadata(this.#newest)
     return this.#metadata
   }
 
-  /** All builds and the complete builds, the oldest first, and the build that the metadata names. */
+  /** All builds and the finished builds, oldest first, and the build that the metadata names. */
   get order(): { builds: readonly Build[]; offered: readonly Build[]; newest: Build | undefined } {
-    return { builds: this.#builds, offered: this.#offered, newest: this.#newest }
+    return { builds: this.#builds, offered: this.#finished, newest: this.#newest }
   }
 
   /**
-   * The file that a literal name refers to: the one in the metadata, or one stored under that very
-   * name if its record is newer.
+   * Returns the file that a literal `-SNAPSHOT` name resolves to: the file in the metadata, or a
+   * newer file that is stored under the literal name.
    */
   newest(file: FileKind): FileFact | undefined {
-    const timestamped = this.#current.get(endingOf(file))?.fact
-    const literal = this.#literal.find((fact) => endingOf(fact) === endingOf(file))
+    const timestamped = this.#currentFiles.get(endingOf(file))?.fact
+    const literal = this.#literalFiles.find((fact) => endingOf(fact) === endingOf(file))
     if (literal === undefined || timestamped === undefined) return literal ?? timestamped
     return literal.timeMs > timestamped.timeMs ? literal : timestamped
   }
 
   /**
-   * The file that a server-made build inherits from earlier ones. `version` is the version in the
-   * names of the build's files.
+   * Returns the file that a server-assigned build inherits from earlier builds. `version` is the
+   * build's timestamped version.
    */
   inherited(version: string, file: FileKind): FileFact | undefined {
     return this.inheritedBy(version).find((fact) => endingOf(fact) === endingOf(file))
   }
 
-  /** Returns the files that a server-made build stands for, its own included. */
+  /** Returns all files of a server-assigned build, both its own and the inherited files. */
   inheritedBy(version: string): readonly FileFact[] {
-    const at = this.#offered.findIndex((build) => build.isOfServer && build.version === version)
-    return Array.from(currentOf(this.#offered.slice(0, at + 1)).values(), ({ fact }) => fact)
+    const at = this.#finished.findIndex((build) => build.isOfServer && build.version === version)
+    const files = newestFilesByEnding(this.#finished.slice(0, at + 1))
+    return Array.from(files.values(), ({ fact }) => fact)
   }
 
   /**
-   * The files of builds older than the newest `count` publications, except those that the metadata
-   * names or that newer builds inherit.
+   * Returns the files of builds older than the newest `count` publications. Excludes files that the
+   * metadata names or that newer builds inherit.
    */
   surplus(count: number): readonly FileFact[] {
-    const kept = publicationsOf(this.#offered).at(-count) ?? []
+    const kept = publicationsOf(this.#finished).at(-count) ?? []
     const [oldest] = kept
     if (oldest === undefined) return []
-    const inherited = currentOf(this.#offered.slice(0, this.#offered.indexOf(oldest) + kept.length))
-    const used = new Set([...this.#current.values(), ...inherited.values()].map(({ fact }) => fact))
+    const inherited = newestFilesByEnding(
+      this.#finished.slice(0, this.#finished.indexOf(oldest) + kept.length),
+    )
+    const used = new Set(
+      [...this.#currentFiles.values(), ...inherited.values()].map(({ fact }) => fact),
+    )
     const older = this.#builds.slice(0, this.#builds.indexOf(oldest))
     return older.flatMap(({ files }) => files).filter((fact) => !used.has(fact))
   }
 
-  #describe({ timestamp, buildNumber }: Build): Metadata {
+  #deriveMetadata({ timestamp, buildNumber }: Build): Metadata {
     const { groupId, artifactId, baseVersion } = this.#directory
     return {
       groupId,
@@ -128,7 +135,7 @@ export class SnapshotBuilds {
       version: baseVersion,
       versions: [],
       snapshot: { timestamp, buildNumber },
-      snapshotVersions: [...this.#current.values()]
+      snapshotVersions: [...this.#currentFiles.values()]
         .map(({ fact, build }) => ({
           ...this.#kinds.of(fact),
           value: fact.fileVersion,
@@ -141,10 +148,10 @@ export class SnapshotBuilds {
   }
 }
 
-/** The most uploads that `literalUploads` returns. Each may need a checksum to be computed. */
+/** Limit on the results of `literalUploads`. Each upload may need a checksum computation. */
 export const LITERAL_UPLOADS_MAX = 8
 
-/** The latest uploads of a file under its literal name, the newest first; quarantined ones too. */
+/** Returns a file's latest uploads under its literal name, newest first, even if quarantined. */
 export function literalUploads(
   facts: readonly FileFact[],
   { baseVersion, coordinates: file }: ArtifactPath,
@@ -158,8 +165,8 @@ export function literalUploads(
 }
 
 /**
- * The build for a file that is uploaded under its literal name: newer than all others of the
- * version, whose `files` these are, even if their clocks were ahead.
+ * Assigns the build for a file uploaded under its literal name. It is newer than every build in
+ * `files`, even if a client's clock was ahead.
  */
 export function nextSnapshotBuild(files: readonly FileFact[], nowMs: number): SnapshotBuild {
   const builds = buildsOf(files)
@@ -172,7 +179,7 @@ export function nextSnapshotBuild(files: readonly FileFact[], nowMs: number): Sn
   }
 }
 
-/** The version in the names of a build's files: `1.0-SNAPSHOT` → `1.0-20240102.030405-6`. */
+/** Returns the version in a build's file names: `1.0-SNAPSHOT` → `1.0-20240102.030405-6`. */
 export function timestampedVersion(
   baseVersion: string,
   { timestamp, buildNumber }: SnapshotBuild,
@@ -181,8 +188,8 @@ export function timestampedVersion(
 }
 
 /**
- * Whether the build with these readable files is finished: it is complete, or a client has named
- * it.
+ * Reports whether a build is finished: its readable files are complete, or a client's metadata has
+ * named it.
  */
 export function isFinished(files: readonly FileFact[], mark: VersionMark | undefined): boolean {
   return isComplete(files) || isNamed(files, mark)
@@ -195,47 +202,50 @@ export type SnapshotDirectory = {
 }
 
 export type Build = Extract<SnapshotName, { readonly kind: 'timestamped' }> & {
-  /** The version in the names of its files. */
+  /** The timestamped version in the build's file names. */
   readonly version: string
   readonly files: readonly FileFact[]
   readonly isOfServer: boolean
-  /** The build's position in the order, as a timestamp. */
+  /**
+   * Timestamp that orders the build: its own timestamp or its arrival time, whichever is earlier.
+   */
   readonly since: string
 }
 
 type CurrentFile = { readonly fact: FileFact; readonly build: Build }
 
-/** The builds of one version's files, the oldest first. */
+/** Groups one version's files into builds, oldest first. */
 export function buildsOf(facts: readonly FileFact[]): readonly Build[] {
   return [...Map.groupBy(facts, ({ fileVersion }) => fileVersion)]
     .flatMap(([version, files]): Build[] => {
       const snapshot = files[0]?.snapshot
       if (snapshot?.kind !== 'timestamped') return []
-      const came = buildTime(Math.min(...files.map(({ timeMs }) => timeMs)))
-      const since = snapshot.timestamp < came ? snapshot.timestamp : came
+      const arrived = buildTime(Math.min(...files.map(({ timeMs }) => timeMs)))
+      const since = snapshot.timestamp < arrived ? snapshot.timestamp : arrived
       return [{ ...snapshot, version, files, isOfServer: files.some(isAssigned), since }]
     })
     .sort(compareBuilds)
 }
 
 /**
- * A client's build is one publication. sbt, Ivy and curl send literal names, and each of their
- * files is a build: their next publication begins when a kind of file comes again.
+ * Groups builds into publications. A build that a client named is one publication. sbt, Ivy and
+ * curl upload literal names, so each of their files is a build, and their next publication begins
+ * when a file kind repeats.
  */
 function publicationsOf(builds: readonly Build[]): readonly (readonly Build[])[] {
   const publications: Build[][] = []
   const endings = new Set<string>()
   for (const build of builds) {
-    const own = build.files.map(endingOf)
+    const buildEndings = build.files.map(endingOf)
     const last = publications.at(-1)
     const continues =
-      build.isOfServer && last?.[0]?.isOfServer && !own.some((it) => endings.has(it))
+      build.isOfServer && last?.[0]?.isOfServer && !buildEndings.some((it) => endings.has(it))
     if (continues) last.push(build)
     else {
       publications.push([build])
       endings.clear()
     }
-    for (const ending of own) endings.add(ending)
+    for (const ending of buildEndings) endings.add(ending)
   }
   return publications
 }
@@ -249,7 +259,7 @@ function compareBuilds(a: Build, b: Build): number {
   )
 }
 
-function currentOf(builds: readonly Build[]): ReadonlyMap<string, CurrentFile> {
+function newestFilesByEnding(builds: readonly Build[]): ReadonlyMap<string, CurrentFile> {
   return new Map(
     builds.flatMap((build) => build.files.map((fact) => [endingOf(fact), { fact, build }])),
   )
@@ -265,7 +275,7 @@ function compareFileKinds(a: SnapshotVersion, b: SnapshotVersion): number {
   )
 }
 
-/** `yyyyMMdd.HHmmss`, UTC. */
+/** Formats a time as `yyyyMMdd.HHmmss` in UTC. */
 function buildTime(timeMs: number): string {
   const time = formatTime(timeMs)
   return `${time.slice(0, 8)}.${time.slice(8)}`

@@ -1,11 +1,17 @@
 import { type Metadata, withoutVersions } from './metadata.ts'
 
-/** False for the two characters that a path can have and XML cannot. */
+/**
+ * Reports whether XML can represent the text. Only U+FFFE and U+FFFF are valid in paths but not
+ * XML.
+ */
 export function fitsXml(text: string | undefined): boolean {
   return text === undefined || !/[\uFFFE\uFFFF]/.test(text)
 }
 
-/** The metadata without what XML cannot name; undefined if that is its own subject. */
+/**
+ * Removes the entries that XML cannot represent. Returns undefined if the metadata's own
+ * coordinates cannot be represented.
+ */
 export function fittingXml(metadata: Metadata): Metadata | undefined {
   const { groupId, artifactId, version, snapshotVersions, plugins } = metadata
   if (![groupId, artifactId, version].every(fitsXml)) return undefined

@@ -1,4 +1,4 @@
-/** The part of xml2js that is used here; the package brings no types. */
+/** Types for the part of xml2js that Aether uses. The package has none. */
 declare module 'xml2js' {
   export class Builder {
     constructor(options: {

@@ -1,8 +1,11 @@
-/** Which groupId decides who may use a path. Undefined asks for a right on the whole repository. */
+/**
+ * Maps a path to the groupId whose permissions apply to it. If that groupId is undefined, access
+ * requires a permission on the whole repository.
+ */
 import type { Action, Principal, Target } from '../../../slice/index.ts'
 import type { LayoutPath } from '../../model/layout.ts'
 
-/** Whether the principal may do this to a file, by a right on its group or on its artifact. */
+/** Reports whether a permission on the file's group or artifact allows the action. */
 export function mayUseFile(
   principal: Principal,
   action: Action,
@@ -16,7 +19,10 @@ export function mayUseFile(
   return principal.may(action, { repository, groupId, artifactId })
 }
 
-/** Undefined for a file outside Maven's layout, and for metadata that can only be a group's. */
+/**
+ * Returns the file's artifact. Undefined for files outside Maven's layout, and for metadata that
+ * can only belong to a group.
+ */
 function artifactOfFile(layout: LayoutPath): Target | undefined {
   switch (layout.kind) {
     case 'artifact':
@@ -30,7 +36,10 @@ function artifactOfFile(layout: LayoutPath): Target | undefined {
   }
 }
 
-/** Metadata that can be a group's as well as an artifact's counts as the group's. */
+/**
+ * Returns the file's groupId. Metadata that may belong to a group or an artifact counts as a
+ * group's.
+ */
 export function groupIdOfFile(layout: LayoutPath): string | undefined {
   switch (layout.kind) {
     case 'artifact':
@@ -46,24 +55,24 @@ export function groupIdOfFile(layout: LayoutPath): string | undefined {
 }
 
 /**
- * The longest groupId that the directory can lie in. No directory of a group has a dot, so the
- * first one with a dot is an artifact's, or a version's if it begins with a digit. At the top it
- * is an organisation of Ivy.
+ * Returns the longest groupId that can contain the directory. Group directories have no dot, so the
+ * first name with a dot is an artifact, or a version if it begins with a digit. At the top level it
+ * is an Ivy organisation.
  */
 export function groupIdOfDirectory(directory: string): string | undefined {
   const names = directory.split('/')
-  const dotted = names.findIndex((name) => name.includes('.'))
-  if (dotted === 0) return names[0]
-  if (dotted < 0) return names.join('.') || undefined
-  const isVersion = /^\d/.test(names[dotted] ?? '')
-  return names.slice(0, isVersion ? dotted - 1 : dotted).join('.') || undefined
+  const dottedIndex = names.findIndex((name) => name.includes('.'))
+  if (dottedIndex === 0) return names[0]
+  if (dottedIndex < 0) return names.join('.') || undefined
+  const isVersion = /^\d/.test(names[dottedIndex] ?? '')
+  return names.slice(0, isVersion ? dottedIndex - 1 : dottedIndex).join('.') || undefined
 }
 
-/** The artifact whose directory this is, if it is one's. */
+/** Interprets a directory as an artifact directory, and returns its permission target. */
 export function artifactAt(artifactDirectory: string): Target {
   const slash = artifactDirectory.lastIndexOf('/')
   const parent = artifactDirectory.slice(0, Math.max(0, slash))
-  // Below a directory with a dot there is no artifact, and only the group decides.
+  // A directory with a dot contains no artifacts, so only the group applies.
   const artifactId = parent.includes('.') ? undefined : artifactDirectory.slice(slash + 1)
   return { groupId: groupIdOfDirectory(parent), artifactId }
 }

@@ -1,5 +1,6 @@
 /**
- * A block names an artifact, and its reason may say more. Neither shows if the artifact is hidden.
+ * Hides the blocks on artifacts that a principal may not see. A block names its artifact, and its
+ * reason may reveal more.
  */
 import { ok, type Result } from '../../../base/result.ts'
 import type { Principal } from '../../../slice/index.ts'
@@ -12,7 +13,7 @@ import { artifactAt, mayUseFile } from './group-id.ts'
 
 type Parts = { readonly repositories: Repositories; readonly tree: Tree }
 
-/** Whether the principal may know of a block on the artifact in `artifactDirectory`. */
+/** Reports whether the principal may see a block on the artifact in `artifactDirectory`. */
 export function maySeeBlockOn(
   parts: Parts,
   principal: Principal,
@@ -24,14 +25,14 @@ export function maySeeBlockOn(
   )
 }
 
-/** The refusal of a read in the repository `name`, as a miss if it tells of a hidden block. */
+/** Replaces a read error with "not found" if it would reveal a hidden block. */
 export async function withoutHiddenBlock(
   parts: Parts,
   principal: Principal,
   { name, layout }: { readonly name: string; readonly layout: LayoutPath },
-  why: Refusal,
+  error: Refusal,
 ): Promise<Refusal> {
-  if (why.kind !== 'blocked' || principal.may('read')) return why
+  if (error.kind !== 'blocked' || principal.may('read')) return error
   const file = layout.kind === 'checksum' ? layout.target : layout
   const mayRead = (member: Member) => mayUseFile(principal, 'read', member.name, file)
   const versions = versionsContaining(file)
@@ -40,12 +41,13 @@ export async function withoutHiddenBlock(
     if (!visible.ok) return visible.error
     if (!visible.value) return refusal('not-found', `'${name}' has no ${file.path}.`)
   }
-  return why
+  return error
 }
 
 /**
- * An artifact that was ever deployed here is visible only where it is or was stored, so deleting it
- * does not reveal its block. Any other is visible to whoever could get it.
+ * Reports whether the artifact is visible. An artifact that was ever deployed here requires read
+ * access to a repository that has or had it, so deleting it does not reveal its block. Any other
+ * artifact requires read access to any repository.
  */
 async function isVisible(
   { repositories, tree }: Parts,
@@ -55,7 +57,7 @@ async function isVisible(
   const members = [...repositories.hosted(), ...repositories.proxies()]
   if (!members.some(mayRead)) return ok(false)
   const holders: Member[] = []
-  for (const directory of spellingsOf(artifactDirectory)) {
+  for (const directory of directoryVariantsOf(artifactDirectory)) {
     for (const member of members) {
       const has = await tree.has(member.name, directory)
       if (!has.ok) return has
@@ -65,8 +67,8 @@ async function isVisible(
   return ok(holders.some(mayRead) || holders.every(({ type }) => type === 'proxy'))
 }
 
-/** Returns the artifact's directories in the layouts of Maven and Ivy. A block covers both. */
-function spellingsOf(artifactDirectory: string): ReadonlySet<string> {
-  const ofIvy = artifactDirectory.replace(/\/(?=.*\/)/g, '.')
-  return new Set([artifactDirectory, mavenDirectoryOf(artifactDirectory), ofIvy])
+/** Returns the artifact's directories in the Maven and Ivy layouts. A block covers both. */
+function directoryVariantsOf(artifactDirectory: string): ReadonlySet<string> {
+  const ivyDirectory = artifactDirectory.replace(/\/(?=.*\/)/g, '.')
+  return new Set([artifactDirectory, mavenDirectoryOf(artifactDirectory), ivyDirectory])
 }

@@ -1,4 +1,4 @@
-/** What a principal sees of the repositories. Hidden things look like things that do not exist. */
+/** Filters repositories by a principal's read permissions. Hidden content appears not to exist. */
 import { err, ok, type Result } from '../../../base/result.ts'
 import { maySomewhere, type Principal, type Target } from '../../../slice/index.ts'
 import { type LayoutPath, parseLayout } from '../../model/layout.ts'
@@ -15,8 +15,8 @@ import type { ArtifactStore } from '../../store/store.ts'
 import { artifactAt, groupIdOfDirectory, groupIdOfFile, mayUseFile } from './group-id.ts'
 
 /**
- * The repository with only the members in which the principal may read the artifact. Whether an
- * artifact is our own is still decided by all repositories, so no upstream replaces a hidden one.
+ * Returns the repository with only the members in which the principal may read the artifact.
+ * Ownership checks still use all repositories, so an upstream cannot replace a hidden artifact.
  */
 export function findReadable(
   repositories: Repositories,
@@ -24,14 +24,14 @@ export function findReadable(
   name: string,
   { groupId, artifactId }: Target,
 ): Result<Repository, Refusal> {
-  const found = findFor(repositories, principal, name)
+  const found = findUnlessChallenged(repositories, principal, name)
   if (principal.may('read', { groupId })) return found
   const isReadable = (member: Member) =>
     principal.may('read', { repository: member.name, groupId, artifactId })
   return narrow(found, isReadable) ?? err(forbidden({ action: 'read', repository: name, groupId }))
 }
 
-/** As `findReadable`, for the file at a path. */
+/** Returns the repository with only the members in which the principal may read the file. */
 export async function findReadableFor(
   { repositories, store }: { readonly repositories: Repositories; readonly store: ArtifactStore },
   principal: Principal,
@@ -42,7 +42,9 @@ export async function findReadableFor(
   return found.ok ? withoutHiddenMetadata(store, principal, found.value, layout) : found
 }
 
-/** The same without waiting, which is not enough for metadata. */
+/**
+ * Filters like `findReadableFor`, but synchronously. Metadata also needs `withoutHiddenMetadata`.
+ */
 export function findReadableForFile(
   repositories: Repositories,
   principal: Principal,
@@ -50,17 +52,18 @@ export function findReadableForFile(
   layout: LayoutPath,
 ): Result<Repository, Refusal> {
   const groupId = groupIdOfFile(layout)
-  const whole = findFor(repositories, principal, name)
+  const unfiltered = findUnlessChallenged(repositories, principal, name)
   const found = principal.may('read', { groupId })
-    ? whole
-    : narrow(whole, (member) => mayUseFile(principal, 'read', member.name, layout))
+    ? unfiltered
+    : narrow(unfiltered, (member) => mayUseFile(principal, 'read', member.name, layout))
   return found ?? err(forbidden({ action: 'read', repository: name, groupId }))
 }
 
 /**
- * `com/acme/shop/maven-metadata.xml` lists the plugins of the group `com.acme.shop`, but also the
- * versions of the artifact `com.acme:shop`. This leaves out members where the versions are hidden,
- * and the plugins for someone who may read only the artifact.
+ * Removes what the principal may not see in ambiguous metadata. `com/acme/shop/maven-metadata.xml`
+ * lists both the plugins of the group `com.acme.shop` and the versions of the artifact
+ * `com.acme:shop`. Members with hidden versions are removed, and the plugins are hidden from a
+ * principal who may read only the artifact.
  */
 export async function withoutHiddenMetadata(
   store: ArtifactStore,
@@ -87,7 +90,7 @@ export async function withoutHiddenMetadata(
   return ok({ type: 'group', name: repository.name, members, hidesPlugins })
 }
 
-/** Whether files of the artifact in `artifactDirectory` lie below `directory`. */
+/** Reports whether the artifact in `artifactDirectory` has files below `directory`. */
 export async function hasArtifactFiles(
   store: ArtifactStore,
   { name }: Member,
@@ -102,16 +105,16 @@ export async function hasArtifactFiles(
   return scanned.ok ? ok(scanned.value.entries.includes(true)) : scanned
 }
 
-/** The repository with only the members in which the principal may see the directory. */
+/** Returns the repository with only the members in which the principal may see the directory. */
 export function findBrowsable(
   repositories: Repositories,
   principal: Principal,
   name: string,
   directory: string,
 ): Result<Repository, Refusal> {
-  const found = findFor(repositories, principal, name)
+  const found = findUnlessChallenged(repositories, principal, name)
   if (principal.may('read')) return found
-  // It may be a version of an artifact. If it is none, its listing is empty.
+  // The directory may be a version of a readable artifact. If it is not, its listing is empty.
   const artifactAbove = artifactAt(parentOf(directory))
   const isVisible = (member: Member) =>
     maySeeDirectory(principal, member, directory) ||
@@ -120,7 +123,9 @@ export function findBrowsable(
   return narrow(found, isVisible) ?? err(forbidden({ action: 'read', repository: name, groupId }))
 }
 
-/** Whether the directory is of a readable group or artifact, or on the way to one. */
+/**
+ * Reports whether the directory belongs to a readable group or artifact, or is an ancestor of one.
+ */
 export function maySeeDirectory(principal: Principal, member: Member, directory: string): boolean {
   if (principal.may('read', { repository: member.name, ...artifactAt(directory) })) return true
   const target = { repository: member.name, groupId: groupIdOfDirectory(directory) }
@@ -133,7 +138,7 @@ export function maySeeFile(principal: Principal, { name }: Member, path: string)
   return mayUseFile(principal, 'read', name, parseLayout(path))
 }
 
-/** The repositories in which the principal may read anything, with only such members. */
+/** Returns the repositories in which the principal may read anything, without hidden members. */
 export function visibleRepositories(
   repositories: Repositories,
   principal: Principal,
@@ -144,28 +149,29 @@ export function visibleRepositories(
   return all.flatMap((repository) => withMembers(repository, isVisible) ?? [])
 }
 
-/** The refusal of a read, without what it says about repositories that the principal cannot see. */
+/** Removes the details from a read error that concern repositories hidden from the principal. */
 export function redact(
   repositories: Repositories,
   principal: Principal,
   { name, layout }: { readonly name: string; readonly layout: LayoutPath },
-  why: Refusal,
+  error: Refusal,
 ): Refusal {
-  if (!why.namesOtherRepository) return why
+  if (!error.namesOtherRepository) return error
   const groupId = groupIdOfFile(layout)
-  if (principal.may('read', { groupId })) return why
-  // A reader who may see the artifact needs the 404 for its optional files.
-  const maySeeIt = repositories
+  if (principal.may('read', { groupId })) return error
+  // A reader who may see the artifact needs a 404 for its optional files.
+  const maySeeArtifact = repositories
     .hosted()
     .some((hosted) => mayUseFile(principal, 'read', hosted.name, layout))
-  if (why.ifUnknown !== undefined && !maySeeIt) return why.ifUnknown
+  if (error.ifUnknown !== undefined && !maySeeArtifact) return error.ifUnknown
   const { path } = layout.kind === 'checksum' ? layout.target : layout
   return refusal('not-found', `'${name}' has no ${path}.`)
 }
 
 /**
- * Maven and Gradle send credentials only when they are asked for them. So a miss without any is
- * answered with the challenge if a member was hidden, whether or not that member has the file.
+ * Reports whether an anonymous miss must get an authentication challenge. Maven and Gradle send
+ * credentials only when challenged, so this is true if any member was hidden, whether or not that
+ * member has the file.
  */
 export function needsCredentials(
   repositories: Repositories,
@@ -173,11 +179,11 @@ export function needsCredentials(
   readable: Repository,
 ): boolean {
   if (!principal.isAnonymous) return false
-  const whole = repositories.find(readable.name)
-  return whole.ok && membersOf(whole.value).length > membersOf(readable).length
+  const unfiltered = repositories.find(readable.name)
+  return unfiltered.ok && membersOf(unfiltered.value).length > membersOf(readable).length
 }
 
-function findFor(
+function findUnlessChallenged(
   repositories: Repositories,
   principal: Principal,
   name: string,
@@ -186,12 +192,18 @@ function findFor(
   return found.ok && isChallenged(principal, found.value) ? err(forbidden()) : found
 }
 
-/** A client that gets a part of a group's versions without its token never sends the token. */
+/**
+ * Reports whether the group challenges this anonymous request. A client that receives a partial
+ * version list without credentials would never send its token.
+ */
 function isChallenged({ isAnonymous }: Principal, repository: Repository): boolean {
   return isAnonymous && repository.type === 'group' && repository.challengeAnonymous === true
 }
 
-/** Undefined when the repository is unknown or no member is left, which must look the same. */
+/**
+ * Filters a repository's members. Returns undefined both for an unknown repository and if no member
+ * remains, because clients must not be able to tell these apart.
+ */
 function narrow(
   found: Result<Repository, Refusal>,
   isKept: (member: Member) => boolean,
@@ -200,7 +212,7 @@ function narrow(
   return kept && ok(kept)
 }
 
-/** Undefined when no member is left. */
+/** Filters a repository's members, and returns undefined if none remains. */
 function withMembers(
   repository: Repository,
   isKept: (member: Member) => boolean,

@@ -1,4 +1,4 @@
-/** What one request for search results or details may see. */
+/** Determines which repositories and artifacts a search or details request may see. */
 import { ok, type Result } from '../../../base/result.ts'
 import type { Principal, Target } from '../../../slice/index.ts'
 import type { Refusal } from '../../model/refusal.ts'
@@ -8,12 +8,11 @@ import type { ArtifactKey } from '../../store/partition-key.ts'
 import { groupIdOfDirectory } from './group-id.ts'
 import { findBrowsable } from './readable.ts'
 
-/** The repository of the platform's own services, which no build resolves. */
+/** The repository of the platform's own services, from which no build resolves artifacts. */
 export const UNINDEXED = 'infra'
 
 export type Ids = { readonly groupId: string; readonly artifactId: string }
 
-/** The artifact's directory. */
 export function artifactDirectoryOf({ groupId, artifactId }: Ids): string {
   return `${groupId.replaceAll('.', '/')}/${artifactId}`
 }
@@ -25,7 +24,10 @@ export function idsOf(artifactDirectory: string): Ids {
   }
 }
 
-/** The members of the repository `name`; without one all repositories, the hosted ones first. */
+/**
+ * Returns a scope with the members of the repository `name`. Without a name, the scope has all
+ * repositories, hosted repositories first.
+ */
 export function scopeOf(
   repositories: Repositories,
   principal: Principal,
@@ -43,36 +45,36 @@ export class Scope {
   readonly principal: Principal
   readonly #members: readonly Member[]
   readonly #names: ReadonlySet<string>
-  readonly #readsAll: boolean
+  readonly #mayReadAll: boolean
 
   constructor(principal: Principal, members: readonly Member[]) {
     this.principal = principal
     this.#members = members
     this.#names = new Set(members.map(({ name }) => name))
-    this.#readsAll = principal.may('read')
+    this.#mayReadAll = principal.may('read')
   }
 
-  /** All repositories in the scope, whatever is visible in them. */
+  /** All repositories in the scope, regardless of permissions. */
   get members(): readonly Member[] {
     return this.#members
   }
 
-  /** Whether the artifact is visible in that repository. */
+  /** Reports whether the artifact is visible in the given repository. */
   sees({ repository, artifactDirectory }: ArtifactKey): boolean {
-    return this.#may(repository, () => idsOf(artifactDirectory))
+    return this.#mayRead(repository, () => idsOf(artifactDirectory))
   }
 
-  /** The same for the files outside Maven's layout that lie in `artifactDirectory`. */
+  /** Reports whether the non-Maven files in `artifactDirectory` are visible in the repository. */
   seesLooseFiles({ repository, artifactDirectory }: ArtifactKey): boolean {
-    return this.#may(repository, () => ({ groupId: groupIdOfDirectory(artifactDirectory) }))
+    return this.#mayRead(repository, () => ({ groupId: groupIdOfDirectory(artifactDirectory) }))
   }
 
-  /** Those in which the artifact is visible, whether or not they have it. */
+  /** Returns the members in which the artifact would be visible, whether or not they have it. */
   membersFor(artifactDirectory: string): readonly Member[] {
     return this.#members.filter(({ name }) => this.sees({ repository: name, artifactDirectory }))
   }
 
-  /** The same by name, with the directory. */
+  /** Returns the repository names of `membersFor`, together with the artifact directory. */
   placesOf(artifactDirectory: string): {
     readonly repositories: readonly string[]
     readonly artifactDirectory: string
@@ -83,8 +85,8 @@ export class Scope {
     }
   }
 
-  #may(repository: string, target: () => Target): boolean {
+  #mayRead(repository: string, target: () => Target): boolean {
     if (!this.#names.has(repository)) return false
-    return this.#readsAll || this.principal.may('read', { repository, ...target() })
+    return this.#mayReadAll || this.principal.may('read', { repository, ...target() })
   }
 }

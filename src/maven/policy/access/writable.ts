@@ -1,4 +1,4 @@
-/** Where a principal may deploy and delete. */
+/** Checks a principal's deploy and delete permissions. */
 import { err, ok, type Result } from '../../../base/result.ts'
 import {
   type Action,
@@ -20,8 +20,9 @@ import { artifactAt, groupIdOfDirectory, groupIdOfFile, mayUseFile } from './gro
 import { hasArtifactFiles } from './readable.ts'
 
 /**
- * The hosted repository behind a name, if the principal may do this to any part of it; check the
- * path as well. Only someone with the right in all repositories is told which ones exist.
+ * Returns the hosted repository if the principal may perform the action anywhere in it. Callers
+ * must also check the path. Only a principal with the permission in all repositories learns which
+ * repositories exist.
  */
 export function findWritable(
   repositories: Repositories,
@@ -31,17 +32,19 @@ export function findWritable(
 ): Result<HostedRepository, Refusal> {
   const hosted = repositories.findHosted(name)
   if (!hosted.ok) {
-    const isInAll = principal.permissions?.some(
+    const appliesToAllRepositories = principal.permissions?.some(
       (each) => each.repository === undefined && principal.may(action, targetOf(each)),
     )
-    return isInAll || principal.may(action) ? hosted : err(forbidden({ action, repository: name }))
+    return appliesToAllRepositories || principal.may(action)
+      ? hosted
+      : err(forbidden({ action, repository: name }))
   }
   if (hosted.value.adminOnly && !principal.may('administer')) return err(forbidden())
   if (maySomewhere(principal, action, { repository: hosted.value.name })) return hosted
   return err(forbidden({ action, repository: name }))
 }
 
-/** Why the principal may not deploy the file; undefined when they may. */
+/** Returns an error if the principal may not deploy the file. */
 export function checkDeploy(
   principal: Principal | undefined,
   repository: Member,
@@ -52,7 +55,10 @@ export function checkDeploy(
   return forbidden({ action: 'deploy', repository: name, groupId: groupIdOfFile(layout) })
 }
 
-/** For metadata that a group shares with an artifact: which of them, if only one may be changed. */
+/**
+ * Returns the part of shared group and artifact metadata that the principal is limited to changing.
+ * Returns undefined if there is no limit.
+ */
 export function metadataLimitOf(
   principal: Principal,
   hosted: HostedRepository,
@@ -68,7 +74,7 @@ export function metadataLimitOf(
     : 'artifact'
 }
 
-/** Whether the principal may delete the file at the path, or everything below it. */
+/** Fails unless the principal may delete the file at `path`, or everything below that directory. */
 export async function checkDelete(
   store: ArtifactStore,
   principal: Principal,
@@ -82,16 +88,16 @@ export async function checkDelete(
   }
   const layout = parseLayout(path)
   const groupId = layout.kind === 'other' ? groupIdOfDirectory(path) : groupIdOfFile(layout)
-  // A directory can also hold groups, so a right on one artifact reaches only its files here.
-  const own = check(layout.kind === 'artifact' ? layout.coordinates : { groupId })
-  if (!own.ok) return own
-  // The directory of a group can also be that of an artifact or a version of a group above it.
+  // A directory may also contain groups, so an artifact permission covers only single files here.
+  const pathCheck = check(layout.kind === 'artifact' ? layout.coordinates : { groupId })
+  if (!pathCheck.ok) return pathCheck
+  // A group's directory may also be an artifact or version directory of a parent group.
   for (const artifactDirectory of [path, path.slice(0, Math.max(0, path.lastIndexOf('/')))]) {
-    const above = check(artifactAt(artifactDirectory))
-    if (above.ok) continue
+    const artifactCheck = check(artifactAt(artifactDirectory))
+    if (artifactCheck.ok) continue
     const isAffected = await hasArtifactFiles(store, repository, artifactDirectory, path)
     if (!isAffected.ok) return isAffected
-    if (isAffected.value) return above
+    if (isAffected.value) return artifactCheck
   }
-  return own
+  return pathCheck
 }

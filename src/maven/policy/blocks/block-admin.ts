@@ -41,7 +41,7 @@ export function blockMethods(parts: () => Parts): readonly AdminMethod[] {
       const blocks: Block[] = []
       for (const block of all.value) {
         const target = parseBlockTarget(block.target)
-        // Nothing tells which artifact a checksum belongs to, so it may be a hidden one.
+        // A checksum block is omitted: its artifact is unknown, and may be hidden.
         if (!target.ok || target.value.kind === 'checksum') continue
         const isVisible = await maySeeBlockOn(parts(), principal, target.value.artifactDirectory)
         if (!isVisible.ok) return isVisible

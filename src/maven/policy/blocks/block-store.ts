@@ -13,13 +13,13 @@ export type BlockStoreParts = {
   readonly sleep: (ms: number) => Promise<void>
 }
 
-/** Each block has a key, named by a digest of its target. */
+/** Key prefix of blocks. The rest of a key is a digest of the block's target. */
 const PREFIX = 'block/'
 
-/** The control state is in every node's memory: these take some megabytes. */
+/** Block limit. Every node holds the control state in memory, where this many take a few MB. */
 const BLOCKS_MAX = 10_000
 
-/** Keeps the blocks in the control state, and those of this node up to date. */
+/** Stores the blocks in the control state, and keeps this node's `Blocks` up to date. */
 export class BlockStore {
   readonly #parts: BlockStoreParts
   readonly #follower: ControlFollower
@@ -30,7 +30,7 @@ export class BlockStore {
     this.#follower = new ControlFollower({ control, sleep })
   }
 
-  /** Resolves when all blocks are in force. */
+  /** Starts following the control state. Resolves once this node enforces all blocks. */
   open(): Promise<void> {
     return this.#follower.follow(PREFIX, () => this.#follower.answer(() => this.list()))
   }
@@ -39,7 +39,7 @@ export class BlockStore {
     this.#follower.close()
   }
 
-  /** The committed blocks, oldest first. They are in force on this node when this resolves. */
+  /** Returns the committed blocks, oldest first, and applies them on this node. */
   async list(): Promise<Result<readonly Block[], Refusal>> {
     const listed = await this.#parts.control.list(PREFIX)
     if (!listed.ok) return err(storeRefusal(listed.error))
@@ -48,9 +48,9 @@ export class BlockStore {
     return ok(blocks)
   }
 
-  /** Adds a block, or replaces the one with the same target. */
-  async add(given: Block): Promise<Result<Block, Refusal>> {
-    const target = parseBlockTarget(given.target)
+  /** Adds a block, or replaces the block with the same target. */
+  async add(requested: Block): Promise<Result<Block, Refusal>> {
+    const target = parseBlockTarget(requested.target)
     if (!target.ok) return target
     if (this.#parts.blocks.all.length >= BLOCKS_MAX) {
       const detail =
@@ -58,13 +58,13 @@ export class BlockStore {
         'or merge them into version ranges.'
       return err(refusal('policy', detail))
     }
-    const block = { ...given, target: target.value.text }
+    const block = { ...requested, target: target.value.text }
     const value = JSON.stringify(block)
     const written = await this.#write({ kind: 'put', key: keyOf(block.target), value })
     return written.ok ? ok(block) : written
   }
 
-  /** Lifts the block with exactly this target. */
+  /** Removes the block with exactly this target. */
   async remove(text: string): Promise<Result<Block, Refusal>> {
     const target = parseBlockTarget(text)
     if (!target.ok) return target

@@ -1,4 +1,4 @@
-/** Which versions and files no build may get. Pure: `BlockStore` says which blocks there are. */
+/** Matches versions and files against blocks, without I/O. `BlockStore` supplies the blocks. */
 import { ok, type Result } from '../../../base/result.ts'
 import type { LayoutPath } from '../../model/layout.ts'
 import { invalid, type Refusal } from '../../model/refusal.ts'
@@ -18,7 +18,7 @@ export type Block = {
 
 type Algorithm = 'sha1' | 'sha256'
 
-/** `text` is the one spelling under which a block is stored. */
+/** A parsed block target. `text` is the canonical form under which the block is stored. */
 export type BlockTarget = { readonly text: string } & (
   | {
       readonly kind: 'versions'
@@ -30,23 +30,23 @@ export type BlockTarget = { readonly text: string } & (
 
 const CHECKSUM = /^(?:(?:sha-?1:)?([0-9a-f]{40})|(?:sha-?256:)?([0-9a-f]{64}))$/
 
-export function parseBlockTarget(given: string): Result<BlockTarget, Refusal> {
-  const [, sha1, sha256] = CHECKSUM.exec(given.toLowerCase()) ?? []
+export function parseBlockTarget(input: string): Result<BlockTarget, Refusal> {
+  const [, sha1, sha256] = CHECKSUM.exec(input.toLowerCase()) ?? []
   const hex = sha1 ?? sha256
   if (hex !== undefined) {
     const algorithm = sha1 === undefined ? 'sha256' : 'sha1'
     return ok({ kind: 'checksum', algorithm, hex, text: `${algorithm}:${hex}` })
   }
-  const [groupId = '', artifactId, version, ...rest] = given.split(':')
+  const [groupId = '', artifactId, version, ...rest] = input.split(':')
   if (artifactId === undefined || rest.length > 0 || /^(?:sha-?\d+|md5)$/i.test(groupId)) {
-    return invalid(`"${given}" cannot be blocked. ${FORMS}`)
+    return invalid(`"${input}" cannot be blocked. ${SYNTAX_HINT}`)
   }
   const artifact = parseArtifactSelector(`${groupId}:${artifactId}`)
   if (!artifact.ok) return artifact
   const includes = version === undefined ? () => true : parseVersions(version)
   if (includes === undefined)
-    return invalid(`"${version}" is not a version or version range. ${FORMS}`)
-  const text = given.replaceAll(' ', '')
+    return invalid(`"${version}" is not a version or version range. ${SYNTAX_HINT}`)
+  const text = input.replaceAll(' ', '')
   return ok({
     kind: 'versions',
     artifactDirectory: artifact.value.artifactDirectory,
@@ -55,22 +55,25 @@ export function parseBlockTarget(given: string): Result<BlockTarget, Refusal> {
   })
 }
 
-/** A reason as it is stored: it becomes part of status lines. */
-export function blockReason(given: string): string {
-  return given.replace(/[\s\p{Cc}]+/gu, ' ').replace(/[. ]+$/, '') || given
+/** Normalises a block's reason to a single line, because it becomes part of HTTP status lines. */
+export function blockReason(input: string): string {
+  return input.replace(/[\s\p{Cc}]+/gu, ' ').replace(/[. ]+$/, '') || input
 }
 
-/** Whatever only looks like a range is refused: it would block nothing. */
+/**
+ * Parses a version or a Maven range. Returns undefined for range-like syntax that Maven does not
+ * use, such as `^1.0`, which would block nothing.
+ */
 function parseVersions(text: string): VersionRange | undefined {
   if (/^[[(]/.test(text)) return parseVersionRange(text)
   if (!/^[^\s[\](),*<>=^~/]+$/.test(text) || /\+$|^(?:LATEST|RELEASE)$/.test(text)) return undefined
   return (version) => compareVersions(version, text) === 0
 }
 
-const FORMS =
+const SYNTAX_HINT =
   "Write group:artifact, group:artifact:1.0, 'group:artifact:[1.0,1.5)', or a file's SHA-256 or SHA-1."
 
-/** The blocks in force. A check takes one or two hash lookups, however many there are. */
+/** The active blocks. A check takes one or two hash lookups, regardless of their number. */
 export class Blocks {
   #all: readonly Block[] = []
   #byArtifact = new Map<string, { block: Block; includes: VersionRange }[]>()
@@ -101,7 +104,7 @@ export class Blocks {
     this.#algorithms = [...algorithms]
   }
 
-  /** The same array until the blocks change. */
+  /** All blocks. The array keeps its identity until the blocks change. */
   get all(): readonly Block[] {
     return this.#all
   }
@@ -110,7 +113,7 @@ export class Blocks {
     return this.#algorithms.length > 0
   }
 
-  /** The block on a version of the artifact in `artifactDirectory`. */
+  /** Returns the block on a version of the artifact in `artifactDirectory`. */
   onVersion(artifactDirectory: string, version: string): Block | undefined {
     return this.#byArtifact.get(artifactDirectory)?.find(({ includes }) => includes(version))?.block
   }
@@ -120,12 +123,12 @@ export class Blocks {
     return this.#byChecksum.get(sha256 ?? '') ?? this.#byChecksum.get(sha1 ?? '')
   }
 
-  /** Whether these checksums are enough to be sure that a file is not blocked. */
+  /** Reports whether these checksums are enough to rule out a checksum block. */
   canClear(sums: Partial<Sums>): boolean {
     return this.#algorithms.every((algorithm) => sums[algorithm] !== undefined)
   }
 
-  /** Why a file is not served or stored, judged by its path and by its checksums, if known. */
+  /** Returns an error if the file is blocked by its path or by any of its known checksums. */
   check(layout: LayoutPath, sums: Partial<Sums> = {}): Refusal | undefined {
     const block = this.onFile(layout, sums)
     if (block === undefined) return undefined
@@ -137,12 +140,15 @@ export class Blocks {
     return this.#all.length === 0 ? undefined : (this.#onPath(layout) ?? this.onChecksum(sums))
   }
 
-  /** False when no version or file of the artifact can be blocked. */
+  /** Reports whether any version or file of the artifact could be blocked. */
   mayConcern(artifactDirectory: string): boolean {
     return this.hasChecksums || this.#byArtifact.has(artifactDirectory)
   }
 
-  /** An artifact's version list stays readable: the deploy of a fixed version needs it. */
+  /**
+   * Returns the block on a path. An artifact's version list is never blocked, because deploying a
+   * fixed version reads it.
+   */
   #onPath(layout: LayoutPath): Block | undefined {
     if (layout.kind === 'checksum') return this.#onPath(layout.target)
     if (layout.kind === 'artifact') {

@@ -39,10 +39,11 @@ export function claimMethods(
 export async function removeClaim(parts: ClaimParts, name: string) {
   const found = await lookUp(parts, name)
   if (!found.ok) return found
-  const { target, own, claimedGroup } = found.value
-  if (own === undefined || !isClaimed(own)) return notFound(name, 'is not claimed directly')
-  const ended: ClaimEntry = { ...own, kind: 'open', sharedWith: [] }
-  const written = await parts.claimStore.entry(target).update(() => ended)
+  const { target, ownEntry, claimedGroup } = found.value
+  if (ownEntry === undefined || !isClaimed(ownEntry))
+    return notFound(name, 'is not claimed directly')
+  const opened: ClaimEntry = { ...ownEntry, kind: 'open', sharedWith: [] }
+  const written = await parts.claimStore.entry(target).update(() => opened)
   if (!written.ok) return written
   const privateGroup = coveringGroup(parts.privateGroups, target.directory)
   return ok({ target: name, claimedGroup: claimedGroup?.target.name, privateGroup })
@@ -51,13 +52,13 @@ export async function removeClaim(parts: ClaimParts, name: string) {
 async function share(parts: ClaimParts, sharing: Sharing, by: string) {
   const found = await lookUp(parts, sharing.target)
   if (!found.ok) return found
-  const { target, own, claimedGroup } = found.value
-  const proxy = findSupplier(parts, target, sharing.upstream)
+  const { target, ownEntry, claimedGroup } = found.value
+  const proxy = findProxyToShareWith(parts, target, sharing.upstream)
   if (!proxy.ok) return proxy
-  const repository = (own ?? claimedGroup?.entry)?.repository
+  const repository = (ownEntry ?? claimedGroup?.entry)?.repository
   if (repository === undefined) return notFound(target.name, 'is not claimed')
-  const first = own ?? unclaimed({ repository, by, timeMs: parts.store.nowMs() })
-  const written = await parts.claimStore.share(target, proxy.value, first)
+  const initialEntry = ownEntry ?? unclaimed({ repository, by, timeMs: parts.store.nowMs() })
+  const written = await parts.claimStore.share(target, proxy.value, initialEntry)
   return written.ok ? ok(sharing) : written
 }
 
@@ -65,8 +66,8 @@ async function unshare(parts: ClaimParts, sharing: Sharing) {
   const { upstream } = sharing
   const found = await lookUp(parts, sharing.target)
   if (!found.ok) return found
-  const { target, own } = found.value
-  if (!own?.sharedWith.some(({ name }) => name === upstream)) {
+  const { target, ownEntry } = found.value
+  if (!ownEntry?.sharedWith.some(({ name }) => name === upstream)) {
     return notFound(
       target.name,
       `has no claim of its own with an exception for downloads from '${upstream}'`,
@@ -74,7 +75,7 @@ async function unshare(parts: ClaimParts, sharing: Sharing) {
   }
   const written = await parts.claimStore
     .entry(target)
-    .update((entry = own) => ({ ...entry, sharedWith: sharesWithout(entry, upstream) }))
+    .update((entry = ownEntry) => ({ ...entry, sharedWith: sharesWithout(entry, upstream) }))
   return written.ok ? ok(sharing) : written
 }
 
@@ -85,13 +86,13 @@ async function lookUp({ claims }: ClaimParts, name: string) {
   if (!found.ok) return found
   return ok({
     target: target.value,
-    own: found.value.find((it) => it.target.name === name)?.entry,
+    ownEntry: found.value.find((it) => it.target.name === name)?.entry,
     claimedGroup: found.value.find((it) => it.target.name !== name && isClaimed(it.entry)),
   })
 }
 
-/** Refuses an upstream that a setting would still keep from being asked. */
-function findSupplier(
+/** Finds the proxy to share a claim with. Fails if a setting would still exclude that upstream. */
+function findProxyToShareWith(
   { repositories, privateGroups }: ClaimParts,
   { name, directory: artifactDirectory }: ClaimTarget,
   upstream: string,
@@ -114,8 +115,10 @@ function findSupplier(
   }
   const isAllowed = proxy.allow.length === 0 || coveringGroup(proxy.allow, artifactDirectory)
   if (isAllowed && !coveringGroup(proxy.deny, artifactDirectory)) return ok(proxy)
-  const next = `aether repo set ${shellWord(upstream)} ${isAllowed ? '--deny' : '--allow'} <groups>`
-  return err(refusal('policy', `The settings of '${upstream}' exclude ${name}. First run: ${next}`))
+  const command = `aether repo set ${shellWord(upstream)} ${isAllowed ? '--deny' : '--allow'} <groups>`
+  return err(
+    refusal('policy', `The settings of '${upstream}' exclude ${name}. First run: ${command}`),
+  )
 }
 
 function notFound(name: string, clause: string): Result<never, Refusal> {

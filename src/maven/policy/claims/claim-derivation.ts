@@ -20,29 +20,30 @@ type DerivationParts = EvidenceParts & {
   readonly sleep: (ms: number) => Promise<void>
 }
 
-/** The first `artifact-repo` that stores claims. */
+/** The first `artifact-repo` version that stores claims. */
 const WITH_CLAIMS = '0.5.0'
 
-/** How soon the end of a restore is noticed, unless a list asks first. */
+/** Job interval. It bounds the delay after a restore, unless a list request wakes the job first. */
 const INTERVAL_MS = 60_000
 
-/** The pauses leave most of a node's time to builds. */
+/** Throttling of the walk, which leaves most of a node's time to builds. */
 const DIRECTORIES_PER_PAUSE = 20
 const PAUSE_MS = 50
 
-/** A list waits so long, which is enough for some hundred artifacts. */
+/** Time that a list request waits for the walk. It is enough for a few hundred artifacts. */
 const WAIT_MS_MAX = 3_000
 
 /**
- * Stores the claims of files that a 0.4.0 has taken, so that they are listed and outlast their
- * files. One node walks the repositories once in each `Hosting.generation`, that is, after an
- * upgrade or a restore. While a 0.4.0 may still store files, each node walks them at its start.
+ * Stores claims for files that were deployed to version 0.4.0, so that the claims are listed and
+ * outlast their files. One node walks the repositories once per `Hosting.generation`, that is,
+ * after an upgrade or a restore. While a 0.4.0 node may still store files, each node walks them at
+ * startup.
  */
 export class ClaimDerivation {
   readonly #parts: DerivationParts
   readonly #job: Job
   /** The result of `#state` at the last complete run. */
-  #doneFor: string | undefined
+  #completedState: string | undefined
 
   constructor(parts: DerivationParts) {
     this.#parts = parts
@@ -55,37 +56,39 @@ export class ClaimDerivation {
     })
   }
 
-  /** Its job runs until the owner of `jobs` closes it. */
+  /** Starts the job, which runs until the owner of `jobs` closes it. */
   open(): void {
     this.#job.start(0)
   }
 
-  /** Resolves with whether all claims are stored. */
+  /** Reports whether all claims are stored. With `mayWait`, it wakes the job and waits briefly. */
   async catchUp(mayWait: boolean): Promise<boolean> {
     const state = await this.#state()
     if (!state.ok) return false
-    if (!mayWait) return state.value === this.#doneFor
-    if (state.value !== this.#doneFor) this.#job.wake(0)
-    for (let ms = 0; state.value !== this.#doneFor && ms < WAIT_MS_MAX; ms += PAUSE_MS) {
+    if (!mayWait) return state.value === this.#completedState
+    if (state.value !== this.#completedState) this.#job.wake(0)
+    for (let ms = 0; state.value !== this.#completedState && ms < WAIT_MS_MAX; ms += PAUSE_MS) {
       await this.#parts.sleep(PAUSE_MS)
     }
-    return state.value === this.#doneFor
+    return state.value === this.#completedState
   }
 
   async run(signal: AbortSignal): Promise<Result<unknown, Refusal>> {
     const { store, map } = this.#parts
     const state = await this.#state()
-    if (!state.ok || state.value === this.#doneFor || state.value.endsWith('running')) return state
+    if (!state.ok || state.value === this.#completedState) return state
+    const isRestoring = state.value.endsWith('running')
+    if (isRestoring) return state
     const generation = new JsonEntry<string>(store, map.space('claims'), 'derivation', 'generation')
     const stored = await generation.read()
     if (!stored.ok) return stored
     if (stored.value !== state.value) {
       const walked = await this.#walk(signal)
       if (!walked.ok || signal.aborted) return walked
-      // If this write fails, as on a full disk, the next start only walks again.
+      // If this write fails, for example on a full disk, the next start just repeats the walk.
       if (state.value === this.#generation) await generation.update(() => state.value)
     }
-    this.#doneFor = state.value
+    this.#completedState = state.value
     return state
   }
 
@@ -97,7 +100,8 @@ export class ClaimDerivation {
         if (!directory.ok || signal.aborted) return directory
         const derived = await this.#derive({ repository, artifactDirectory: directory.value })
         if (!derived.ok) return derived
-        if (++count % DIRECTORIES_PER_PAUSE === 0) await sleep(PAUSE_MS)
+        count += 1
+        if (count % DIRECTORIES_PER_PAUSE === 0) await sleep(PAUSE_MS)
         await pace.pause()
       }
     }
@@ -119,7 +123,7 @@ export class ClaimDerivation {
     return this.#parts.hosting?.generation?.(WITH_CLAIMS)
   }
 
-  /** Returns the generation, or without one the state of the restore. */
+  /** Returns the generation or, if there is none, the restore state. */
   async #state(): Promise<Result<string, Refusal>> {
     const generation = this.#generation
     if (generation !== undefined) return ok(generation)

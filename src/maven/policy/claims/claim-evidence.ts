@@ -1,4 +1,4 @@
-/** What the stored files say about a target: whether it was deployed, or fetched. */
+/** Infers from the stored files whether a claim target was deployed or fetched. */
 import { err, ok, type Result } from '../../../base/result.ts'
 import { scanPages } from '../../../base/scan.ts'
 import { type LayoutPath, parseLayout } from '../../model/layout.ts'
@@ -17,13 +17,13 @@ export type EvidenceParts = {
   readonly repositories: Repositories
 }
 
-/** The children of a directory that a request looks at. `ClaimDerivation` looks at all. */
+/** Limit on the subdirectories that a request examines. `ClaimDerivation` examines all of them. */
 const LOOKUPS_MAX = 50
 
-/** The first entry is nearly always the wanted one. */
+/** Scan page size. It is small, because the first entry nearly always matches. */
 const PAGE_ENTRIES = 16
 
-/** A deploy to this hosted repository that claims the target. */
+/** Finds a deploy to this hosted repository that would claim the target. */
 export async function findDeploy(
   { store, tree }: EvidenceParts,
   repository: string,
@@ -51,7 +51,7 @@ export function causeOf(repository: string, file: Entry): ClaimCause {
   return { repository, by: publisher, timeMs }
 }
 
-/** Whether one of the proxies has had an artifact with exactly this groupId. */
+/** Reports whether any of the proxies has ever cached an artifact with exactly this groupId. */
 export async function isGroupFetched(
   { store, tree, repositories }: EvidenceParts,
   { directory }: ClaimTarget,
@@ -68,7 +68,9 @@ export async function isGroupFetched(
   return ok(false)
 }
 
-/** Evicted copies count, since builds still depend on them. */
+/**
+ * Reports whether a proxy has cached the artifact. Evicted copies count: builds still need them.
+ */
 export async function hasCopies(
   store: ArtifactStore,
   key: ArtifactKey,

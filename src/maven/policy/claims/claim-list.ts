@@ -1,4 +1,4 @@
-/** What `aether claim list` and `aether claim copies` show. */
+/** Builds the results of `aether claim list` and `aether claim copies`. */
 import type { Claim } from '../../../api-types/claims.ts'
 import { ok, type Result } from '../../../base/result.ts'
 import type { Principal } from '../../../slice/index.ts'
@@ -21,13 +21,13 @@ export type ClaimParts = EvidenceParts & {
 
 type StoppedCopy = { readonly repository: string; readonly path: string; readonly timeMs: number }
 
-/** Each takes some reads, and a page should come within a second. */
+/** Page size. Each claim takes several reads, and a page should be ready within a second. */
 const PAGE_CLAIMS = 500
 
-/** More than anybody reads. */
+/** Limit on listed copies. Nobody reads a longer list. */
 const COPIES_MAX = 1_000
 
-/** A claim is shown to those who may read its target where the claim was made. */
+/** Lists a page of the claims whose target the principal may read in the claiming repository. */
 export async function listClaims(
   parts: ClaimParts,
   principal: Principal,
@@ -35,7 +35,7 @@ export async function listClaims(
   after: string | undefined,
 ): Promise<Result<{ claims: Claim[]; next: string | undefined }, Refusal>> {
   const claims: Claim[] = []
-  for await (const found of claimsOn(parts, target, after)) {
+  for await (const found of claimsMatching(parts, target, after)) {
     if (!found.ok) return found
     const [groupId, artifactId] = found.value.target.name.split(':')
     const mayRead = (repository: string) =>
@@ -49,21 +49,22 @@ export async function listClaims(
   return ok({ claims, next: undefined })
 }
 
-async function* claimsOn(
+async function* claimsMatching(
   { claims, claimStore }: ClaimParts,
-  wanted: ClaimTarget | undefined,
+  filter: ClaimTarget | undefined,
   after: string | undefined,
 ): Stream<FoundClaim> {
-  if (wanted?.kind === 'artifact') {
-    const found = await claims.find(withGroup(wanted))
-    return yield* found.ok ? found.value.map((each) => ok(each)) : [found]
+  if (filter?.kind === 'artifact') {
+    const found = await claims.find(withGroup(filter))
+    const results = found.ok ? found.value.map((each) => ok(each)) : [found]
+    return yield* results
   }
-  const prefix = wanted?.name ?? ''
+  const prefix = filter?.name ?? ''
   for await (const found of claimStore.entries(prefix, after)) {
     if (!found.ok) return yield found
     const [name, entry] = found.value
-    const isBelow = prefix === '' || /^(?:[.:]|$)/.test(name.slice(prefix.length))
-    if (isBelow) yield ok({ target: targetNamed(name), entry })
+    const isInGroup = prefix === '' || /^(?:[.:]|$)/.test(name.slice(prefix.length))
+    if (isInGroup) yield ok({ target: targetNamed(name), entry })
   }
 }
 
@@ -87,7 +88,10 @@ async function describe(
   })
 }
 
-/** Only copies tell: asking an upstream would send it the names of our own artifacts. */
+/**
+ * Returns the proxies whose cached copies the claim hides. It never queries an upstream, because
+ * that would reveal the names of our own artifacts.
+ */
 async function hiddenUpstreams(
   parts: ClaimParts,
   { target, entry }: FoundClaim,

@@ -9,28 +9,34 @@ import type { ArtifactStore } from '../../store/store.ts'
 import type { Stream } from '../../store/walk.ts'
 import type { ClaimTarget } from './claim-target.ts'
 
-/** The deploy that a claim goes back to. */
+/** The deploy that caused a claim. */
 export type ClaimCause = {
   readonly repository: string
   readonly by: string
   readonly timeMs: number
 }
 
-/** An entry is never deleted, or its claim would be derived again. */
+/** The stored state of a claim target. It is never deleted, or the claim would be derived again. */
 export type ClaimEntry = ClaimCause & {
   /**
-   * `claimed-module` holds only for files outside Maven's layout. `foreign` is a group that was
-   * fetched before its first deploy. `open` was ended or only shared, and a deploy claims it.
+   * The claim's state:
+   * - `claimed` applies to all files.
+   * - `claimed-module` applies only to files outside Maven's layout.
+   * - `foreign` is a group that was fetched from an upstream before its first deploy.
+   * - `open` is a claim that was removed, or an entry that only holds shares. A deploy claims it.
    */
   readonly kind: 'claimed' | 'claimed-module' | 'foreign' | 'open'
-  /** With the URL, so that another server under the same name inherits no trust. */
+  /**
+   * Proxies that may still supply the target. The URL is included, so that a different server under
+   * the same proxy name is not trusted.
+   */
   readonly sharedWith: readonly Pick<ProxyRepository, 'name' | 'url'>[]
 }
 
-/** One for all, so that claims are listed in order. Only first deploys write to it. */
+/** The single partition key, which keeps claims listed in order. Only first deploys write to it. */
 const PARTITION_KEY = 'claims'
 
-/** The space `claims`: an entry under the name of each target. */
+/** Stores claims in the map space `claims`, keyed by target name. */
 export class ClaimStore {
   readonly #store: ArtifactStore
   readonly #space: MapSpace
@@ -44,15 +50,15 @@ export class ClaimStore {
     return new JsonEntry(this.#store, this.#space, PARTITION_KEY, name)
   }
 
-  /** `first` is the entry if the target has none. */
-  share(target: ClaimTarget, { name, url }: ProxyRepository, first: ClaimEntry) {
-    return this.entry(target).update((entry = first) => ({
+  /** Shares the target with a proxy. `initialEntry` is used if the target has no entry yet. */
+  share(target: ClaimTarget, { name, url }: ProxyRepository, initialEntry: ClaimEntry) {
+    return this.entry(target).update((entry = initialEntry) => ({
       ...entry,
       sharedWith: [...sharesWithout(entry, name), { name, url }],
     }))
   }
 
-  /** From the local replica, without asking other nodes. It may be outdated. */
+  /** Reads an entry from the local replica, without contacting other nodes. It may be stale. */
   known({ name }: ClaimTarget): ClaimEntry | undefined {
     const found = this.#space.peek(PARTITION_KEY, name)
     return found && (JSON.parse(text(found.value)) as ClaimEntry)

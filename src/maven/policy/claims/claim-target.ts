@@ -1,4 +1,4 @@
-/** What can be claimed, and which claims concern a path. Pure. */
+/** Defines claim targets, and finds the targets that apply to a path. */
 import { ok, type Result } from '../../../base/result.ts'
 import type { LayoutPath } from '../../model/layout.ts'
 import { invalid, type Refusal } from '../../model/refusal.ts'
@@ -6,14 +6,14 @@ import { parentOf, parseSelector } from '../../model/selector.ts'
 import { idsOf } from '../access/scope.ts'
 
 export type ClaimTarget = {
-  /** A `module` is an artifact in the layout of Ivy or sbt. */
+  /** The target's kind. A `module` is an artifact in the Ivy or sbt layout. */
   readonly kind: 'artifact' | 'module' | 'group'
   /** A groupId, or `group:artifact`. */
   readonly name: string
   readonly directory: string
 }
 
-/** Ivy and sbt keep files below `organisation/module/version`, under names that Maven would not. */
+/** An Ivy or sbt directory below `organisation/module/version`, whose files have no Maven names. */
 const IVY_MODULE = /^(.+\/.+)\/\d[^/]*(?:\/[^/]+)?$/
 
 export function targetAt(kind: ClaimTarget['kind'], directory: string): ClaimTarget {
@@ -22,7 +22,7 @@ export function targetAt(kind: ClaimTarget['kind'], directory: string): ClaimTar
   return { kind, name: `${groupId}:${artifactId}`, directory }
 }
 
-/** The target of a name that is known to be valid. */
+/** Converts a name to its target. The name must already be validated. */
 export function targetNamed(name: string): ClaimTarget {
   const [groupId = '', artifactId] = name.split(':')
   const directory = groupId.replaceAll('.', '/')
@@ -35,25 +35,29 @@ export function parseClaimTarget(text: string): Result<ClaimTarget, Refusal> {
   return isValid ? ok(targetNamed(text)) : invalid(`"${text}" is not a group or group:artifact.`)
 }
 
-/** The target, and after an artifact its group. */
+/** Returns the target, followed by its group if it is not a group itself. */
 export function withGroup(target: ClaimTarget): readonly ClaimTarget[] {
   const group = parentOf(target.directory)
   return target.kind === 'group' || group === '' ? [target] : [target, targetAt('group', group)]
 }
 
-/** What a deploy of the file claims. */
+/** Returns the targets that a deploy of the file claims. */
 export function targetsClaimedBy(layout: LayoutPath): readonly ClaimTarget[] {
   if (layout.kind === 'artifact') return withGroup(targetAt('artifact', layout.artifactDirectory))
   const module = layout.kind === 'other' && IVY_MODULE.exec(layout.artifactDirectory)?.[1]
   return module ? [targetAt('module', module)] : []
 }
 
-/** What may keep upstreams from being asked for the file. Groups come last. */
+/** Returns the targets whose claims can prevent fetching the file from upstreams, groups last. */
 export function targetsCovering(layout: LayoutPath): readonly ClaimTarget[] {
-  const own = layout.artifactDirectory
-  if (layout.kind !== 'other') return withGroup(targetAt('artifact', own))
-  // Outside Maven's layout a file may lie in a group, in an artifact or in a version.
-  const directories = [own, parentOf(own), parentOf(parentOf(own))].filter((it) => it !== '')
+  const ownDirectory = layout.artifactDirectory
+  if (layout.kind !== 'other') return withGroup(targetAt('artifact', ownDirectory))
+  // A file outside Maven's layout may be in a group, artifact or version directory.
+  const directories = [
+    ownDirectory,
+    parentOf(ownDirectory),
+    parentOf(parentOf(ownDirectory)),
+  ].filter((it) => it !== '')
   return [
     ...directories.slice(0, 2).map((it) => targetAt('artifact', it)),
     ...targetsClaimedBy(layout),

@@ -14,19 +14,19 @@ type ClaimsParts = EvidenceParts & {
 
 export type FoundClaim = { readonly target: ClaimTarget; readonly entry: ClaimEntry }
 
-/** Whether an entry stays as it is. */
+/** Reports whether an entry must be left unchanged. */
 type IsSettled = (target: ClaimTarget, entry: ClaimEntry | undefined) => boolean
 
 const isSettledForDeploy: IsSettled = (target, entry) =>
   holdsFor(target, entry) || entry?.kind === 'foreign'
 
-/** Only a deploy revives a claim that was ended. */
+/** Derivation leaves a removed claim open. Only a deploy restores it. */
 const isSettledForDerivation: IsSettled = (target, entry) =>
   isSettledForDeploy(target, entry) || entry?.kind === 'open'
 
 /**
- * The artifacts and groups that are ours. A deploy claims them, and only a command ends that. Files
- * that a 0.4.0 has stored have no entries, so a missing one is derived whenever it is looked up.
+ * Tracks which artifacts and groups are our own. A deploy claims them, and only a command removes a
+ * claim. Files stored by version 0.4.0 have no claim entries, so a lookup derives a missing entry.
  */
 export class Claims {
   readonly #parts: ClaimsParts
@@ -35,30 +35,31 @@ export class Claims {
     this.#parts = parts
   }
 
-  /** Claims for files that enter a hosted repository. Writes nothing if all is claimed. */
+  /** Makes the claims for files that enter a hosted repository. Existing claims cause no write. */
   make(files: readonly LayoutPath[], cause: ClaimCause): Promise<Result<unknown, Refusal>> {
     return this.#claimAll(files, cause, isSettledForDeploy)
   }
 
-  /** The same for a file that is stored already. */
+  /** Makes the claims for a file that is already stored, except claims that were removed. */
   derive(file: LayoutPath, cause: ClaimCause): Promise<Result<unknown, Refusal>> {
     return this.#claimAll([file], cause, isSettledForDerivation)
   }
 
-  /** The entries of those targets that have one. The last target's directory holds the others. */
+  /** Returns the entries for these targets. The last target's directory must contain all others. */
   async find(targets: readonly ClaimTarget[]): Promise<Result<readonly FoundClaim[], Refusal>> {
-    const top = targets.at(-1)
-    if (top === undefined) return ok([])
-    // For the library of an upstream, this one round of reads is all.
+    const outermost = targets.at(-1)
+    if (outermost === undefined) return ok([])
+    // For an upstream's library, this single round of reads is all that the lookup costs.
     const [holders, ...entries] = await Promise.all([
-      this.#holdersOf(top.directory),
+      this.#holdersOf(outermost.directory),
       ...targets.map((target) => this.#parts.claimStore.entry(target).read()),
     ])
     if (!holders.ok) return holders
     const found: FoundClaim[] = []
     for (const [at, target] of targets.entries()) {
       const stored = entries[at] ?? ok(undefined)
-      const entry = stored.ok ? await this.#orDerived(target, stored.value, holders.value) : stored
+      if (!stored.ok) return stored
+      const entry = await this.#storedOrDerived(target, stored.value, holders.value)
       if (!entry.ok) return entry
       if (entry.value !== undefined) found.push({ target, entry: entry.value })
     }
@@ -66,11 +67,12 @@ export class Claims {
   }
 
   async #claimAll(files: readonly LayoutPath[], cause: ClaimCause, isSettled: IsSettled) {
-    // A claim would hide the upstream's versions before anything is published.
+    // A stage makes no claims: they would hide the upstream's versions before anything is
+    // published.
     if (isStageName(cause.repository)) return ok(undefined)
     const targets = new Map(files.flatMap(targetsClaimedBy).map((it) => [it.name, it]))
-    // No deploy waits for the partition of the claims. One that races with the end of its claim
-    // counts as the earlier of the two.
+    // The local replica is checked first, so a deploy with existing claims does not wait for the
+    // claims partition. If it races with the removal of its claim, the deploy counts as earlier.
     const unsettled = [...targets.values()].filter(
       (it) => !isSettled(it, this.#parts.claimStore.known(it)),
     )
@@ -85,7 +87,7 @@ export class Claims {
     return claimed.find((each) => !each.ok) ?? ok(undefined)
   }
 
-  async #orDerived(
+  async #storedOrDerived(
     target: ClaimTarget,
     stored: ClaimEntry | undefined,
     holders: readonly string[],
@@ -98,7 +100,7 @@ export class Claims {
       const entry = await this.#newEntry(target, cause.value)
       if (!entry.ok || (await this.#mayBeRestoring())) return entry
       const written = await this.#store({ target, entry: entry.value }, isSettledForDerivation)
-      // Reads go on when the disk is full.
+      // A failed write is ignored, so that reads keep working on a full disk.
       return written.ok ? written : entry
     }
     return ok(stored)
@@ -119,13 +121,16 @@ export class Claims {
     })
   }
 
-  /** Half a backup may lack the copies that make a group foreign. */
+  /**
+   * Reports whether a restore may be running. A partial restore may be missing the cached copies
+   * that make a group foreign.
+   */
   async #mayBeRestoring(): Promise<boolean> {
     const state = (await this.#parts.hosting?.restoreState()) ?? ok(undefined)
     return !state.ok || state.value?.endsWith('running') === true
   }
 
-  /** The hosted repositories that ever had a file below the directory. */
+  /** Returns the hosted repositories that ever had a file below the directory. */
   async #holdersOf(directory: string): Promise<Result<readonly string[], Refusal>> {
     const { repositories, tree } = this.#parts
     const lookups = repositories

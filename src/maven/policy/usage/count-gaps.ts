@@ -9,29 +9,35 @@ type CountGapsParts = {
   readonly nowMs: () => number
 }
 
-/** Each process with unwritten counts has a key, whose value is when it last had them. */
+/** Key prefix. Each process with unwritten counts has a key that stores when it last had any. */
 const PREFIX = 'downloads/unwritten/'
 
-/** Shorter failures are elections and restarts, and a crash loses about as many counts. */
+/**
+ * Grace period. Shorter failures are elections and restarts, and lose no more than a crash does.
+ */
 const GRACE_MS = 60_000
 
-/** Rules count in days, and control state should change seldom. */
+/**
+ * Refresh interval of a marker. Cleanup rules count in days, and control state should change
+ * rarely.
+ */
 const REFRESH_MS = 60 * 60_000
 
 /**
- * Tells all nodes of download counts that one could not write. The note is in the control state,
- * which is apart from the counts. It stays if the process ends before it has written them.
+ * Reports to all nodes that a node could not write its download counts. The marker is in the
+ * control state, which is stored separately from the counts. It remains if the process exits before
+ * it has written them.
  */
 export class CountGaps {
   readonly #parts: CountGapsParts
   #failingSinceMs: number | undefined
-  #note: { readonly key: string; readonly timeMs: number } | undefined
+  #marker: { readonly key: string; readonly timeMs: number } | undefined
 
   constructor(parts: CountGapsParts) {
     this.#parts = parts
   }
 
-  /** The last time at which any node had counts that are not written. */
+  /** Returns the latest time at which any node had unwritten counts. */
   async lastMs(): Promise<Result<number | undefined, Refusal>> {
     const listed = await this.#parts.control.list(PREFIX)
     if (!listed.ok) return err(storeRefusal(listed.error))
@@ -39,19 +45,24 @@ export class CountGaps {
     return ok(times.length === 0 ? undefined : Math.max(...times))
   }
 
-  /** Call it after each flush, one at a time. `droppedMs`: when a count last found no room. */
+  /**
+   * Updates this process's marker. Call it after each flush, never concurrently. `droppedMs` is
+   * when a count was last dropped because the buffer was full.
+   */
   async report(isWritten: boolean, droppedMs: number | undefined): Promise<void> {
     const nowMs = this.#parts.nowMs()
     this.#failingSinceMs = isWritten ? undefined : (this.#failingSinceMs ?? nowMs)
     const isFailing = nowMs - (this.#failingSinceMs ?? nowMs) >= GRACE_MS
     const timeMs = isFailing ? nowMs : droppedMs
-    const note = this.#note
+    const marker = this.#marker
     if (timeMs === undefined) {
-      if (note && (await this.#write({ kind: 'delete', key: note.key }))) this.#note = undefined
-    } else if (note === undefined || Math.abs(timeMs - note.timeMs) >= REFRESH_MS) {
-      const key = note?.key ?? PREFIX + this.#parts.newRequestId()
-      const isNoted = await this.#write({ kind: 'put', key, value: String(timeMs) })
-      this.#note = { key, timeMs: isNoted ? timeMs : 0 }
+      if (marker === undefined) return
+      const isDeleted = await this.#write({ kind: 'delete', key: marker.key })
+      if (isDeleted) this.#marker = undefined
+    } else if (marker === undefined || Math.abs(timeMs - marker.timeMs) >= REFRESH_MS) {
+      const key = marker?.key ?? PREFIX + this.#parts.newRequestId()
+      const isStored = await this.#write({ kind: 'put', key, value: String(timeMs) })
+      this.#marker = { key, timeMs: isStored ? timeMs : 0 }
     }
   }
 

@@ -15,25 +15,28 @@ type Tally = {
   readonly users: Map<string, number>
 }
 
-/** Versions in memory, of some 500 bytes each. More mean that the store is down, or a crawler. */
+/**
+ * Limit on buffered versions, at about 500 bytes each. Only a store outage or a crawler reaches it.
+ */
 const PENDING_MAX = 50_000
 
-/** The platform's own services. A new server that has served only them still counts as empty. */
-const UNCOUNTED = partitionKeyOf('infra', '')
+/** Key prefix of the platform's own services. A server that served only these counts as empty. */
+const UNCOUNTED_PREFIX = partitionKeyOf('infra', '')
 
-/** Counts downloads in memory, and writes them in batches. A crash loses those not yet written. */
+/** Counts downloads in memory, and writes them in batches. A crash loses the unwritten counts. */
 export class DownloadCounter {
   readonly #store: DownloadStore
   readonly #clock: Clock
   readonly #gaps: CountGaps
   readonly #startedMs: number
-  /** Keyed by partition key and version. */
+  /** Tallies by partition key and version. */
   #pending = new Map<PartitionKey, Map<string, Tally>>()
   #pendingCount = 0
-  /** What the store has not taken at the last flush. */
+  /** Counts that the last flush failed to write. */
   #unwritten: readonly Counted[] = []
-  #since: 'unused' | 'due' | 'written' = 'unused'
-  /** When a download last went uncounted, for want of room. */
+  /** Whether the start time of counting needs to be stored, or has been stored. */
+  #startTimeState: 'unused' | 'due' | 'written' = 'unused'
+  /** Time at which a download was last dropped because the buffer was full. */
   #droppedMs: number | undefined
   readonly #flushes = new Mutex()
 
@@ -45,40 +48,48 @@ export class DownloadCounter {
   }
 
   /**
-   * A client has asked for a file. Without `isDownload`, as for a HEAD, it counts only as a use.
+   * Counts a request for a file. If `isDownload` is false, as for a HEAD, it only updates the last
+   * use.
    */
   count(partitionKey: PartitionKey, layout: ArtifactPath, user: string, isDownload: boolean): void {
-    const tally = this.#used(partitionKey, layout.baseVersion, user)
+    const tally = this.#recordUse(partitionKey, layout.baseVersion, user)
     if (tally === undefined || !isDownload || layout.signatureOf !== undefined) return
     const { extension } = layout.coordinates
     if (extension === 'pom') tally.pomDownloads += 1
     else if (extension !== 'module') tally.downloads += 1
   }
 
-  /** Counts a file without a Maven name for its version. Without coordinates it is only a use. */
+  /**
+   * Counts a request for a file without a Maven name against its version. If the name has no
+   * coordinates, it only updates the last use.
+   */
   countOther(repository: string, layout: LayoutPath, user: string, isDownload: boolean): void {
     const owner = versionOfFile(layout)
     if (owner === undefined) return
     const partitionKey = partitionKeyOf(repository, owner.artifactDirectory)
     const named = withCoordinates(layout)
-    if (named === undefined) this.#used(partitionKey, owner.version, user)
+    if (named === undefined) this.#recordUse(partitionKey, owner.version, user)
     else this.count(partitionKey, named, user, isDownload)
   }
 
-  /** Something was stored: from now on, no downloads means that nobody uses it. */
+  /**
+   * Records that the server is in use. From then on, a missing count means that a version is
+   * unused.
+   */
   noteUse(partitionKey: PartitionKey): void {
-    if (this.#since === 'unused' && !partitionKey.startsWith(UNCOUNTED)) this.#since = 'due'
+    if (this.#startTimeState === 'unused' && !partitionKey.startsWith(UNCOUNTED_PREFIX))
+      this.#startTimeState = 'due'
   }
 
   /**
-   * Writes what was counted before this call, and resolves with whether that has worked. What
-   * fails is written with the next one.
+   * Writes the counts collected before this call, and reports whether all were written. The next
+   * flush retries the rest.
    */
   flush(): Promise<boolean> {
     return this.#flushes.run(() => this.#write())
   }
 
-  #used(partitionKey: PartitionKey, version: string, user: string): Tally | undefined {
+  #recordUse(partitionKey: PartitionKey, version: string, user: string): Tally | undefined {
     const tally =
       this.#pending.get(partitionKey)?.get(version) ?? this.#newTally(partitionKey, version)
     if (tally === undefined) return undefined
@@ -88,7 +99,7 @@ export class DownloadCounter {
   }
 
   #newTally(partitionKey: PartitionKey, version: string): Tally | undefined {
-    if (partitionKey.startsWith(UNCOUNTED)) return undefined
+    if (partitionKey.startsWith(UNCOUNTED_PREFIX)) return undefined
     if (this.#pendingCount + this.#unwritten.length >= PENDING_MAX) {
       this.#droppedMs = this.#clock.nowMs()
       return undefined
@@ -102,8 +113,8 @@ export class DownloadCounter {
   }
 
   async #write(): Promise<boolean> {
-    if (this.#since === 'due' && (await this.#store.begin(this.#startedMs)).ok) {
-      this.#since = 'written'
+    if (this.#startTimeState === 'due' && (await this.#store.begin(this.#startedMs)).ok) {
+      this.#startTimeState = 'written'
     }
     const merged = new Map(this.#unwritten.map((each) => [sortKeyOf(each), each]))
     const add = (added: Counted) => {

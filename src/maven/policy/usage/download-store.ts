@@ -10,8 +10,8 @@ import { pagesIn, type Stream } from '../../store/walk.ts'
 import { type Downloads, mergeDownloads, NO_DOWNLOADS } from './downloads.ts'
 
 /**
- * A version in a repository. With an empty `artifactDirectory` and `version`: the repository's
- * total.
+ * Identifies a version in a repository. An empty `artifactDirectory` and `version` identify the
+ * repository's total.
  */
 export type VersionKey = {
   readonly repository: string
@@ -22,12 +22,12 @@ export type VersionKey = {
 export type Counted = VersionKey & { readonly counts: Downloads }
 
 /**
- * Artifacts share these few partition keys: a batch then takes few writes, and leaves the cached
- * metadata of all other partitions valid.
+ * Number of partition keys that all artifacts share. With few keys a batch needs few writes, and
+ * does not invalidate the cached metadata of other partitions.
  */
 const BUCKETS = 16
 
-/** The download counts of all nodes, in the space `downloads`. They outlive their versions. */
+/** Stores all nodes' download counts in the space `downloads`. Counts outlive their versions. */
 export class DownloadStore {
   readonly #store: ArtifactStore
   readonly #space: MapSpace
@@ -41,17 +41,17 @@ export class DownloadStore {
     this.#otherFilesSince = new JsonEntry(store, this.#space, 'all', 'other-files-since')
   }
 
-  /** Nothing is known of downloads before this time. Undefined until `begin` was called. */
+  /** Returns the time at which counting started, or undefined until `begin` is called. */
   sinceMs(): Promise<Result<number | undefined, Refusal>> {
     return this.#since.read()
   }
 
-  /** The same for files without Maven names, which releases before 0.6.0 did not count. */
+  /** Returns the counting start for files without Maven names, uncounted before 0.6.0. */
   otherFilesSinceMs(): Promise<Result<number | undefined, Refusal>> {
     return this.#otherFilesSince.read()
   }
 
-  /** Notes that downloads are counted from `timeMs` on, unless they were before. */
+  /** Stores `timeMs` as the start of counting, unless a start time is already stored. */
   async begin(timeMs: number): Promise<Result<number | undefined, Refusal>> {
     const unlessKnown = (known: number | undefined) => (known === undefined ? timeMs : undefined)
     const begun = await this.#otherFilesSince.update(unlessKnown)
@@ -64,9 +64,10 @@ export class DownloadStore {
     return ok(found.value && decode(found.value.value))
   }
 
-  /** The versions of an artifact in all repositories, or only one version. */
-  async *ofArtifact(artifactDirectory: string, only?: string): Stream<Counted> {
-    const prefix = only === undefined ? `${artifactDirectory}:` : `${artifactDirectory}:${only}:`
+  /** Streams an artifact's counts in all repositories, for all versions or for `onlyVersion`. */
+  async *ofArtifact(artifactDirectory: string, onlyVersion?: string): Stream<Counted> {
+    const prefix =
+      onlyVersion === undefined ? `${artifactDirectory}:` : `${artifactDirectory}:${onlyVersion}:`
     for await (const page of pagesIn(this.#space, bucketOf(artifactDirectory), prefix)) {
       if (!page.ok) return yield page
       for (const { sortKey, value } of page.value) yield ok(countedOf(sortKey, value))
@@ -83,16 +84,16 @@ export class DownloadStore {
     }
   }
 
-  /** Adds to the counts, and resolves with what has yet to be added. */
+  /** Adds to the stored counts, and returns the counts that must be retried. */
   async add(added: readonly Counted[]): Promise<readonly Counted[]> {
     const failed: Counted[] = []
-    for (const [bucket, all] of Map.groupBy(added, ({ artifactDirectory }) =>
-      bucketOf(artifactDirectory),
-    )) {
+    const byBucket = Map.groupBy(added, ({ artifactDirectory }) => bucketOf(artifactDirectory))
+    for (const [bucket, all] of byBucket) {
       for (let at = 0; at < all.length; at += OPERATIONS_MAX) {
         const batch = all.slice(at, at + OPERATIONS_MAX)
-        // After one failure the others would wait as long for the same answer.
-        failed.push(...(failed.length > 0 ? batch : await this.#addBatch(bucket, batch)))
+        // After a failure, skip the remaining batches: each would wait as long and fail too.
+        const unwritten = failed.length > 0 ? batch : await this.#addBatch(bucket, batch)
+        failed.push(...unwritten)
       }
     }
     return failed
@@ -123,7 +124,10 @@ export class DownloadStore {
   }
 }
 
-/** Times can be added twice, and a clean-up must not miss them. */
+/**
+ * Strips the counters for the retry of a write with unknown outcome. Times are safe to apply twice,
+ * and a cleanup must not miss them.
+ */
 function withTimesOnly(added: Counted): Counted {
   const { lastMs, users } = added.counts
   return { ...added, counts: { ...NO_DOWNLOADS, lastMs, users } }
@@ -133,7 +137,7 @@ function bucketOf(artifactDirectory: string): string {
   return String(crc32(utf8(artifactDirectory)) % BUCKETS)
 }
 
-/** No path and no repository's name has a colon. */
+/** Returns the sort key of a version. Paths and repository names never contain a colon. */
 export function sortKeyOf({ repository, artifactDirectory, version }: VersionKey): string {
   return `${artifactDirectory}:${version}:${repository}`
 }

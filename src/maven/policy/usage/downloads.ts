@@ -1,17 +1,17 @@
-/** What is known of the downloads of one version. Pure. */
+/** The download statistics of one version, and how they are merged. */
 
 export type User = { readonly name: string; readonly lastMs: number }
 
 export type Downloads = {
   /** Downloads of jars and other files that builds use. */
   readonly downloads: number
-  /** Of the POM, which a build also reads of a version that loses a conflict. */
+  /** POM downloads. Builds also read the POM of a version that loses a dependency conflict. */
   readonly pomDownloads: number
-  /** The last request for any file of the version. */
+  /** Time of the last request for any file of the version. */
   readonly lastMs: number
-  /** `downloads` and `pomDownloads` by day, `2024-01-31` in UTC; days without any are missing. */
+  /** `[downloads, pomDownloads]` by UTC day, such as `2024-01-31`. Days without any are omitted. */
   readonly days: Readonly<Record<string, readonly [number, number]>>
-  /** The most recent first. */
+  /** The version's users, most recent first. */
   readonly users: readonly User[]
 }
 
@@ -23,13 +23,13 @@ export const NO_DOWNLOADS: Downloads = {
   users: [],
 }
 
-/** A year, and the same month before it. */
+/** Days of history: a year, plus the same month of the previous year. */
 const DAYS_MAX = 400
 
-/** Enough to tell which teams use a version. A record stays below some 20 KB. */
+/** Users kept per version. This shows which teams use it, and keeps a record below about 20 KB. */
 export const USERS_MAX = 50
 
-/** Commutative, so that it does not matter which node writes first. */
+/** Merges two statistics. It is commutative, so the order in which nodes write does not matter. */
 export function mergeDownloads(a: Downloads, b: Downloads): Downloads {
   const days = new Map(Object.entries(a.days))
   for (const [day, [downloads, poms]] of Object.entries(b.days)) {

@@ -3,12 +3,12 @@ import type { Principal } from '../../../slice/index.ts'
 import type { FoundFile } from '../../store/found-file.ts'
 import type { ArtifactStore } from '../../store/store.ts'
 
-/** More mean that the store is down. These files are noted again at their next download. */
+/** Queue limit, reached only in a store outage. A dropped file is queued at its next download. */
 const PENDING_MAX = 10_000
 
 /**
- * Records that somebody else than its publisher has downloaded a file that could still be replaced.
- * That completes a release whose client sends no metadata. No download waits for it.
+ * Records in the background that someone other than the publisher downloaded a file that could
+ * still be replaced. This makes a release complete even if its client sends no metadata.
  */
 export class FirstDownloads {
   readonly #store: ArtifactStore
@@ -36,8 +36,8 @@ export class FirstDownloads {
     for (const [key, { place, stored }] of this.#pending) {
       if (signal?.aborted) break
       const written = await this.#store.changeFile(place, (record) => {
-        const isNews = !record.isDownloaded && record.sums.sha256 === stored.record.sums.sha256
-        return isNews ? { ...record, isDownloaded: true } : undefined
+        const needsUpdate = !record.isDownloaded && record.sums.sha256 === stored.record.sums.sha256
+        return needsUpdate ? { ...record, isDownloaded: true } : undefined
       })
       if (!written.ok) return written
       this.#pending.delete(key)

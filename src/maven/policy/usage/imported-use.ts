@@ -1,15 +1,15 @@
-/** What the records of imported files say about the use of their version. Pure. */
+/** Derives the usage of a version from the records of its imported files. */
 import type { FileRecord } from '../../store/record.ts'
 
-/** The last download of any of the files from the server that they came from; 0 without one. */
+/** Returns the time of the files' latest download from their previous server, or 0 if unknown. */
 export function importedDownloadMs(records: readonly FileRecord[]): number {
   return records.reduce((last, { imported }) => Math.max(last, imported?.downloadedMs ?? 0), 0)
 }
 
 /**
- * The time before which the files may have been downloaded without a trace. This server counts
- * since `countedSinceMs`. An imported file brings its last download, or else was used until its
- * import for all that is known.
+ * Returns the time until which downloads of the files may have gone unrecorded. This server has
+ * counted since `countedSinceMs`. An imported file has no gap if its last download is known, and is
+ * otherwise assumed to have been used until its import.
  */
 export function uncountedUntilMs(records: readonly FileRecord[], countedSinceMs: number): number {
   const times = records.map(({ imported }) => {
@@ -19,7 +19,7 @@ export function uncountedUntilMs(records: readonly FileRecord[], countedSinceMs:
   return times.reduce((last, timeMs) => Math.max(last, timeMs), 0)
 }
 
-/** When the last of the files was imported; 0 if none was. */
+/** Returns the time of the latest import among the files, or 0 if none was imported. */
 export function lastImportMs(records: readonly FileRecord[]): number {
   return records.reduce((last, { imported }) => Math.max(last, imported?.timeMs ?? 0), 0)
 }

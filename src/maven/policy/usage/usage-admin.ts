@@ -16,26 +16,26 @@ type Parts = {
   readonly repositories: Repositories
 }
 
-/** Versions in one answer. */
+/** Limit on the versions in one response. */
 const ENTRIES_MAX = 1_000
 
 export function usageMethod(parts: () => Parts): AdminMethod {
-  return defineAdminMethod(getUsage, (input, { principal }) => usage(parts(), input, principal))
+  return defineAdminMethod(getUsage, (input, { principal }) => readUsage(parts(), input, principal))
 }
 
-async function usage(
+async function readUsage(
   { downloads, flushDownloads, repositories }: Parts,
   { artifact, repository }: z.output<typeof getUsage.input>,
   principal: Principal,
 ) {
   const selector = artifact === undefined ? ok(undefined) : parseArtifactSelector(artifact)
   if (!selector.ok) return selector
-  const named =
+  const requested =
     repository === undefined
       ? ok(undefined)
       : findBrowsable(repositories, principal, repository, '')
-  if (!named.ok) return named
-  const members = named.value && membersOf(named.value).map(({ name }) => name)
+  if (!requested.ok) return requested
+  const members = requested.value && membersOf(requested.value).map(({ name }) => name)
   const { artifactDirectory = '', version, groupId, artifactId } = selector.value ?? {}
   await flushDownloads()
   const since = await downloads.sinceMs()

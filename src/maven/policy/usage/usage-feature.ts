@@ -4,12 +4,14 @@ import type { DownloadCounter } from './download-counter.ts'
 
 type Parts = { readonly counter: DownloadCounter; readonly jobs: Jobs }
 
-/** The counts of this long are lost in a crash, and are not yet seen on other nodes. */
+/**
+ * Flush interval. Counts up to this age are lost in a crash, and are not visible on other nodes.
+ */
 const FLUSH_INTERVAL_MS = 10_000
 
 const NOT_WRITTEN = err({ reason: 'the disk is full, or too few nodes are responding' })
 
-/** Writes the download counts now and then, and at the end. */
+/** Flushes the download counts periodically and at shutdown. */
 export function usageFeature({ counter, jobs }: Parts) {
   const job = jobs.add({
     name: 'download-counts',
