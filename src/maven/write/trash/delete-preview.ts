@@ -9,19 +9,22 @@ import { directoriesIn, type Stream, type VersionFiles, versionsIn } from '../..
 import type { DeleteParts, DeleteTarget } from './delete-target.ts'
 import { selectedIn } from './delete-target.ts'
 
-/** More names would not be read. The totals count everything. */
+/**
+ * Maximum number of names in a preview, since nobody reads a longer list. The totals include all
+ * files.
+ */
 const LISTED_MAX = 1_000
 
-/** Files of one version, or of one path outside Maven's layout. */
-type Selected = { readonly name: string; readonly files: readonly Entry[] }
+/** The files of one version, or of one path outside the Maven layout. */
+type SelectedFiles = { readonly name: string; readonly files: readonly Entry[] }
 
-/** Counts the files that `Remover` would take, and changes nothing. */
+/** Counts the files that `Remover` would delete, without changing anything. */
 export async function previewDelete(parts: DeleteParts, { repository, selectors }: DeleteTarget) {
   const listed: string[] = []
   let total = 0
   let amount = NOTHING
   for (const selector of selectors) {
-    const before = total
+    const totalBefore = total
     const selection =
       selector.kind === 'artifact'
         ? selectArtifact(parts, repository.name, selector)
@@ -32,7 +35,7 @@ export async function previewDelete(parts: DeleteParts, { repository, selectors 
       amount = addAmounts(amount, amountIn(selected.value.files))
       if (listed.length < LISTED_MAX) listed.push(selected.value.name)
     }
-    if (total === before) {
+    if (total === totalBefore) {
       return err(refusal('not-found', `'${repository.name}' has nothing at ${selector.path}.`))
     }
   }
@@ -43,7 +46,7 @@ function selectArtifact(
   parts: DeleteParts,
   repository: string,
   { artifactDirectory, version }: ArtifactSelector,
-): Stream<Selected> {
+): Stream<SelectedFiles> {
   return withNames(artifactDirectory, selectedIn(parts, { repository, artifactDirectory }, version))
 }
 
@@ -51,12 +54,12 @@ async function* selectPath(
   { store, tree }: DeleteParts,
   repository: string,
   path: string,
-): Stream<Selected> {
+): Stream<SelectedFiles> {
   const partitionKey = partitionKeyOf(repository, parseLayout(path).artifactDirectory)
   const file = await readEntries(store, partitionKey, [path])
   if (!file.ok) return yield file
   if (file.value.length > 0) return yield ok({ name: path, files: file.value })
-  // A version's files are stored with the artifact above it.
+  // The path may be a version directory, whose files are stored under the parent artifact's key.
   const version = path.slice(path.lastIndexOf('/') + 1)
   yield* withNames(parentOf(path), versionsIn(store, repository, parentOf(path), version))
   for await (const directory of directoriesIn(tree, repository, path)) {
@@ -65,10 +68,16 @@ async function* selectPath(
   }
 }
 
-async function* withNames(directory: string, versions: Stream<VersionFiles>): Stream<Selected> {
-  for await (const found of versions) yield found.ok ? ok(withName(directory, found.value)) : found
+async function* withNames(
+  directory: string,
+  versions: Stream<VersionFiles>,
+): Stream<SelectedFiles> {
+  for await (const found of versions) {
+    yield found.ok ? ok(withName(directory, found.value)) : found
+  }
 }
 
-function withName(directory: string, { version, files }: VersionFiles): Selected {
-  return { name: version === undefined ? `${directory}/` : versionName(directory, version), files }
+function withName(directory: string, { version, files }: VersionFiles): SelectedFiles {
+  const name = version === undefined ? `${directory}/` : versionName(directory, version)
+  return { name, files }
 }

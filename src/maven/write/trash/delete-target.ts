@@ -1,4 +1,4 @@
-/** From which repository a delete takes something, and whether its sender may do that. */
+/** Resolves a delete request to a repository and selectors, and checks the sender's permissions. */
 
 import { err, ok, type Result } from '../../../base/result.ts'
 import { maySomewhere, type Principal } from '../../../slice/index.ts'
@@ -34,13 +34,13 @@ export type DeleteRequest = {
   readonly modules?: boolean | undefined
 }
 
-/** What a delete takes, in this order. */
+/** The resolved target of a delete. The selectors are deleted in order. */
 export type DeleteTarget = {
   readonly repository: Member
   readonly selectors: readonly Selector[]
-  /** The versions as `g:a:v`, if the request has not named each. */
+  /** The selected versions as `g:a:v`. Set only if the request used a pattern or `--modules`. */
   readonly artifacts?: readonly string[]
-  /** The parent of their build, if it is not among them. */
+  /** The build's parent POM as `g:a:v`, if the delete does not include it. */
   readonly remainingParent?: string | undefined
 }
 
@@ -55,15 +55,20 @@ export async function findTarget(
   return found.ok ? ok({ repository: found.value, selectors: [selector.value] }) : found
 }
 
-/** The named repository, or else the only hosted one that has what is selected. */
+/**
+ * Returns the named repository or, without a name, the only hosted repository that contains the
+ * selection. Fails unless the principal may delete the selection there.
+ */
 async function findRepositoryOf(
   parts: DeleteParts,
   principal: Principal,
   selector: Selector,
   name: string | undefined,
 ): Promise<Result<Member, Refusal>> {
-  const chosen = name === undefined ? await onlyHolderOf(parts, principal, selector) : ok(name)
-  const found = chosen.ok ? findDeletable(parts.repositories, principal, chosen.value) : chosen
+  const chosen =
+    name === undefined ? await findOnlyRepositoryWith(parts, principal, selector) : ok(name)
+  if (!chosen.ok) return chosen
+  const found = findDeletable(parts.repositories, principal, chosen.value)
   if (!found.ok) return found
   if (selector.kind === 'path') {
     const allowed = await checkDelete(parts.store, principal, found.value, selector.path)
@@ -74,7 +79,10 @@ async function findRepositoryOf(
   return isAllowed ? found : err(forbidden({ action: 'delete', ...target }))
 }
 
-/** As `findWritable`, but the copies in a proxy repository can be deleted too. */
+/**
+ * Finds a repository like `findWritable`, but also accepts a proxy, whose cached files can be
+ * deleted.
+ */
 export function findDeletable(
   repositories: Repositories,
   principal: Principal,
@@ -86,7 +94,7 @@ export function findDeletable(
   return isAllowed ? ok(proxy) : err(forbidden({ action: 'delete', repository: name }))
 }
 
-async function onlyHolderOf(
+async function findOnlyRepositoryWith(
   parts: DeleteParts,
   principal: Principal,
   selector: Selector,
@@ -94,9 +102,10 @@ async function onlyHolderOf(
   const names: string[] = []
   for (const member of parts.repositories.hosted()) {
     const isVisible = await maySee(parts, principal, member, selector)
-    const isThere = isVisible ? await has(parts, member, selector) : ok(false)
-    if (!isThere.ok) return isThere
-    if (isThere.value) names.push(member.name)
+    if (!isVisible) continue
+    const isPresent = await containsSelection(parts, member, selector)
+    if (!isPresent.ok) return isPresent
+    if (isPresent.value) names.push(member.name)
   }
   const [only] = names
   if (only === undefined) {
@@ -108,7 +117,10 @@ async function onlyHolderOf(
   return err(refusal('invalid', detail))
 }
 
-/** A path can lie in several groups, so it takes the right to delete it to learn that it exists. */
+/**
+ * Reports whether the principal may learn that the selection exists. A path can belong to several
+ * groupIds, so for a path this requires the delete permission.
+ */
 async function maySee(
   { store }: DeleteParts,
   principal: Principal,
@@ -116,16 +128,14 @@ async function maySee(
   selector: Selector,
 ): Promise<boolean> {
   const repository = member.name
-  if (selector.kind === 'artifact')
-    return principal.may('read', {
-      repository,
-      groupId: selector.groupId,
-      artifactId: selector.artifactId,
-    })
+  if (selector.kind === 'artifact') {
+    const { groupId, artifactId } = selector
+    return principal.may('read', { repository, groupId, artifactId })
+  }
   return (await checkDelete(store, principal, member, selector.path)).ok
 }
 
-async function has(
+async function containsSelection(
   parts: DeleteParts,
   member: Member,
   selector: Selector,
@@ -134,17 +144,22 @@ async function has(
   const found = await (selector.kind === 'artifact'
     ? firstOf(selectedIn(parts, { ...selector, repository: member.name }, selector.version))
     : parts.store.file(recordKeyOf(member.name, parseLayout(path))))
-  if (!found.ok || found.value !== undefined) return found.ok ? ok(true) : found
+  if (!found.ok) return found
+  if (found.value !== undefined) return ok(true)
   return selector.kind === 'path' ? isDirectory(parts, member, path) : ok(false)
 }
 
-/** Yields what coordinates select: one version, or all of them and the files beside them. */
+/**
+ * Yields the files that coordinates select: one version or, without `version`, all versions and the
+ * files outside them.
+ */
 export async function* selectedIn(
   parts: VersionParts,
   key: ArtifactKey,
   version: string | undefined,
 ): Stream<VersionFiles> {
   yield* wholeVersionsIn(parts, key, version)
-  if (version === undefined)
+  if (version === undefined) {
     yield* looseFilesOf(versionsIn(parts.store, key.repository, key.artifactDirectory))
+  }
 }

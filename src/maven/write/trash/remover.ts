@@ -43,13 +43,16 @@ export type RemoverParts = {
 
 export type RemoveOptions = {
   readonly cause: RemovalCause
-  /** Only a single file can have one. */
+  /** Condition of the delete. Supported only for a single file. */
   readonly precondition?: Precondition | undefined
-  /** Called after each version. */
+  /** Callback that runs after each removed version. */
   readonly onRemoved?: (() => void) | undefined
 }
 
-/** Finds the records and marks that a path or coordinates name, and passes them to `Removal`. */
+/**
+ * Finds the records and completeness marks that a path or coordinates select, and passes them to
+ * `Removal`.
+ */
 export class Remover {
   readonly #parts: RemoverParts
 
@@ -65,9 +68,9 @@ export class Remover {
   ): Promise<Result<Removed, Refusal>> {
     const layout = parseLayout(path)
     if (layout.kind === 'metadata' || layout.kind === 'checksum') {
-      const made =
+      const detail =
         'The server generates this file from the artifacts. Delete the artifacts instead.'
-      return err(refusal('read-only', made))
+      return err(refusal('read-only', detail))
     }
     const { store } = this.#parts
     const found = await readEntries(
@@ -96,7 +99,10 @@ export class Remover {
     return orNotFound(await this.#removeDirectory(repository, path, options), repository, path)
   }
 
-  /** Removes one or all versions of an artifact, but no group whose directory lies below it. */
+  /**
+   * Removes one or all versions of an artifact. Groups whose directories lie below the artifact's
+   * directory are kept.
+   */
   async removeArtifact(
     repository: Member,
     {
@@ -106,8 +112,8 @@ export class Remover {
     }: Pick<ArtifactSelector, 'artifactDirectory' | 'version' | 'path'>,
     options: RemoveOptions,
   ): Promise<Result<Removed, Refusal>> {
-    const idle = await this.#checkNotPublishing(repository, path)
-    if (!idle.ok) return idle
+    const notPublishing = await this.#checkNotPublishing(repository, path)
+    if (!notPublishing.ok) return notPublishing
     const versions = selectedIn(
       this.#parts,
       { repository: repository.name, artifactDirectory },
@@ -117,7 +123,7 @@ export class Remover {
     return orNotFound(removed, repository, path)
   }
 
-  /** Removes the release that a file belongs to, or its one build of a SNAPSHOT. */
+  /** Removes the release or the single SNAPSHOT build that a file belongs to. */
   async removeBuild(
     repository: Member,
     layout: ArtifactPath,
@@ -137,25 +143,25 @@ export class Remover {
   }
 
   /**
-   * Deletes builds of a `-SNAPSHOT` version beyond those that its repository keeps, for good.
-   * Failures are tried again after the next build.
+   * Permanently deletes the builds of a `-SNAPSHOT` version that exceed the repository's limit.
+   * Errors are ignored, since the next build prunes again.
    */
   async prune(
     repository: HostedRepository,
     artifactDirectory: string,
-    of: SnapshotDirectory,
+    snapshot: SnapshotDirectory,
   ): Promise<void> {
     const { name, snapshotBuildsMax } = repository
     if (snapshotBuildsMax === undefined) return
     const { facts, store } = this.#parts
-    const known = await facts.ofVersion(name, artifactDirectory, of.baseVersion)
-    if (!known.ok) return
-    const surplus = new SnapshotBuilds(known.value, of).surplus(snapshotBuildsMax)
+    const versionFacts = await facts.ofVersion(name, artifactDirectory, snapshot.baseVersion)
+    if (!versionFacts.ok) return
+    const surplus = new SnapshotBuilds(versionFacts.value, snapshot).surplus(snapshotBuildsMax)
     const paths = surplus.map(({ path }) => path)
     const files = await readEntries(store, partitionKeyOf(name, artifactDirectory), paths)
     if (!files.ok || files.value.length === 0) return
     const cause = newRemovalCause(store, serverActor('surplus'))
-    const builds = { version: of.baseVersion, files: files.value }
+    const builds = { version: snapshot.baseVersion, files: files.value }
     await this.removeFiles(repository, artifactDirectory, builds, { cause })
   }
 
@@ -170,10 +176,10 @@ export class Remover {
     path: string,
     options: RemoveOptions,
   ): Promise<Result<Removed, Refusal>> {
-    const idle = await this.#checkNotPublishing(repository, path)
-    if (!idle.ok) return idle
+    const notPublishing = await this.#checkNotPublishing(repository, path)
+    if (!notPublishing.ok) return notPublishing
     const { store, tree } = this.#parts
-    // A version's files are stored with the artifact above it.
+    // The path may be a version directory, whose files are stored under the parent artifact's key.
     const artifact = parentOf(path)
     const name = path.slice(path.lastIndexOf('/') + 1)
     const version = versionsIn(store, repository.name, artifact, name)
@@ -195,7 +201,7 @@ export class Remover {
     return ok(total)
   }
 
-  /** Removes whole versions, each with its marks. */
+  /** Removes whole versions, including their completeness marks. */
   async removeVersions(
     repository: Member,
     artifactDirectory: string,
@@ -205,7 +211,8 @@ export class Remover {
     let total = NOTHING_REMOVED
     const done = await forEachOf(versions, async (whole) => {
       if (options.precondition !== undefined) return err(notConditional())
-      // The files that make it a version go last, so that a repeated delete finds the rest.
+      // Remove the files that define the version last, so that a retried delete still finds the
+      // rest.
       for (const part of partsOfVersion(artifactDirectory, whole).toReversed()) {
         const { version, files } = part
         const marked = version === undefined ? [] : [version, ...fileVersionsOf(files)]
@@ -216,14 +223,16 @@ export class Remover {
       }
       return ok(undefined)
     })
-    if (!done.ok || total.files === 0) return done.ok ? ok(total) : done
-    const forgotten = await this.#forgetIfEmpty(repository, artifactDirectory)
-    return forgotten.ok ? ok(total) : forgotten
+    if (!done.ok) return done
+    if (total.files === 0) return ok(total)
+    const cleanedUp = await this.#cleanUpIfEmpty(repository, artifactDirectory)
+    return cleanedUp.ok ? ok(total) : cleanedUp
   }
 
   /**
-   * Removes some files of a version, with the marks that cease to be true without them. The trash
-   * lists them under the first one, unless they are all that the version has.
+   * Removes some files of a version, and the completeness marks that depend on them. The trash item
+   * is named after the first file, or after the directory if the removal of several files empties
+   * the version.
    */
   async removeFiles(
     repository: Member,
@@ -236,25 +245,28 @@ export class Remover {
         ? ok({ files: [], marks: [] })
         : await this.#parts.facts.ofVersion(repository.name, artifactDirectory, version)
     if (!facts.ok) return facts
-    const gone = new Set(files.map(({ sortKey }) => sortKey))
-    const named = version === undefined ? [] : [version, ...fileVersionsOf(files)]
+    const removedPaths = new Set(files.map(({ sortKey }) => sortKey))
+    const affectedVersions = version === undefined ? [] : [version, ...fileVersionsOf(files)]
     const builds = Map.groupBy(facts.value.files, ({ fileVersion }) => fileVersion)
     const filesOf = (name: string) => (name === version ? facts.value.files : builds.get(name))
-    const marked = named.filter((each) => becomesIncomplete(each, gone, filesOf(each) ?? []))
-    const [first = artifactDirectory] = gone
-    const staying = facts.value.files.filter(
-      (it) => it.baseVersion === version && !gone.has(it.path),
+    const marked = affectedVersions.filter((each) =>
+      becomesIncomplete(each, removedPaths, filesOf(each) ?? []),
     )
-    const path =
-      gone.size > 1 && version !== undefined && staying.length === 0 ? parentOf(first) : first
+    const [first = artifactDirectory] = removedPaths
+    const remainingFiles = facts.value.files.filter(
+      (it) => it.baseVersion === version && !removedPaths.has(it.path),
+    )
+    const isWholeVersion =
+      removedPaths.size > 1 && version !== undefined && remainingFiles.length === 0
+    const path = isWholeVersion ? parentOf(first) : first
     const removed = await this.#removeSelection(
       repository,
       { artifactDirectory, version, path, files, marked },
       options,
     )
-    if (!removed.ok || staying.length > 0) return removed
-    const forgotten = await this.#forgetIfEmpty(repository, artifactDirectory)
-    return forgotten.ok ? removed : forgotten
+    if (!removed.ok || remainingFiles.length > 0) return removed
+    const cleanedUp = await this.#cleanUpIfEmpty(repository, artifactDirectory)
+    return cleanedUp.ok ? removed : cleanedUp
   }
 
   async #removeSelection(
@@ -279,8 +291,11 @@ export class Remover {
     return removed
   }
 
-  /** Without files an artifact is no plugin, and marks that raced with a delete mean nothing. */
-  async #forgetIfEmpty(
+  /**
+   * Removes the plugin entry and the remaining completeness marks of an artifact that has no files
+   * left. Marks can remain if their write raced with a delete.
+   */
+  async #cleanUpIfEmpty(
     repository: Member,
     artifactDirectory: string,
   ): Promise<Result<void, Refusal>> {
@@ -288,8 +303,9 @@ export class Remover {
     const partitionKey = partitionKeyOf(repository.name, artifactDirectory)
     const marks = await store.artifacts.scan(partitionKey, completeKey(artifactDirectory, ''))
     if (!marks.ok) return err(storeRefusal(marks.error))
-    const left = await firstOf(versionsIn(store, repository.name, artifactDirectory))
-    if (!left.ok || left.value !== undefined) return left.ok ? ok(undefined) : left
+    const remaining = await firstOf(versionsIn(store, repository.name, artifactDirectory))
+    if (!remaining.ok) return remaining
+    if (remaining.value !== undefined) return ok(undefined)
     const removed = await this.#parts.removal.remove({
       cause: newRemovalCause(store, serverActor('surplus')),
       repository,
@@ -302,10 +318,11 @@ export class Remover {
   }
 }
 
-/** `marked`: the versions and builds whose marks go with the files. */
+/** The files to remove, with their location and marks. */
 type Selection = VersionFiles & {
   readonly artifactDirectory: string
   readonly path: string
+  /** The versions and builds whose completeness marks are removed with the files. */
   readonly marked: readonly string[]
 }
 
@@ -318,21 +335,23 @@ function orNotFound(
   return err(refusal('not-found', `'${name}' has nothing at ${path}.`))
 }
 
-/** The versions in the names of the files, each once: those of a SNAPSHOT are its builds. */
+/**
+ * Returns the distinct versions in the file names. For a SNAPSHOT these are its timestamped builds.
+ */
 function fileVersionsOf(files: readonly Entry[]): ReadonlySet<string> {
   const layouts = files.map(({ sortKey }) => parseLayout(sortKey))
   return new Set(layouts.flatMap((it) => (it.kind === 'artifact' ? it.fileVersion : [])))
 }
 
-/** Whether a version, or a build of a SNAPSHOT, loses all its files or its last main file. */
+/** Reports whether a version or SNAPSHOT build loses all of its files, or its last main file. */
 function becomesIncomplete(
   version: string,
-  gone: ReadonlySet<string>,
-  own: readonly FileFact[],
+  removedPaths: ReadonlySet<string>,
+  versionFiles: readonly FileFact[],
 ): boolean {
-  const left = own.filter(({ path }) => !gone.has(path))
-  const losesMain = own.some(
-    (file) => gone.has(file.path) && file.fileVersion === version && isMainFile(file),
+  const remaining = versionFiles.filter(({ path }) => !removedPaths.has(path))
+  const losesMain = versionFiles.some(
+    (file) => removedPaths.has(file.path) && file.fileVersion === version && isMainFile(file),
   )
-  return left.length === 0 || (losesMain && !left.some(isMainFile))
+  return remaining.length === 0 || (losesMain && !remaining.some(isMainFile))
 }

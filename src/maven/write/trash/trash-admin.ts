@@ -29,7 +29,7 @@ import { type ItemFilter, isSelected, type Trash } from './trash.ts'
 import { RETENTION_MS } from './trash-expiry.ts'
 import { itemName, type TrashItem } from './trash-index.ts'
 
-type Parts = DeleteParts & {
+type TrashAdminParts = DeleteParts & {
   readonly remover: Remover
   readonly trash: Trash
   readonly outbox: Outbox
@@ -37,7 +37,7 @@ type Parts = DeleteParts & {
 
 type Filter = z.output<typeof restoreFromTrash.input>
 
-/** Reading POMs is the job of a later folder. */
+/** Functions that read POMs. They are injected because they belong to a higher layer. */
 type PomReaders = {
   readonly findModules: typeof findTarget
   readonly warn: (
@@ -46,7 +46,10 @@ type PomReaders = {
   ) => Promise<Result<readonly string[], Refusal>>
 }
 
-export function trashMethods(parts: () => Parts, poms: PomReaders): readonly AdminMethod[] {
+export function trashMethods(
+  parts: () => TrashAdminParts,
+  poms: PomReaders,
+): readonly AdminMethod[] {
   return [
     defineAdminMethod(deleteArtifacts, (input, call) => remove(parts(), poms, input, call)),
     defineAdminMethod(listTrash, (input, call) => list(parts(), input, call)),
@@ -56,22 +59,22 @@ export function trashMethods(parts: () => Parts, poms: PomReaders): readonly Adm
 }
 
 async function remove(
-  parts: Parts,
+  parts: TrashAdminParts,
   { findModules, warn }: PomReaders,
   input: z.output<typeof deleteArtifacts.input>,
   { principal, progress, from }: AdminCall,
 ) {
-  const isBuild = input.modules === true || isPattern(input.target)
-  const found = await (isBuild
+  const isMultiModule = input.modules === true || isPattern(input.target)
+  const found = await (isMultiModule
     ? findModules(parts, principal, input)
     : findTarget(parts, principal, input))
   if (!found.ok) return found
   const { repository, selectors, artifacts, remainingParent } = found.value
   const warned = await warn(principal, found.value)
-  const all = warned.ok
+  const messages = warned.ok
     ? warned.value
     : [`The open stages were not checked. ${warned.error.detail}`]
-  const warnings = all.length > 0 ? [...all] : undefined
+  const warnings = messages.length > 0 ? [...messages] : undefined
   const target = { repository: repository.name, artifacts, remainingParent, warnings }
   if (input.dryRun) {
     const counted = await previewDelete(parts, found.value)
@@ -100,9 +103,14 @@ async function remove(
   })
 }
 
-async function list(parts: Parts, input: z.output<typeof listTrash.input>, call: AdminCall) {
+async function list(
+  parts: TrashAdminParts,
+  input: z.output<typeof listTrash.input>,
+  call: AdminCall,
+) {
   const matches = filterOf(parts, input, call.principal, 'read')
-  const listed = matches.ok ? await parts.trash.list(matches.value, input.limit) : matches
+  if (!matches.ok) return matches
+  const listed = await parts.trash.list(matches.value, input.limit)
   if (!listed.ok) return listed
   const items = listed.value.latest.map((item) => {
     const { repository, files, bytes } = item
@@ -113,7 +121,11 @@ async function list(parts: Parts, input: z.output<typeof listTrash.input>, call:
   return ok({ items, total: listed.value.total })
 }
 
-async function restore(parts: Parts, input: Filter, { principal, progress, from }: AdminCall) {
+async function restore(
+  parts: TrashAdminParts,
+  input: Filter,
+  { principal, progress, from }: AdminCall,
+) {
   if ((input.target ?? input.deletion) === undefined) {
     return err(refusal('invalid', 'Specify what to restore, or a deletion ID. See aether trash.'))
   }
@@ -138,12 +150,12 @@ async function restore(parts: Parts, input: Filter, { principal, progress, from 
 }
 
 async function purge(
-  parts: Parts,
+  parts: TrashAdminParts,
   input: z.output<typeof purgeTrash.input>,
   { principal, progress, audit }: AdminCall,
 ) {
-  const isNamed = (input.target ?? input.deletion) !== undefined
-  if (isNamed === (input.all === true)) {
+  const hasSelection = (input.target ?? input.deletion) !== undefined
+  if (hasSelection === (input.all === true)) {
     return err(refusal('invalid', 'Specify what to purge, or pass --all to empty the trash.'))
   }
   const matches = filterOf(parts, input, principal, 'delete')
@@ -155,29 +167,34 @@ async function purge(
     progress({ message: 'purging files', done: done.files })
   })
   if (done.files > 0) await audit(`trash: ${subjectOf(input)}`, { detail: describeAmount(done) })
-  return purged.ok && done.files === 0 && isNamed ? err(notInTrash(input)) : purged
+  if (purged.ok && done.files === 0 && hasSelection) return err(notInTrash(input))
+  return purged
 }
 
-/** Selects only the items on which the principal may do `action`. */
+/**
+ * Builds a filter for the items that match the input and on which the principal may perform
+ * `action`.
+ */
 function filterOf(
-  { repositories }: Parts,
+  { repositories }: TrashAdminParts,
   { target, repository, deletion }: Filter,
   principal: Principal,
   action: Action,
 ): Result<ItemFilter, Refusal> {
   const selector = target === undefined ? ok(undefined) : parseSelector(target)
   if (!selector.ok) return selector
-  const mayInfra = action === 'read' || principal.may('administer')
+  const mayUseAdminOnly = action === 'read' || principal.may('administer')
   const adminOnly = new Set(repositories.hosted().flatMap((it) => (it.adminOnly ? it.name : [])))
-  if (repository !== undefined && adminOnly.has(repository) && !mayInfra) return err(forbidden())
-  return ok(
-    (item) =>
-      (repository ?? item.repository) === item.repository &&
-      (deletion ?? item.deletion.id) === item.deletion.id &&
-      (selector.value === undefined || isSelected(item, selector.value)) &&
-      (mayInfra || !adminOnly.has(item.repository)) &&
-      principal.may(action, { repository: item.repository, ...targetOf(item) }),
-  )
+  if (repository !== undefined && adminOnly.has(repository) && !mayUseAdminOnly) {
+    return err(forbidden())
+  }
+  return ok((item) => {
+    if (repository !== undefined && item.repository !== repository) return false
+    if (deletion !== undefined && item.deletion.id !== deletion) return false
+    if (selector.value !== undefined && !isSelected(item, selector.value)) return false
+    if (!mayUseAdminOnly && adminOnly.has(item.repository)) return false
+    return principal.may(action, { repository: item.repository, ...targetOf(item) })
+  })
 }
 
 function targetOf({ artifactDirectory, version }: TrashItem): Target {
@@ -188,7 +205,8 @@ function targetOf({ artifactDirectory, version }: TrashItem): Target {
 
 function subjectOf({ target, repository, deletion }: Filter): string {
   const parts = [target, deletion && `deletion ${deletion}`].filter(Boolean)
-  return `${parts.join(' of ') || 'everything'}${repository ? ` in ${repository}` : ''}`
+  const subject = parts.join(' of ') || 'everything'
+  return repository ? `${subject} in ${repository}` : subject
 }
 
 function notInTrash(input: Filter): Refusal {

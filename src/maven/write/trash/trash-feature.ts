@@ -4,18 +4,21 @@ import type { ArtifactStore } from '../../store/store.ts'
 import { SERVER } from '../entry-points.ts'
 import { TrashExpiry, type TrashExpiryParts } from './trash-expiry.ts'
 
-type Parts = Pick<TrashExpiryParts, 'trash' | 'hosting' | 'log'> & {
+type TrashFeatureParts = Pick<TrashExpiryParts, 'trash' | 'hosting' | 'log'> & {
   readonly store: ArtifactStore
   readonly audit: AuditRecorder
   readonly jobs: Jobs
 }
 
-/** Asking for free space takes microseconds, and a full disk fails builds. */
+/**
+ * Polling interval. It is short because querying free space takes microseconds, and a full disk
+ * fails builds.
+ */
 const INTERVAL_MS = 2_000
 
-/** Purges the trash by age, and when disks are short. */
+/** Creates the job that purges the trash by age and when disk space is low. */
 export function trashFeature(
-  { trash, hosting, log, store, audit, jobs }: Parts,
+  { trash, hosting, log, store, audit, jobs }: TrashFeatureParts,
   caches: TrashExpiryParts['caches'],
 ) {
   const expiry = new TrashExpiry({

@@ -1,6 +1,6 @@
 /**
- * The list of what is in the trash. The records themselves stay with their artifact, under sort
- * keys that begin with `trashPrefix`, so one atomic write moves a version in or out.
+ * The index of the items in the trash. The deleted records stay in their artifact's partition key,
+ * under sort keys that begin with `trashPrefix`, so one atomic write moves a version in or out.
  */
 import { text, utf8 } from '../../../base/bytes.ts'
 import { sha256Hex } from '../../../base/hash.ts'
@@ -13,36 +13,45 @@ import type { Amount } from '../../store/entry-move.ts'
 import type { ArtifactStore } from '../../store/store.ts'
 import { pagesIn, type Stream } from '../../store/walk.ts'
 
-/** One request to delete, or one run of a clean-up. It can be undone as a whole. */
+/** One delete request or one clean-up run. It can be undone as a whole. */
 export type Deletion = {
-  /** Later deletions have greater ids. */
+  /** Unique id. Ids sort by time. */
   readonly id: string
   readonly timeMs: number
   readonly by: string
   readonly cause: 'delete' | 'clean-up'
 }
 
-/** What a deletion took from one version, or from one directory outside Maven's layout. */
+/**
+ * The files that a deletion removed from one version, or from one directory outside the Maven
+ * layout.
+ */
 export type TrashItem = Amount & {
   readonly deletion: Deletion
   readonly repository: string
-  /** The directory in the partition key of its records. */
+  /** The directory part of the records' partition key. */
   readonly artifactDirectory: string
   readonly version?: string | undefined
-  /** The directory, or the file if only that was deleted. */
+  /** The deleted directory, or the file path if only a file was deleted. */
   readonly path: string
-  /** The artifact's entry in its group's metadata, which goes with its last file. */
+  /**
+   * The artifact's plugin entry in the group metadata, which is removed with the artifact's last
+   * file.
+   */
   readonly plugin?: PluginPrefix | undefined
 }
 
-/** An item as the data directory and backups have it. */
+/** The stored form of an item, on disk and in backups. `home` is the `artifactDirectory`. */
 type StoredItem = Omit<TrashItem, 'artifactDirectory'> & { readonly home: string }
 
 export type IndexedItem = { readonly item: TrashItem; readonly indexVersion: Version }
 
 /**
- * In the space `tree`, which a backup reads after the records: an item is written before its
- * records move, so a backup with the records has the item. No repository's name has a colon.
+ * Partition key of the index. It cannot collide with a repository's key, because repository names
+ * have no colon.
+ *
+ * The index is in the space `tree`, which a backup reads after the records. An item is written
+ * before its records move, so a backup that has the moved records also has the item.
  */
 const PARTITION_KEY = 'trash:'
 
@@ -52,14 +61,14 @@ export function newDeletion(store: ArtifactStore, by: string, cause: Deletion['c
   return { id: timeMs.toString(36).padStart(9, '0') + unique, timeMs, by, cause }
 }
 
-/** `g:a:v`, or the path of what is no whole version. */
+/** Returns `g:a:v` if the item is a whole version, and its path otherwise. */
 export function itemName({ artifactDirectory, version, path }: TrashItem): string {
   return version !== undefined && path === `${artifactDirectory}/${version}`
     ? versionName(artifactDirectory, version)
     : path
 }
 
-/** What precedes the original sort keys of the item's entries. */
+/** Returns the prefix that is prepended to the original sort keys of the item's entries. */
 export function trashPrefix({ deletion, version = '' }: TrashItem): string {
   return `trash:${deletion.id}:${version}:`
 }
@@ -71,7 +80,7 @@ export function putItem(store: ArtifactStore, item: TrashItem) {
   return store.write(store.tree, PARTITION_KEY, [{ kind: 'put', sortKey: keyOf(item), value }])
 }
 
-/** Removes an item, unless its deletion has written it again since it was read. */
+/** Removes an item from the index, unless its deletion has rewritten the item since it was read. */
 export async function dropItem(
   store: ArtifactStore,
   { item, indexVersion }: IndexedItem,
@@ -82,7 +91,7 @@ export async function dropItem(
   return err(storeRefusal(written.error))
 }
 
-/** All items, oldest first, or those of one deletion. */
+/** Yields all items, or only the items of `deletionId`, oldest first. */
 export async function* itemsIn(store: ArtifactStore, deletionId?: string): Stream<IndexedItem> {
   const prefix = deletionId === undefined ? '' : `${deletionId}:`
   for await (const page of pagesIn(store.tree, PARTITION_KEY, prefix)) {

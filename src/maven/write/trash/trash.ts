@@ -40,28 +40,32 @@ export type TrashParts = {
   readonly repositories: Repositories
 }
 
-/** Selects items. */
 export type ItemFilter = (item: TrashItem) => boolean
 
 export type TrashTotal = Amount & { readonly items: number }
 
 export type Restored = TrashTotal & {
   readonly deletionId: string
-  /** Items that stay in the trash, and why. At most `SKIPPED_MAX` of `skippedItems`. */
+  /**
+   * The first `SKIPPED_MAX` items that stay in the trash, with reasons. `skippedItems` counts all.
+   */
   readonly skipped: readonly { readonly item: TrashItem; readonly reason: string }[]
   readonly skippedItems: number
-  /** Earlier deletions have items that the filter selects too. */
+  /** True if the filter also matches items of earlier deletions. */
   readonly hasEarlier: boolean
 }
 
-/** Smaller items stay when a disk is short: a release would be lost for next to no space. */
+/**
+ * Minimum gain for purging an item when disk space is low. A smaller item would lose a release for
+ * almost no space.
+ */
 const FREED_BYTES_MIN = 64 * 1_024
 
-/** More than anyone reads. */
+/** Maximum number of skipped items in a result, since nobody reads a longer list. */
 const SKIPPED_MAX = 100
 
-/** Refusals of one item, after which the others are still restored. */
-const OF_ONE_ITEM: ReadonlySet<Refusal['kind']> = new Set([
+/** Error kinds that affect only one item. A restore skips that item and continues. */
+const PER_ITEM_ERRORS: ReadonlySet<Refusal['kind']> = new Set([
   'exists',
   'quota',
   'policy',
@@ -69,7 +73,7 @@ const OF_ONE_ITEM: ReadonlySet<Refusal['kind']> = new Set([
   'not-found',
 ])
 
-/** Deleted files, until they are restored or purged. */
+/** Holds deleted files until they are restored or purged. */
 export class Trash {
   readonly #parts: TrashParts
 
@@ -77,7 +81,9 @@ export class Trash {
     this.#parts = parts
   }
 
-  /** The latest `limit` items that match, newest first, and the total of all that match. */
+  /**
+   * Returns the latest `limit` matching items, newest first, and the total of all matching items.
+   */
   async list(
     matches: ItemFilter,
     limit: number,
@@ -86,7 +92,7 @@ export class Trash {
     let total = NO_ITEMS
     for await (const found of this.#items(matches)) {
       if (!found.ok) return found
-      total = withItem(total, found.value.item)
+      total = addItem(total, found.value.item)
       latest.push(found.value.item)
       if (latest.length >= 2 * limit) latest = latest.slice(-limit)
     }
@@ -94,8 +100,8 @@ export class Trash {
   }
 
   /**
-   * Undoes the latest deletion among the items that match, as far as it matches. Earlier ones may
-   * have been meant. Undefined when nothing matches.
+   * Restores the matching items of the latest deletion that has any. Earlier deletions stay in the
+   * trash, since they may have been intentional. Returns undefined if nothing matches.
    */
   async restore(
     matches: ItemFilter,
@@ -107,7 +113,7 @@ export class Trash {
     for await (const found of this.#items(matches)) {
       if (!found.ok) return found
       const { id } = found.value.item.deletion
-      hasEarlier ||= deletionId !== undefined && deletionId !== id
+      if (deletionId !== undefined && deletionId !== id) hasEarlier = true
       deletionId = id
     }
     if (deletionId === undefined) return ok(undefined)
@@ -118,17 +124,18 @@ export class Trash {
       const { item } = indexed
       const restored = await this.#restoreItem(indexed, actor)
       if (restored.ok && restored.value.files > 0) {
-        total = withItem(total, restored.value)
+        total = addItem(total, restored.value)
         onRestored()
       }
-      if (restored.ok || !OF_ONE_ITEM.has(restored.error.kind)) return restored
-      if (++skippedItems <= SKIPPED_MAX) skipped.push({ item, reason: restored.error.detail })
+      if (restored.ok || !PER_ITEM_ERRORS.has(restored.error.kind)) return restored
+      skippedItems++
+      if (skippedItems <= SKIPPED_MAX) skipped.push({ item, reason: restored.error.detail })
       return ok(undefined)
     })
     return done.ok ? ok({ ...total, deletionId, skipped, skippedItems, hasEarlier }) : done
   }
 
-  /** Deletes the items that match for good. */
+  /** Permanently deletes the matching items. */
   purge(
     matches: ItemFilter,
     onPurged?: (item: TrashItem) => void,
@@ -136,7 +143,7 @@ export class Trash {
     return this.#purgeAll(this.#items(matches), onPurged)
   }
 
-  /** Deletes items for good, oldest first, up to the first that is not `isDue`. */
+  /** Permanently deletes items, oldest first, and stops at the first item that is not due. */
   purgeOldest(
     isDue: ItemFilter,
     onPurged: (item: TrashItem) => void,
@@ -152,8 +159,8 @@ export class Trash {
   }
 
   /**
-   * The oldest items that free `wantedBytes` of the disks together, or all that free any, and the
-   * bytes that they free.
+   * Returns the oldest items that together free `wantedBytes` of disk space, and the bytes that
+   * they free. If the trash is too small, returns all items that are worth purging.
    */
   async oldestToFree(
     wantedBytes: number,
@@ -168,7 +175,8 @@ export class Trash {
       const entries = await this.#entriesOf(found.value.item)
       if (!entries.ok) return entries
       let freedBytes = 0
-      for (const { inline, sums, sizeBytes } of entries.value.flatMap((it) => recordIn(it) ?? [])) {
+      const records = entries.value.flatMap((entry) => recordIn(entry) ?? [])
+      for (const { inline, sums, sizeBytes } of records) {
         if (inline || (await freesDisk(sums.sha256))) freedBytes += sizeBytes
       }
       if (freedBytes < FREED_BYTES_MIN) continue
@@ -178,16 +186,16 @@ export class Trash {
     return ok({ items, bytes })
   }
 
-  /** Deletes these items for good, until `isCancelled`. */
+  /** Permanently deletes the given items, and stops early when cancelled. */
   purgeItems(
     items: readonly IndexedItem[],
     isCancelled: () => boolean,
     onPurged: (item: TrashItem) => void,
   ): Promise<Result<TrashTotal, Refusal>> {
-    async function* each(): Stream<IndexedItem> {
+    async function* untilCancelled(): Stream<IndexedItem> {
       for (const item of items) if (!isCancelled()) yield ok(item)
     }
-    return this.#purgeAll(each(), onPurged)
+    return this.#purgeAll(untilCancelled(), onPurged)
   }
 
   async *#items(matches: ItemFilter, deletionId?: string): Stream<IndexedItem> {
@@ -208,7 +216,7 @@ export class Trash {
       const moved = await this.#purgeEntries(indexed.item, moves)
       if (!moved.ok) return moved
       if (moves.length > 0) {
-        total = withItem(total, amountIn(entries.value))
+        total = addItem(total, amountIn(entries.value))
         onPurged?.(indexed.item)
       }
       return dropItem(this.#parts.store, indexed)
@@ -226,9 +234,9 @@ export class Trash {
     if (!repository.ok) return repository
     const entries = await this.#entriesOf(item)
     if (!entries.ok) return entries
-    const moves = await this.#movesBack(item, entries.value)
+    const moves = await this.#planRestore(item, entries.value)
     if (!moves.ok) return moves
-    const writes = batchesOf(item, moves.value).map((batch) => this.#writeBack(item, batch))
+    const writes = batchesOf(item, moves.value).map((batch) => this.#restoreWriteOf(item, batch))
     const summary = { ...item, ...amountIn(entries.value), note: `deletion ${item.deletion.id}` }
     const admitted = await admission.admit({ actor, repository: repository.value, writes, summary })
     if (!admitted.ok) return admitted
@@ -256,8 +264,11 @@ export class Trash {
     )
   }
 
-  /** A file that was deployed again with the same bytes stays; other bytes refuse the item. */
-  async #movesBack(
+  /**
+   * Plans the moves that restore an item. A file that was redeployed with the same content is kept.
+   * Fails if a file was redeployed with different content.
+   */
+  async #planRestore(
     item: TrashItem,
     entries: readonly Entry[],
   ): Promise<Result<readonly Move[], Refusal>> {
@@ -269,7 +280,8 @@ export class Trash {
       if (!found.ok) return err(storeRefusal(found.error))
       const present = found.value && recordIn({ ...found.value, sortKey })
       if (present !== undefined && present.sums.sha256 !== recordIn(entry)?.sums.sha256) {
-        // Without the id, the second attempt would bring back the file that has made way.
+        // Without the deletion id, the command would restore the conflicting file that the user has
+        // just deleted.
         const restore = `aether trash restore ${shellWord(itemName(item))} --deletion ${shellWord(item.deletion.id)}`
         const detail = `'${item.repository}' now has ${sortKey} with different content. Delete that file first, then run: ${restore}`
         return err(refusal('exists', detail))
@@ -279,7 +291,7 @@ export class Trash {
     return ok(moves)
   }
 
-  #writeBack(item: TrashItem, moves: readonly Move[]): AdmittedWrite {
+  #restoreWriteOf(item: TrashItem, moves: readonly Move[]): AdmittedWrite {
     const { store } = this.#parts
     return {
       artifactDirectory: item.artifactDirectory,
@@ -312,17 +324,17 @@ export class Trash {
   }
 }
 
-/** Whether the item lies in what the selector names. */
+/** Reports whether the selector covers the item. */
 export function isSelected(item: TrashItem, selector: Selector): boolean {
   if (!`${item.path}/`.startsWith(`${selector.path}/`)) return false
   if (selector.kind === 'path' || item.artifactDirectory === selector.artifactDirectory) return true
-  // Other files in a version's directory belong to the artifact, the groups below it do not.
+  // Non-Maven files in a version directory belong to the artifact, but nested groups do not.
   return item.version === undefined && isDirectoryOf(selector, item.artifactDirectory)
 }
 
 const NO_ITEMS: TrashTotal = { ...NOTHING, items: 0 }
 
-function withItem(total: TrashTotal, amount: Amount): TrashTotal {
+function addItem(total: TrashTotal, amount: Amount): TrashTotal {
   return { ...addAmounts(total, amount), items: total.items + 1 }
 }
 
@@ -330,7 +342,10 @@ function partitionKeyOfItem({ repository, artifactDirectory }: TrashItem): Parti
   return partitionKeyOf(repository, artifactDirectory)
 }
 
-/** The POM, the main file and the mark come last. */
+/**
+ * Splits moves into batches, with the POM, the main file and the completeness mark in the last
+ * batch.
+ */
 function batchesOf(item: TrashItem, moves: readonly Move[]): readonly (readonly Move[])[] {
   const originalKey = ({ entry }: Move) => entry.sortKey.slice(trashPrefix(item).length)
   return essentialsFirst(moves, originalKey, MOVES_PER_WRITE).reverse()
