@@ -42,14 +42,14 @@ import { NodeClock } from './time/node-clock.driver.ts'
 import type { Verifier } from './verify/index.ts'
 import type { FrameCounts, PeerNetwork, Vitals } from './wire/index.ts'
 
-/** The memory for cached map entries, and for cached file contents. */
+/** The memory limits of the map entry cache and the blob cache. */
 export type CacheBudget = { readonly entryBytes: number; readonly blobBytes: number }
 
 export type ClusterOptions = {
   /** The data directory of this node. */
   readonly directory: string
   readonly cacheBudget: CacheBudget
-  /** Where chunks are kept instead of on the disks. The cluster closes the store. */
+  /** Object store that holds the chunks instead of the disks. The cluster closes the store. */
   readonly objectStorage?:
     | {
         readonly store: ObjectStore
@@ -58,94 +58,102 @@ export type ClusterOptions = {
         readonly requireOutside: OutsideStore['requireOutside']
       }
     | undefined
-  /** Undefined for a node without a cluster. */
+  /** Settings for connecting to other nodes. Undefined for a node without a cluster. */
   readonly peering: Peering | undefined
   /** The keys for encryption at rest, if this node has any. */
   readonly encryptionKeys?: EncryptionKeys | undefined
   readonly meter: ConsensusMeter
-  /** Called with the time of each sync in the data directory. */
+  /** Callback that receives the duration of each sync in the data directory. */
   readonly onSynced: (durationMs: number) => void
   readonly report: Report
 }
 
-/** The cluster as the node uses it; on one node it has one member. */
+/** The node's interface to the cluster. A single node is a cluster with one member. */
 export type Cluster = {
   readonly map: DistributedMap
   readonly blobs: BlobStore
-  /** Reads and writes map and blobs as a whole, for backups. */
+  /** Bulk access to the map and the blobs, for backups. */
   readonly transfer: DataTransfer
   /** Checks and repairs the data of all members. */
   readonly verifier: Verifier
-  /** Answers once this node has started and reaches a quorum. */
+  /** The control store. It responds once this node has started and reaches a quorum. */
   readonly control: ControlStore &
     Pick<ClusterMember['control'], 'applied' | 'revision' | 'writesAfter'>
   readonly members: ClusterAdmin
-  /** A member is up, down or leaving now, or the members are others. */
+  /** Signals that the member list has changed, or that a member is now up, down or leaving. */
   readonly memberChanges: ChangeSignal
-  /** `unavailableReason`, `catchUpReason` or `isKnownByAll` may have changed. */
+  /** Signals that `unavailableReason`, `catchUpReason` or `isKnownByAll` may have changed. */
   readonly progress: ChangeSignal
-  /** The background jobs of this node. Whoever adds one closes it. */
+  /** The background jobs of this node. The code that adds a job must close it. */
   readonly jobs: Jobs
-  /** The time that decides deletions by age. */
+  /** The clock used for deletions by age. */
   readonly deletionClock: DeletionClock
   readonly clockStatus: () => ClockStatus
-  /** Whether secrets are encrypted, and how far a change of a key has come. */
+  /** Returns whether secrets are encrypted, and the progress of a key rotation. */
   readonly keyStatus: () => KeyStatus
-  /** Whether all members know the feature. Until then nothing about it may be sent. */
+  /**
+   * Reports whether all members support the feature. Until they do, its messages must not be sent.
+   */
   readonly isKnownByAll: (feature: Feature) => boolean
-  /** Which nodes hold and lead the partitions. */
+  /** The assignment of partitions to replicas and primaries. */
   readonly partitions: PartitionDirectory
   /** The channels to other nodes. Add listeners before `start`. */
   readonly network: PeerNetwork
-  /** Frames between nodes that were dropped so far. */
+  /** Counts of the dropped frames between nodes. */
   readonly dropped: FrameCounts
   /**
-   * Resolves with the reason when this node must not go on: its disk has failed, or it is no member
-   * any more.
+   * Resolves with the reason when this node must stop, because its disk has failed or it has lost
+   * its membership.
    */
   readonly failed: Promise<unknown>
-  /** The state of the replicas that this node holds and leads. */
+  /** Returns the state of the replicas that this node holds and leads. */
   health(): ReplicationHealth
-  /** Whether the disk of this node completes its syncs. */
+  /** The sync latency of this node's disk, and whether the disk is stalled. */
   readonly disk: Pick<DiskWatch, 'waitMs' | 'isStalled'>
-  /** For a start without a quorum. */
+  /** The state at the last quorum, for serving reads after a start without a quorum. */
   readonly lastQuorum: Pick<LastQuorum, 'useForReads'>
-  /** Undefined without an object store. */
+  /** Returns the offload status, or undefined without an object store. */
   offloadStatus(): OffloadStatus | undefined
-  /** The same after a new check of the store, which takes up to two seconds. */
+  /** Returns the offload status after a new check of the store, which takes up to two seconds. */
   checkedOffloadStatus(): Promise<OffloadStatus | undefined>
-  /** Undefined with an object store. */
+  /**
+   * Returns whether content is offloaded although this node has no object store. Returns undefined
+   * if it has an object store.
+   */
   missingStoreStatus(): MissingStoreStatus | undefined
   /** Publishes this node's vitals to all nodes. */
   setVitals(vitals: Vitals): void
-  /** Why the control store does not answer, in words; undefined when it does. */
+  /**
+   * Returns a message that explains why the control store is unavailable, or undefined if it is
+   * available.
+   */
   unavailableReason(): string | undefined
   /**
-   * Why the partitions of this node are not ready since its start, in words; undefined once they
-   * are.
+   * Returns a message that explains why this node's partitions are not ready after startup, or
+   * undefined once they are ready.
    */
   catchUpReason(): string | undefined
   readonly readiness: ClusterMember['readiness']
   /**
-   * Connects to the other nodes. Rejects with `listen-refused` when their address cannot be
-   * listened on.
+   * Connects to the other nodes. Rejects with `listen-refused` if this node cannot listen on its
+   * cluster address.
    */
   start(): Promise<void>
   /**
-   * Hands the partitions that this node leads over to others, before it stops. Resolves when that
-   * is done or has taken too long.
+   * Hands the partitions that this node leads over to other nodes, before shutdown. Resolves when
+   * the hand-over finishes or times out.
    */
   handOver(): Promise<void>
   close(): Promise<void>
 }
 
-const KEPT =
+const HAND_OVER_FAILED =
   'could not hand over these partitions: ' +
   'they are unavailable until another node takes over or this node returns'
 
 /**
- * Opens the data directory and everything in it. Rejects with an AetherError when it cannot be
- * used.
+ * Opens the data directory and everything in it. Rejects with an AetherError if the directory is
+ * unusable.
  */
 export async function openCluster(
   options: ClusterOptions,
@@ -154,7 +162,7 @@ export async function openCluster(
   const directory = resolve(options.directory)
   const watch = new DiskWatch({
     directory,
-    // Only in a cluster can others take over before a deploy needs the disk.
+    // Probe only in a cluster, where other nodes can take over before a deploy needs the disk.
     isProbed: options.peering !== undefined,
     onSynced: options.onSynced,
     report: options.report,
@@ -162,14 +170,14 @@ export async function openCluster(
   const { disk, openStore } = devicesOf(watch.time)
   const storage = await openStorage({ disk, directory, openStore, clock: systemClock })
   try {
-    return await openOn(storage, disk, watch, { ...options, directory })
+    return await openOnStorage(storage, disk, watch, { ...options, directory })
   } catch (cause) {
     await storage.close()
     throw cause
   }
 }
 
-async function openOn(
+async function openOnStorage(
   storage: Storage,
   disk: Disk,
   watch: DiskWatch,
@@ -178,7 +186,7 @@ async function openOn(
   const { chunks } = storage
   const { directory, peering, report } = options
   const { self } = namesOf(peering)
-  const outside = await openOutside(storage, options)
+  const outside = await openExternalStore(storage, options)
   const keyring = new Keyring(options.encryptionKeys)
   const member = await openMember(storage, disk, keyring, options)
   try {
@@ -279,7 +287,7 @@ async function openOn(
   }
 }
 
-/** Keeps this node from serving as current after a pause or a rollback. */
+/** Prevents this node from serving stale data as current after a pause or a rollback. */
 function watchReplicas(self: NodeId, member: ClusterMember, map: ReplicatedMap): void {
   const stale = new StaleReplicas(self, member, map)
   map.useStaleness(stale)
@@ -287,7 +295,7 @@ function watchReplicas(self: NodeId, member: ClusterMember, map: ReplicatedMap):
   map.replicas.onStored(() => member.guard.noteWrite())
 }
 
-async function openOutside(
+async function openExternalStore(
   { space }: Storage,
   { directory, objectStorage, peering }: ClusterOptions,
 ): Promise<OutsideStore | undefined> {
@@ -329,12 +337,12 @@ function openMember(
 
 async function handOver({ roles }: ClusterMember, report: Report): Promise<void> {
   const led = await roles.handOver()
-  if (led > 0) report('warn', KEPT, { led })
+  if (led > 0) report('warn', HAND_OVER_FAILED, { led })
 }
 
 const DAMAGED =
   'a stored record is damaged, and stays unreadable unless another node has a copy; check the disk of this node'
-const DAMAGED_ALONE =
+const DAMAGED_ON_SINGLE_NODE =
   'a stored record is damaged; check the disk. Then run aether verify. ' +
   'If the record cannot be repaired, restore a backup or run aether salvage'
 const REPAIRED =
@@ -360,14 +368,15 @@ function openMap(
     relaysTo,
     hasSlowSync: (members: readonly NodeId[]) => roles.liveness.hasSlowSync(members),
   }
-  const known = new Set<PartitionId>()
+  const reportedDamage = new Set<PartitionId>()
   const damaged = (partition: PartitionId, reason: string) => {
-    if (!known.has(partition))
-      report('warn', isAlone ? DAMAGED_ALONE : DAMAGED, { partition, reason })
-    known.add(partition)
+    if (!reportedDamage.has(partition)) {
+      report('warn', isAlone ? DAMAGED_ON_SINGLE_NODE : DAMAGED, { partition, reason })
+    }
+    reportedDamage.add(partition)
   }
   const repaired = (partition: PartitionId, count: number) => {
-    known.delete(partition)
+    reportedDamage.delete(partition)
     report('warn', REPAIRED, { partition, count })
   }
   return openReplicatedMap({

@@ -1,4 +1,4 @@
-/** The control state in a salvage. */
+/** Copies the control state to a new data directory for `aether salvage`. */
 import { randomUUID } from 'node:crypto'
 import { rm } from 'node:fs/promises'
 import { AetherError, isDamage } from '../base/fault.ts'
@@ -19,45 +19,51 @@ import { foundingOf, namesOf, type Peering } from './peering.driver.ts'
 import { NO_METER } from './recovery.driver.ts'
 
 /**
- * - `earlier`: the state before the damage in its log.
- * - `lost`: the node begins with an empty one.
- * - `diverged`: it conflicts with that of other members, so the copy becomes a separate cluster.
+ * The outcome of salvaging the control state.
+ *
+ * - `intact`: the whole state was copied.
+ * - `earlier`: the log is damaged, and the copy has the state from before the damage.
+ * - `lost`: the node starts with an empty state.
+ * - `diverged`: the state conflicts with other members, so the copy becomes a separate cluster.
  */
 export type ControlSalvage = 'intact' | 'earlier' | 'lost' | 'diverged'
 
 type ControlSalvageOptions = {
   readonly from: string
   readonly to: string
-  /** The storage of `to`. */
+  /** The storage opened on the directory `to`. */
   readonly storage: Storage
   readonly peering: Peering | undefined
 }
 
 const NO_PEERS = { send: () => {}, applied: () => {}, violated: () => {}, ticked: () => {} }
 
-/** Rejects with an AetherError when the node has other members, or may have. */
+/**
+ * Salvages the control state. Rejects with an AetherError if the cluster has or may have other
+ * members, unless the state has diverged from them.
+ */
 export async function salvageControl(options: ControlSalvageOptions): Promise<ControlSalvage> {
   const { from, to, peering } = options
-  if (!(await localDisk.exists(`${from}/consensus`))) return lost(options)
+  if (!(await localDisk.exists(`${from}/consensus`))) return discardControlState(options)
   await copyTree(`${from}/consensus`, `${to}/consensus`)
-  const isCut = await cutLogAtDamage(`${to}/consensus/log`)
+  const isTruncated = await cutLogAtDamage(`${to}/consensus/log`)
   const copy = await openCopy(options)
-  if (copy === undefined) return lost(options)
+  if (copy === undefined) return discardControlState(options)
   const { consensus } = copy
   try {
     if (consensus.stalled !== undefined) {
       const next = 'Use the Aether version that this node last ran.'
       throw new AetherError('data-format-newer', consensus.stalled, next)
     }
-    if (hasDiverged(copy)) return diverged(peering)
+    if (hasDiverged(copy)) return acceptDiverged(peering)
     const isAlone = consensus.machine.membership.members.length === 1
-    // A member may have been added in the part of the log that is lost.
-    if (peering !== undefined && (!isAlone || isCut)) throw mayHaveOthers(peering)
-    await forgetChunkIndex(consensus)
+    // A member may have been added in the lost part of the log.
+    if (peering !== undefined && (!isAlone || isTruncated)) throw clusterMemberError(peering)
+    await resetChunkIndex(consensus)
   } finally {
     await consensus.close()
   }
-  return isCut ? 'earlier' : 'intact'
+  return isTruncated ? 'earlier' : 'intact'
 }
 
 function hasDiverged({ identity, clocks, consensus }: ConsensusDirectory): boolean {
@@ -66,28 +72,39 @@ function hasDiverged({ identity, clocks, consensus }: ConsensusDirectory): boole
   return identity.isRolledBack || disks.some((disk) => clocks.conflicts.has(disk))
 }
 
-function diverged(peering: Peering | undefined): 'diverged' {
+function acceptDiverged(peering: Peering | undefined): 'diverged' {
   if (peering !== undefined) return 'diverged'
   const next = 'Specify the config file that the node was started with: --config <file>'
   throw new AetherError('settings-refused', 'the configuration has no [cluster] section', next)
 }
 
-/** Undefined when it is damaged. */
+/** Opens the copied consensus directory. Returns undefined if it is damaged. */
 async function openCopy(options: ControlSalvageOptions): Promise<ConsensusDirectory | undefined> {
   const { to: directory, storage, peering } = options
   const { cluster, self } = namesOf(peering)
   const founding = foundingOf(peering)
   try {
-    const home = { disk: localDisk, directory, storage, cluster, self, founding, meter: NO_METER }
-    return await openConsensusDirectory({ ...home, acceptsRollback: true })
+    const location = {
+      disk: localDisk,
+      directory,
+      storage,
+      cluster,
+      self,
+      founding,
+      meter: NO_METER,
+    }
+    return await openConsensusDirectory({ ...location, acceptsRollback: true })
   } catch (error) {
     if (isDamage(error)) return undefined
     throw error
   }
 }
 
-/** References of chunks may be lost, so the node has to record them again before it sweeps. */
-async function forgetChunkIndex(consensus: Consensus): Promise<void> {
+/**
+ * Deletes `INDEXED_KEY`. Chunk references may have been lost, so the node must write them again
+ * before it sweeps.
+ */
+async function resetChunkIndex(consensus: Consensus): Promise<void> {
   consensus.start(NO_PEERS)
   const requestId = `salvage ${randomUUID()}` as RequestId
   const written = await consensus.control.write([{ kind: 'delete', key: INDEXED_KEY }], {
@@ -102,13 +119,13 @@ async function forgetChunkIndex(consensus: Consensus): Promise<void> {
   )
 }
 
-async function lost({ to, peering }: ControlSalvageOptions): Promise<'lost'> {
-  if (peering !== undefined) throw mayHaveOthers(peering)
+async function discardControlState({ to, peering }: ControlSalvageOptions): Promise<'lost'> {
+  if (peering !== undefined) throw clusterMemberError(peering)
   await rm(`${to}/consensus`, { recursive: true, force: true })
   return 'lost'
 }
 
-function mayHaveOthers({ id }: Peering): AetherError {
+function clusterMemberError({ id }: Peering): AetherError {
   return new AetherError(
     'data-directory-foreign',
     `${id} is a member of a cluster, and a salvaged copy cannot safely rejoin it`,

@@ -14,24 +14,33 @@ import { PARTITIONS_MAX } from './map/index.ts'
 import type { MapTransfer } from './map/map-transfer.driver.ts'
 import type { NodeBlobs } from './node-blobs.driver.ts'
 
-/** Map and blobs as a whole, for backups. Only once all members know the feature `backup`. */
+/**
+ * Bulk access to the map and the blobs, for backups. Use it only once all members support the
+ * feature `backup`.
+ */
 export type DataTransfer = {
-  /** Partitions are numbered from 0. */
+  /** Number of partitions. They are numbered from 0. */
   readonly partitionCount: number
   readonly map: MapTransfer
   readonly blobs: BlobTransfer
   readonly pause: DeletionPause
-  /** The space whose entries `describeBlob` understands. */
+  /** The map space whose entries `describeBlob` decodes. */
   readonly manifestSpace: string
-  /** The spaces in which the cluster keeps its own state. They are never copied as entries. */
+  /** The map spaces that hold the cluster's internal state. They are never copied as entries. */
   readonly internalSpaces: readonly string[]
-  /** What an entry of `manifestSpace` says about the blob of its partition key, if anything. */
+  /**
+   * Decodes an entry of `manifestSpace` into the blob's chunks or references. Returns undefined for
+   * other entries.
+   */
   describeBlob(entry: MapEntry): BlobDescription | undefined
-  /** Whether the entry of `manifestSpace` with this sort key lists chunks. */
+  /** Reports whether the `manifestSpace` entry with this sort key lists chunks. */
   listsChunks(sortKey: string): boolean
 }
 
-/** `chunks` are SHA-256 and size; those of several entries follow in the order of the sort keys. */
+/**
+ * A blob's chunks or references. Each chunk is a SHA-256 and a size. A chunk list that spans
+ * several entries continues in sort key order.
+ */
 export type BlobDescription =
   | { readonly chunks: readonly (readonly [Digest, number])[] }
   | { readonly references: readonly BlobReference[] }

@@ -1,9 +1,11 @@
 /**
- * Makes a received upload a blob:
+ * Commits a received upload as a blob:
  *
- * 1. Its chunks become durable on a majority of their replicas, and meanwhile get their references.
- * 2. The replicas confirm that they still have the chunks. A sweep asks for a chunk's references
- *    before it removes it, and spares what is confirmed meanwhile, so one sees the other.
+ * 1. The chunks become durable on a majority of their replicas. Their references are written
+ *    concurrently.
+ * 2. The replicas confirm that they still have the chunks. A sweep checks a chunk's references
+ *    before removing it, and skips chunks that are confirmed meanwhile. So either the sweep sees
+ *    the reference, or the upload sees that the chunk is missing.
  * 3. The manifest is written, which makes the blob visible.
  */
 import type { BlobReference } from '../../base/ids.ts'
@@ -24,24 +26,32 @@ export type BlobCommit = {
   readonly hasObjectStore: boolean
 }
 
-/** False: a blob with the same bytes was stored or deleted meanwhile, so try again. */
+/**
+ * The result of one commit attempt. False means that a blob with the same content was stored or
+ * deleted concurrently, so the commit must be retried.
+ */
 type Attempt = Promise<Result<boolean, ManifestRefusal>>
 
 /**
- * After `outcome-unknown` the manifest may exist; after other refusals nothing needs the upload.
+ * Commits the upload. After `outcome-unknown` the manifest may exist. After any other error the
+ * upload can be discarded.
  */
 export async function commitBlob(commit: BlobCommit): Promise<Result<void, ManifestRefusal>> {
   const { manifests, index, blob, pages } = commit
   const chunks = distinctEntries(pages)
   return retryOnSharing(async (conflicts) => {
-    let isDone: Awaited<Attempt>
-    if (index === undefined || chunks.length === 0) isDone = await storeUnindexed(commit)
-    else if (!index.isEnabled) isDone = await storeDuringUpgrade(commit, index)
-    else if (conflicts === 0 && manifests.seemsIndexed(blob.digest))
-      isDone = await storeAgain(commit)
-    else isDone = await storeIndexed(commit, index, chunks)
-    if (!isDone.ok) return isDone
-    return isDone.value ? ok(undefined) : 'conflict'
+    let committed: Awaited<Attempt>
+    if (index === undefined || chunks.length === 0) {
+      committed = await storeUnindexed(commit)
+    } else if (!index.isEnabled) {
+      committed = await storeDuringUpgrade(commit, index)
+    } else if (conflicts === 0 && manifests.seemsIndexed(blob.digest)) {
+      committed = await storeExisting(commit)
+    } else {
+      committed = await storeIndexed(commit, index, chunks)
+    }
+    if (!committed.ok) return committed
+    return committed.value ? ok(undefined) : 'conflict'
   })
 }
 
@@ -55,12 +65,13 @@ async function storeIndexed(
   const generation = newGeneration()
   const set = { blob: digest, generation, chunks }
   const [published, added] = await Promise.all([upload.publish(), index.add(set)])
-  const confirmed = !published.ok ? published : added.ok ? await upload.confirm(added.value) : added
+  let confirmed: Result<unknown, ManifestRefusal> = published
+  if (published.ok) confirmed = added.ok ? await upload.confirm(added.value) : added
   const created = confirmed.ok
     ? await manifests.create(digest, { pages, generation }, reference)
     : confirmed
   if (!created.ok) {
-    // Not awaited: without a quorum that would double the time until the refusal.
+    // Not awaited: without a quorum, waiting would double the time until the error is returned.
     if (created.error.kind !== 'outcome-unknown') index.remove(set).catch(() => {})
     return created
   }
@@ -71,18 +82,23 @@ async function storeIndexed(
   return attached.ok ? manifests.retain(digest, [reference]) : attached
 }
 
-/** The blob has its references. Its chunks are stored anyway, which repairs damaged ones. */
-async function storeAgain(commit: BlobCommit): Attempt {
+/**
+ * Commits a blob that already has chunk references. The chunks are stored anyway, which repairs
+ * damaged copies.
+ */
+async function storeExisting(commit: BlobCommit): Attempt {
   const { manifests, upload, blob, reference } = commit
   const published = await upload.publish()
-  const renewed = published.ok ? await renewObjects(commit) : published
-  const confirmed = renewed.ok ? await upload.confirm(new Map()) : renewed
+  if (!published.ok) return published
+  const renewed = await renewObjects(commit)
+  if (!renewed.ok) return renewed
+  const confirmed = await upload.confirm(new Map())
   return confirmed.ok ? manifests.retain(blob.digest, [reference]) : confirmed
 }
 
 /**
- * The objects of an existing blob may be lost without anybody knowing yet. So this upload's chunks
- * stay on the disks until they have been offloaded themselves.
+ * Keeps the upload's chunks on disk until they are offloaded again, because the objects of the
+ * existing blob may have been lost without being noticed.
  */
 async function renewObjects({
   index,
@@ -98,12 +114,14 @@ async function storeUnindexed({ manifests, upload, blob, pages, reference }: Blo
   const published = await upload.publish()
   if (!published.ok) return published
   const created = await manifests.create(blob.digest, { pages, generation: undefined }, reference)
-  return created.ok && !created.value ? manifests.retain(blob.digest, [reference]) : created
+  const alreadyExists = created.ok && !created.value
+  return alreadyExists ? manifests.retain(blob.digest, [reference]) : created
 }
 
 /**
- * Some member knows no references yet. If that still holds after the manifest is written, the
- * backfill begins later and finds it. Otherwise the backfill may have passed it by.
+ * Commits while some member does not support chunk references. If that is still true after the
+ * manifest is written, the backfill starts later and finds the blob. Otherwise the backfill may
+ * have missed the blob, so the references are written here.
  */
 async function storeDuringUpgrade(commit: BlobCommit, index: ChunkIndex): Attempt {
   const stored = await storeUnindexed(commit)

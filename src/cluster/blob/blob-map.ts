@@ -3,7 +3,9 @@ import type { MapSpace } from '../../base/port.ts'
 import type { Result } from '../../base/result.ts'
 import type { ExportPage, ExportQuery, StoredEntry } from '../map/index.ts'
 
-/** What blobs need of the replicated map beyond its port; see `ReplicatedMap`. */
+/**
+ * The subset of `ReplicatedMap` that the blob code needs, which is more than the map port offers.
+ */
 export type BlobMap = {
   space(name: string): MapSpace
   entriesHere(space: string, partition: PartitionId): AsyncIterable<StoredEntry>

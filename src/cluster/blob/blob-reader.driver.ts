@@ -9,26 +9,29 @@ import type { OffloadedReads } from './offload/offloaded-reads.driver.ts'
 import type { ChunkIndex } from './references/chunk-index.driver.ts'
 import type { BlobReplication } from './replication/blob-replication.driver.ts'
 
-/** The chunk is on no node, and may be in the object store. `error` stands if it is not. */
-type OnNoNode = {
+/**
+ * A chunk that no node could supply. It may be in the object store; otherwise `error` is returned.
+ */
+type NotOnAnyNode = {
   readonly kind: 'on-no-node'
   readonly entry: ChunkEntry
   readonly error: Corrupt | Unavailable
 }
 
-type Filled = Result<Uint8Array, Missing | Corrupt | Unavailable | OnNoNode>
+type Filled = Result<Uint8Array, Missing | Corrupt | Unavailable | NotOnAnyNode>
 
 type Piece = Result<Uint8Array | undefined, Missing | Corrupt | Unavailable>
 
 const NO_STORE = 'the content is in an object store, but s3 is not set in [storage] on this node'
 
-/** A page of the blob's manifest. */
+/** Loads a page of the blob's manifest. */
 export type LoadPage = (
   index: number,
 ) => Promise<Result<Uint8Array, Missing | Corrupt | Unavailable>>
 
 /**
- * Reads a range of bytes in memory as one piece. `release` is called when they are no longer used.
+ * Returns a reader that yields a range of in-memory bytes as one piece, and calls `release` when it
+ * is closed.
  */
 export function memoryReader(
   bytes: Uint8Array,
@@ -47,43 +50,45 @@ export function memoryReader(
   }
 }
 
-/** What a chunk reader reads: a range of the blob, whose manifest pages come from `loadPage`. */
 export type ChunkReaderOptions = {
   readonly blob: Blob
   readonly range: ByteRange
   readonly loadPage: LoadPage
   readonly chunks: ChunkStore
   readonly memory: DownloadMemory
-  /** The other replicas of the chunks; absent on a single node. */
+  /** Access to the chunks on other nodes. Absent on a single node. */
   readonly replication?: BlobReplication | undefined
-  /** Absent without an object store. */
+  /** Access to the chunks in the object store. Absent without an object store. */
   readonly offloaded?: OffloadedReads | undefined
   readonly index?: ChunkIndex | undefined
-  /** Called with a chunk that is damaged or missing on this node. */
+  /** Callback for a chunk that is damaged or missing on this node. */
   readonly suspect?: ((entry: ChunkEntry) => void) | undefined
-  /** Called when the reader is closed. */
+  /** Callback that runs when the reader is closed. */
   readonly closed?: () => void
 }
 
 /**
- * Reads whole segments, several at a time, checks each against the manifest and returns the
- * requested part. A segment that is missing or damaged here comes from another replica or the
- * object store, in mid-stream.
+ * Reads a range of a chunked blob. It reads several whole segments at a time, verifies each against
+ * the manifest, and returns the requested part. If a segment is missing or damaged on this node,
+ * the stream continues from another replica or the object store.
  *
- * Nothing is read ahead: the socket's buffer holds one piece while the next is read, and reused
- * memory is still in the processor's cache.
+ * There is no read-ahead: the socket buffer holds one piece while the next is read, and a reused
+ * buffer is still in the CPU cache.
  */
 export class ChunkReader implements BlobReader {
   readonly #options: ChunkReaderOptions
   #memory: Uint8Array | undefined
-  /** The last piece, when there was no memory for a whole download. */
-  #copy: Uint8Array | undefined
+  /** Copy of the last piece. Used when the download could not get a dedicated buffer. */
+  #copiedPiece: Uint8Array | undefined
   #position: number
   #page: { readonly index: number; readonly bytes: Uint8Array } | undefined
   #chunk: { readonly index: number; readonly entry: ChunkEntry } | undefined
-  /** The chunk at the position, if it came from the object store. A full disk caches nothing. */
-  #object: Uint8Array | undefined
-  #last: Promise<Piece> | undefined
+  /**
+   * The current chunk, if it came from the object store. It is kept in memory because the disk
+   * cache stores nothing when the disk is full.
+   */
+  #objectChunk: Uint8Array | undefined
+  #lastRead: Promise<Piece> | undefined
   #isClosed = false
 
   constructor(options: ChunkReaderOptions) {
@@ -93,8 +98,8 @@ export class ChunkReader implements BlobReader {
 
   next(): Promise<Piece> {
     assert(!this.#isClosed, 'cannot read from a closed blob reader')
-    this.#last = this.#read()
-    return this.#last
+    this.#lastRead = this.#read()
+    return this.#lastRead
   }
 
   close(): void {
@@ -105,16 +110,16 @@ export class ChunkReader implements BlobReader {
       if (this.#memory !== undefined) this.#options.memory.give(this.#memory)
       this.#releaseObject()
     }
-    // A read under way still writes into it.
-    if (this.#last === undefined) release()
-    else this.#last.then(release, release)
+    // A read in progress still writes to the buffer, so wait for it.
+    if (this.#lastRead === undefined) release()
+    else this.#lastRead.then(release, release)
   }
 
   async #read(): Promise<Piece> {
-    if (this.#copy !== undefined) giveBack(this.#copy)
-    this.#copy = undefined
+    if (this.#copiedPiece !== undefined) giveBack(this.#copiedPiece)
+    this.#copiedPiece = undefined
     if (this.#position >= this.#options.range.end) return ok(undefined)
-    if (this.#object !== undefined) return ok(this.#advanceIn(this.#object))
+    if (this.#objectChunk !== undefined) return ok(this.#nextPieceOf(this.#objectChunk))
     const { memory } = this.#options
     this.#memory ??= memory.take()
     const filled = await (this.#memory === undefined ? this.#readCopy() : this.#fill(this.#memory))
@@ -129,8 +134,8 @@ export class ChunkReader implements BlobReader {
     try {
       const piece = await this.#fill(segment)
       if (!piece.ok) return piece
-      this.#copy = piece.value.slice(0, COPY_BYTES)
-      return ok(this.#copy)
+      this.#copiedPiece = piece.value.slice(0, COPY_BYTES)
+      return ok(this.#copiedPiece)
     } finally {
       memory.giveBack(segment)
     }
@@ -144,32 +149,32 @@ export class ChunkReader implements BlobReader {
     const entry = found.value
     const offset = this.#position - chunkIndex * CHUNK_BYTES
     const start = offset - (offset % SEGMENT_BYTES)
-    // The segments from `start` to the one with the last requested byte, or as many as fit.
-    const wantedBytes = offset - start + this.#remainingBytes()
-    const wholeBytes = Math.ceil(wantedBytes / SEGMENT_BYTES) * SEGMENT_BYTES
+    // Read from `start` through the segment with the last requested byte, or as much as fits.
+    const requestedBytes = offset - start + this.#remainingBytes()
+    const wholeBytes = Math.ceil(requestedBytes / SEGMENT_BYTES) * SEGMENT_BYTES
     const segments = memory.subarray(0, Math.min(wholeBytes, entry.sizeBytes - start))
     const { chunks, offloaded } = this.#options
     const isCached = offloaded && (await offloaded.cache.read(entry.digest, segments, start))
     const cachedBytes = isCached ? intactBytes(segments, entry, start) : 0
     const filled =
       cachedBytes > 0 ? ok(undefined) : await chunks.read(entry.digest, segments, start)
-    let goodBytes = cachedBytes || (filled.ok ? intactBytes(segments, entry, start) : 0)
-    if (goodBytes === 0) {
+    let validBytes = cachedBytes || (filled.ok ? intactBytes(segments, entry, start) : 0)
+    if (validBytes === 0) {
       const segment = segments.subarray(0, SEGMENT_BYTES)
-      const damage = filled.ok ? damageAt(entry, start) : refusal(filled.error, entry)
-      const remote = await this.#readElsewhere(entry, segment, start / SEGMENT_BYTES, damage)
+      const damage = filled.ok ? damageAt(entry, start) : asCorrupt(filled.error, entry)
+      const remote = await this.#readFromReplica(entry, segment, start / SEGMENT_BYTES, damage)
       if (!remote.ok) return remote
-      goodBytes = segment.length
+      validBytes = segment.length
     }
-    return ok(segments.subarray(offset - start, Math.min(goodBytes, wantedBytes)))
+    return ok(segments.subarray(offset - start, Math.min(validBytes, requestedBytes)))
   }
 
-  async #readElsewhere(
+  async #readFromReplica(
     entry: ChunkEntry,
     segment: Uint8Array,
     segmentIndex: number,
     damage: Corrupt,
-  ): Promise<Result<void, OnNoNode>> {
+  ): Promise<Result<void, NotOnAnyNode>> {
     const { replication, suspect } = this.#options
     const copy =
       (await replication?.read(entry, segment, segmentIndex, damage.reason)) ?? err(damage)
@@ -179,27 +184,31 @@ export class ChunkReader implements BlobReader {
   }
 
   /**
-   * The last resort after a refusal. A chunk leaves the disks only after it is in the store, so this
-   * order cannot miss it. No memory that readers share is held while the store takes its time.
+   * Falls back to the object store after a failed read. A chunk is removed from the disks only
+   * after it is in the store, so trying the store last cannot miss it. No shared buffer is held
+   * during the slow download.
    */
   async #readObject(
-    refused: Missing | Corrupt | Unavailable | OnNoNode,
+    failure: Missing | Corrupt | Unavailable | NotOnAnyNode,
   ): Promise<Result<Uint8Array, Missing | Corrupt | Unavailable>> {
-    if (refused.kind !== 'on-no-node') return err(refused)
+    if (failure.kind !== 'on-no-node') return err(failure)
     const { blob, offloaded, suspect } = this.#options
-    const { entry, error } = refused
+    const { entry, error } = failure
     const object = (await offloaded?.download(blob.digest, entry.digest)) ?? ok(undefined)
     if (!object.ok) return object
     if (object.value === undefined) {
       suspect?.(entry)
-      return err(offloaded === undefined ? await this.#explain(entry, error) : error)
+      return err(offloaded === undefined ? await this.#reclassifyIfOffloaded(entry, error) : error)
     }
-    if (offloaded?.hold()) this.#object = object.value
-    return ok(this.#advanceIn(object.value))
+    if (offloaded?.hold()) this.#objectChunk = object.value
+    return ok(this.#nextPieceOf(object.value))
   }
 
-  /** The next piece as a copy, so that a chunk stays in memory only while it is held. */
-  #advanceIn(chunk: Uint8Array): Uint8Array {
+  /**
+   * Returns the next piece of `chunk` as a copy, so that the piece does not keep the whole chunk in
+   * memory.
+   */
+  #nextPieceOf(chunk: Uint8Array): Uint8Array {
     const offset = this.#position % CHUNK_BYTES
     const end = offset + Math.min(SEGMENT_BYTES, this.#remainingBytes())
     const piece = new Uint8Array(chunk.subarray(offset, end))
@@ -209,12 +218,18 @@ export class ChunkReader implements BlobReader {
   }
 
   #releaseObject(): void {
-    if (this.#object !== undefined) this.#options.offloaded?.release()
-    this.#object = undefined
+    if (this.#objectChunk !== undefined) this.#options.offloaded?.release()
+    this.#objectChunk = undefined
   }
 
-  /** On a node without an object store, a chunk that is in one is no damage. */
-  async #explain(entry: ChunkEntry, error: Corrupt | Unavailable): Promise<Corrupt | Unavailable> {
+  /**
+   * Turns `corrupt` into `unavailable` if the chunk is offloaded but this node has no object store
+   * configured.
+   */
+  async #reclassifyIfOffloaded(
+    entry: ChunkEntry,
+    error: Corrupt | Unavailable,
+  ): Promise<Corrupt | Unavailable> {
     const { index, blob } = this.#options
     if (error.kind === 'unavailable') return error
     const references = await index?.referencesOf(entry.digest, blob.digest)
@@ -241,7 +256,8 @@ export class ChunkReader implements BlobReader {
 }
 
 /**
- * The number of bytes before the first damaged segment; `segments` begin at `start` of the chunk.
+ * Returns the number of bytes before the first damaged segment. `start` is the offset of `segments`
+ * in the chunk.
  */
 function intactBytes(segments: Uint8Array, entry: ChunkEntry, start: number): number {
   let at = 0
@@ -257,8 +273,8 @@ function damageAt({ digest }: ChunkEntry, position: number): Corrupt {
   return { kind: 'corrupt', reason: `chunk ${digest} is damaged at byte ${position}` }
 }
 
-/** A blob with a manifest is not missing, even if one of its chunks is. */
-function refusal(error: Missing | Corrupt, entry: ChunkEntry): Corrupt {
+/** Reports a missing chunk as `corrupt`, because a blob that has a manifest is not missing. */
+function asCorrupt(error: Missing | Corrupt, entry: ChunkEntry): Corrupt {
   if (error.kind === 'corrupt') return error
   return { kind: 'corrupt', reason: `chunk ${entry.digest} is missing` }
 }

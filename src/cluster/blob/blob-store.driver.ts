@@ -41,57 +41,60 @@ import type { BlobReplication } from './replication/blob-replication.driver.ts'
 import { OutgoingMemory } from './replication/index.ts'
 import { receive } from './upload-source.driver.ts'
 
-/** Segments per write, since each write is a hop to another thread and to the disk. */
+/**
+ * Segments per disk write. Writes are batched because each costs a thread switch and a disk access.
+ */
 const UPLOAD_SEGMENTS = 2
 
-/** Concurrent uploads; they hold at most 128 MiB. */
+/** Maximum number of concurrent uploads. Their buffers take at most 128 MiB. */
 export const UPLOADS_OPEN_MAX = 256
 
-/** The space that holds the manifests, the node's chunks, and its cache. */
 export type BlobStoreParts = {
   readonly manifests: MapSpace
   readonly chunks: ChunkStore
   readonly cache: BlobCache
-  /** Copies chunks to and from other nodes; absent on a single node. Its owner closes it. */
+  /** Replication of chunks between nodes. Absent on a single node. The caller closes it. */
   readonly replication?: BlobReplication | undefined
-  /** Records the references of chunks. Without it chunks are never repaired or swept. */
+  /** Index of chunk references. Without it, chunks are never repaired or swept. */
   readonly index?: ChunkIndex
-  /** Reads the chunks that are in an object store; absent without one. */
+  /** Access to the chunks in the object store. Absent without an object store. */
   readonly offloaded?: OffloadedReads | undefined
-  /** Called when a read finds a chunk damaged or missing on this node. */
+  /** Callback for a chunk that a read finds damaged or missing on this node. */
   readonly suspect?: (entry: ChunkEntry) => void
-  /** Called at the start of each upload and download. */
+  /** Callback that runs at the start of each upload and download. */
   readonly onUse?: () => void
-  /** Defers releases while a backup runs. Its owner closes it. */
+  /** Defers releases while a backup runs. The caller closes it. */
   readonly pause?: DeletionPause
-  /** Where the job that repeats refused releases is shown. */
+  /** Registry for the job that retries failed releases. */
   readonly jobs?: Jobs
 }
 
-/** What backups and the contexts of services need of the blob store beyond its port. */
+/** The blob operations that backups and service contexts need in addition to `BlobStore`. */
 export interface BlobTransfer {
-  /** Fills `into` with the blob's bytes from `start` on, bypassing the cache. */
+  /** Fills `into` with the blob's bytes from offset `start`, bypassing the cache. */
   readInto(
     digest: Digest,
     start: number,
     into: Uint8Array,
   ): Promise<Result<void, Missing | Corrupt | Unavailable>>
-  /** As `BlobStore.put`, with a reference that a restored record holds already. */
+  /**
+   * Stores a blob like `BlobStore.put`, under the reference that a restored record already holds.
+   */
   restore(
     digest: Digest,
     reference: BlobReference,
     bytes: AsyncIterable<Uint8Array>,
   ): Promise<Result<StoredBlob, PutRefusal>>
-  /** As `BlobStore.put`, with a reference of the caller's choice. */
+  /** Stores a blob like `BlobStore.put`, under a reference that the caller chooses. */
   put(
     bytes: AsyncIterable<Uint8Array>,
     expected: BlobExpectation,
-    begun: (blob: PartialBlob) => void,
+    onBegin: (blob: PartialBlob) => void,
     reference: BlobReference,
   ): Promise<Result<StoredBlob, PutRefusal>>
-  /** As `Manifests.references`. */
+  /** Returns the blob's references; see `Manifests.references`. */
   references(digest: Digest): ReturnType<Manifests['references']>
-  /** Adds references if the blob exists, and resolves with whether it does. Idempotent. */
+  /** Adds references if the blob exists, and reports whether it exists. Idempotent. */
   addReferences(
     digest: Digest,
     references: readonly BlobReference[],
@@ -104,8 +107,8 @@ export interface BlobTransfer {
 }
 
 /**
- * Blobs as chunks on the disk and a manifest in the map. The manifest is written last, on the
- * condition that there is none, so that visible blobs are complete.
+ * Creates a store that keeps blobs as chunks on disk and a manifest in the map. The manifest is
+ * written last, and only if none exists, so every visible blob is complete.
  */
 export function createBlobStore(
   parts: BlobStoreParts,
@@ -153,7 +156,7 @@ class ChunkedBlobStore implements BlobStore, BlobTransfer {
     this.#releases = new Releases((digest, references) => this.#release(digest, references), jobs)
   }
 
-  /** Repeats no further release. */
+  /** Stops retrying failed releases. */
   close(): Promise<void> {
     return this.#releases.close()
   }
@@ -161,7 +164,7 @@ class ChunkedBlobStore implements BlobStore, BlobTransfer {
   async put(
     bytes: AsyncIterable<Uint8Array>,
     expected: BlobExpectation = {},
-    begun?: (blob: PartialBlob) => void,
+    onBegin?: (blob: PartialBlob) => void,
     reference = newReference(),
   ): Promise<Result<StoredBlob, PutRefusal>> {
     this.#onUse?.()
@@ -181,7 +184,7 @@ class ChunkedBlobStore implements BlobStore, BlobTransfer {
       sizeBytes: expected.sizeBytes,
       replicas: copies && { copies, outgoing: this.#outgoing },
     })
-    begun?.(upload.stored)
+    onBegin?.(upload.stored)
     try {
       return await this.#put(upload, bytes, { ...expected, maxBytes: limitBytes }, reference)
     } finally {
@@ -216,7 +219,7 @@ class ChunkedBlobStore implements BlobStore, BlobTransfer {
 
   offerToCache(digest: Digest, bytes: Uint8Array): void {
     if (!this.#cache.wantsRead(digest, bytes.length)) return
-    if (hash('sha256', bytes, 'hex') === digest) this.#remember(digest, bytes)
+    if (hash('sha256', bytes, 'hex') === digest) this.#addToCache(digest, bytes)
   }
 
   pin(digest: Digest): () => void {
@@ -233,17 +236,17 @@ class ChunkedBlobStore implements BlobStore, BlobTransfer {
     const first = await this.#manifests.page(digest, 0)
     if (!first.ok) return first
     const { blob, inline } = decodeFirstPage(digest, first.value)
-    const wanted = inside(blob.sizeBytes, range)
-    const isWanted = this.#cache.wantsRead(digest, blob.sizeBytes)
+    const resolvedRange = resolveRange(blob.sizeBytes, range)
+    const shouldCache = this.#cache.wantsRead(digest, blob.sizeBytes)
     if (inline !== undefined) {
-      if (isWanted) this.#remember(digest, inline)
-      return ok(memoryReader(inline, wanted))
+      if (shouldCache) this.#addToCache(digest, inline)
+      return ok(memoryReader(inline, resolvedRange))
     }
-    const open = (part: ByteRange) => this.#reader(blob, first.value, part)
-    if (!isWanted) return ok(open(wanted))
-    const loaded = await this.#load(blob, open)
+    const open = (part: ByteRange) => this.#openReader(blob, first.value, part)
+    if (!shouldCache) return ok(open(resolvedRange))
+    const loaded = await this.#loadIntoCache(blob, open)
     if (!loaded.ok) return loaded
-    return ok(this.#cachedReader(digest, range) ?? open(wanted))
+    return ok(this.#cachedReader(digest, range) ?? open(resolvedRange))
   }
 
   async readInto(
@@ -256,7 +259,8 @@ class ChunkedBlobStore implements BlobStore, BlobTransfer {
     const { blob, inline } = decodeFirstPage(digest, first.value)
     const range = { start, end: start + into.length }
     if (range.end > blob.sizeBytes) return err({ kind: 'missing' })
-    return fill(into, inline ? memoryReader(inline, range) : this.#reader(blob, first.value, range))
+    const reader = inline ? memoryReader(inline, range) : this.#openReader(blob, first.value, range)
+    return fill(into, reader)
   }
 
   restore(
@@ -302,7 +306,7 @@ class ChunkedBlobStore implements BlobStore, BlobTransfer {
 
   #cachedReader(digest: Digest, range: ByteRange | undefined): BlobReader | undefined {
     const bytes = this.#cache.get(digest)
-    return bytes && memoryReader(bytes, inside(bytes.length, range), this.#cache.pin(digest))
+    return bytes && memoryReader(bytes, resolveRange(bytes.length, range), this.#cache.pin(digest))
   }
 
   async #put(
@@ -315,25 +319,25 @@ class ChunkedBlobStore implements BlobStore, BlobTransfer {
     try {
       const received = await receive(upload, bytes, expected)
       if (!received.ok) return received
-      // From here on the manifest may become durable, even if this call fails.
+      // From this point the manifest may become durable, even if this call fails.
       outcome = 'unknown'
       const { blob, pages } = received.value
       const hasObjectStore = this.#offloaded !== undefined
       const parts = { manifests: this.#manifests, index: this.#index, hasObjectStore }
-      const added = await commitBlob({ ...parts, upload, blob, pages, reference })
-      if (added.ok) outcome = 'kept'
-      else if (added.error.kind !== 'outcome-unknown') outcome = 'dropped'
-      return added.ok ? ok({ ...blob, reference }) : added
+      const committed = await commitBlob({ ...parts, upload, blob, pages, reference })
+      if (committed.ok) outcome = 'kept'
+      else if (committed.error.kind !== 'outcome-unknown') outcome = 'dropped'
+      return committed.ok ? ok({ ...blob, reference }) : committed
     } finally {
       await upload.end(outcome)
     }
   }
 
   /**
-   * The reader can finish even if the blob is deleted meanwhile, up to the chunks of the first
-   * page, 10 GiB.
+   * Opens a reader. It holds the chunks of the first manifest page (10 GiB), so they stay readable
+   * even if the blob is deleted meanwhile.
    */
-  #reader(blob: Blob, firstPage: Uint8Array, range: ByteRange): ChunkReader {
+  #openReader(blob: Blob, firstPage: Uint8Array, range: ByteRange): ChunkReader {
     return new ChunkReader({
       blob,
       range,
@@ -349,25 +353,25 @@ class ChunkedBlobStore implements BlobStore, BlobTransfer {
     })
   }
 
-  /** Brings the whole blob into the cache, if that has room for it. */
-  async #load(
+  /** Loads the whole blob into the cache, if the cache has room. */
+  async #loadIntoCache(
     blob: Blob,
     open: (range: ByteRange) => BlobReader,
   ): Promise<Result<void, Missing | Corrupt | Unavailable>> {
     const memory = this.#cache.reserve(blob.sizeBytes)
     if (memory === undefined) return ok(undefined)
-    let isWhole = false
+    let isComplete = false
     try {
       const filled = await fill(memory, open({ start: 0, end: blob.sizeBytes }))
-      isWhole = filled.ok
+      isComplete = filled.ok
       return filled
     } finally {
-      if (isWhole) this.#cache.admit(blob.digest, memory)
+      if (isComplete) this.#cache.admit(blob.digest, memory)
       else this.#cache.giveUp(memory)
     }
   }
 
-  #remember(digest: Digest, bytes: Uint8Array): void {
+  #addToCache(digest: Digest, bytes: Uint8Array): void {
     const memory = this.#cache.reserve(bytes.length)
     if (memory === undefined) return
     memory.set(bytes)
@@ -379,7 +383,7 @@ function newReference(): BlobReference {
   return randomBytes(16).toString('hex') as BlobReference
 }
 
-/** Copies as many bytes as `memory` takes, and closes the reader. */
+/** Fills `memory` from the reader, and closes the reader. */
 async function fill(
   memory: Uint8Array,
   reader: BlobReader,
@@ -398,7 +402,7 @@ async function fill(
   }
 }
 
-function inside(sizeBytes: number, range: ByteRange | undefined): ByteRange {
+function resolveRange(sizeBytes: number, range: ByteRange | undefined): ByteRange {
   if (range === undefined) return { start: 0, end: sizeBytes }
   const { start, end } = range
   assert(0 <= start && start <= end && end <= sizeBytes, 'the byte range is outside the blob')

@@ -25,38 +25,38 @@ import { SealedChunks } from './sealed-chunks.ts'
 export type UploadParts = {
   readonly chunks: ChunkStore
   readonly memory: SegmentPool
-  /** As it was announced. */
+  /** The size that the sender declared, if any. */
   readonly sizeBytes: number | undefined
-  /** Copies its chunks to other nodes; absent on a single node. */
+  /** Replication of the upload's chunks to other nodes. Absent on a single node. */
   readonly replicas?:
     | { readonly copies: ChunkCopies; readonly outgoing: OutgoingMemory }
     | undefined
 }
 
 /**
- * One blob during its upload: hashed, cut into chunks, staged. A full buffer is hashed while it is
- * written; meanwhile further data waits in the socket.
+ * One upload in progress. It hashes the data, splits it into chunks and stages them. A full buffer
+ * is hashed while it is written, and further data waits in the socket meanwhile.
  */
 export class BlobUpload {
   readonly #parts: UploadParts
-  readonly #list = new ChunkList()
-  readonly #whole = createHash('sha256')
+  readonly #chunkList = new ChunkList()
+  readonly #blobHash = createHash('sha256')
   readonly #sha1 = createHash('sha1')
   /**
-   * The hash of the current chunk. Undefined for the first one, whose hash is a copy of the whole
-   * blob's.
+   * Hash of the current chunk. Undefined for the first chunk, whose digest comes from a copy of the
+   * blob hash.
    */
   #chunkHash: ReturnType<typeof createHash> | undefined
   #chunkBytes = 0
   #checksums: number[] = []
   #stage: ChunkStage | undefined
-  /** For readers of the blob while it arrives. */
+  /** The sealed chunks, which can be read while the upload continues. */
   readonly stored = new SealedChunks()
-  /** The current chunk, as far as it is written. */
-  #kept: KeptChunk | undefined
+  /** In-memory copy of the written part of the current chunk, for sending to replicas. */
+  #keptChunk: KeptChunk | undefined
   #published: Promise<Result<void, NoSpace | Unavailable>> | undefined
   #memory: Uint8Array
-  #filled = 0
+  #bufferedBytes = 0
   #sizeBytes = 0
 
   constructor(parts: UploadParts) {
@@ -64,20 +64,20 @@ export class BlobUpload {
     this.#memory = parts.memory.take()
   }
 
-  /** Bytes taken so far. */
+  /** Number of bytes received so far. */
   get sizeBytes(): number {
     return this.#sizeBytes
   }
 
-  /** Takes a copy of the piece. */
+  /** Appends a copy of `piece` to the upload. */
   async take(piece: Uint8Array): Promise<Result<void, NoSpace | Unavailable>> {
     for (let offset = 0; offset < piece.length; ) {
-      const part = piece.subarray(offset, offset + this.#memory.length - this.#filled)
-      this.#memory.set(part, this.#filled)
-      this.#filled += part.length
+      const part = piece.subarray(offset, offset + this.#memory.length - this.#bufferedBytes)
+      this.#memory.set(part, this.#bufferedBytes)
+      this.#bufferedBytes += part.length
       this.#sizeBytes += part.length
       offset += part.length
-      if (this.#filled < this.#memory.length) continue
+      if (this.#bufferedBytes < this.#memory.length) continue
       const written = await this.#write()
       if (!written.ok) return written
     }
@@ -85,27 +85,27 @@ export class BlobUpload {
   }
 
   /**
-   * Call it when all bytes were taken: seals the chunks, and returns the blob with the pages of its
-   * manifest.
+   * Seals the last chunk, and returns the blob and its manifest pages. Call it after the last
+   * piece.
    */
   async finish(): Promise<
     Result<{ blob: Blob; pages: readonly Uint8Array[] }, NoSpace | Unavailable>
   > {
     if (this.#sizeBytes <= INLINE_BLOB_BYTES_MAX) {
-      const bytes = this.#memory.subarray(0, this.#filled)
+      const bytes = this.#memory.subarray(0, this.#bufferedBytes)
       this.#hash(bytes)
-      const blob = this.#blob()
+      const blob = this.#finalizeHashes()
       return ok({ blob, pages: [encodeInline(blob, bytes)] })
     }
-    const writing = this.#filled > 0 ? this.#write() : undefined
-    // All bytes are hashed by now, and being written.
-    this.stored.finish(this.#blob(this.#whole.copy(), this.#sha1.copy()))
+    const writing = this.#bufferedBytes > 0 ? this.#write() : undefined
+    // All bytes are already hashed, although the last write may still be in progress.
+    this.stored.finish(this.#finalizeHashes(this.#blobHash.copy(), this.#sha1.copy()))
     const written = (await writing) ?? ok(undefined)
     if (!written.ok) return written
     const sealed = this.#chunkBytes > 0 ? await this.#sealChunk() : ok(undefined)
     if (!sealed.ok) return sealed
-    const blob = this.#blob()
-    return ok({ blob, pages: this.#list.encode(blob) })
+    const blob = this.#finalizeHashes()
+    return ok({ blob, pages: this.#chunkList.encode(blob) })
   }
 
   /** Makes the chunks durable under their digests, on a majority of their replicas. Idempotent. */
@@ -114,15 +114,21 @@ export class BlobUpload {
     return this.#published ?? Promise.resolve(ok(undefined))
   }
 
-  /** As `ChunkCopies.confirm`. This node's own chunks are pinned until the upload ends. */
+  /**
+   * Confirms the chunks on other nodes; see `ChunkCopies.confirm`. Local chunks need no
+   * confirmation, since they are pinned until the upload ends.
+   */
   async confirm(epochs: ReadonlyMap<Digest, number>): Promise<Result<void, NoSpace | Unavailable>> {
     return (await this.#parts.replicas?.copies.confirm(epochs)) ?? ok(undefined)
   }
 
-  /** Ends the upload. Call it exactly once, in every case, when no other call is under way. */
+  /**
+   * Releases the upload's resources. Must be called exactly once, also after an error, and while no
+   * other call is in progress.
+   */
   async end(outcome: StageOutcome): Promise<void> {
     this.#parts.memory.give(this.#memory)
-    this.#kept?.release()
+    this.#keptChunk?.release()
     await this.stored.close()
     try {
       await this.#stage?.end(outcome)
@@ -132,7 +138,7 @@ export class BlobUpload {
   }
 
   async #write(): Promise<Result<void, NoSpace | Unavailable>> {
-    const bytes = this.#memory.subarray(0, this.#filled)
+    const bytes = this.#memory.subarray(0, this.#bufferedBytes)
     this.#stage ??= this.#beginStage()
     const writing = this.#stage.append(bytes)
     this.#hash(bytes)
@@ -143,9 +149,9 @@ export class BlobUpload {
     const written = await writing
     if (!written.ok) return written
     this.#chunkBytes += bytes.length
-    this.#filled = 0
-    if (this.#kept !== undefined) {
-      this.#kept.add(this.#memory)
+    this.#bufferedBytes = 0
+    if (this.#keptChunk !== undefined) {
+      this.#keptChunk.add(this.#memory)
       this.#memory = this.#parts.memory.take()
     }
     return this.#chunkBytes === CHUNK_BYTES ? this.#sealChunk() : written
@@ -154,9 +160,9 @@ export class BlobUpload {
   async #sealChunk(): Promise<Result<void, NoSpace | Unavailable>> {
     const stage = this.#stage
     assert(stage !== undefined, 'cannot finish the chunk: the upload has no chunk in progress')
-    const digest = (this.#chunkHash ?? this.#whole.copy()).digest('hex') as Digest
+    const digest = (this.#chunkHash ?? this.#blobHash.copy()).digest('hex') as Digest
     const sizeBytes = this.#chunkBytes
-    this.#list.add({ digest, sizeBytes, checksums: this.#checksums })
+    this.#chunkList.add({ digest, sizeBytes, checksums: this.#checksums })
     this.#chunkHash = undefined
     this.#chunkBytes = 0
     this.#checksums = []
@@ -164,30 +170,30 @@ export class BlobUpload {
     if (sealed.ok) this.stored.add({ digest, sizeBytes, stage })
     const { replicas } = this.#parts
     if (!sealed.ok || replicas === undefined) return sealed
-    // The next chunk gets a stage of its own, since chunks are published independently.
-    const kept = this.#kept
+    // Each chunk gets its own stage, since replicated chunks are published independently.
+    const kept = this.#keptChunk
     this.#stage = undefined
-    this.#kept = undefined
+    this.#keptChunk = undefined
     return replicas.copies.add({ digest, sizeBytes, stage, kept })
   }
 
   #beginStage(): ChunkStage {
     const { chunks, replicas, sizeBytes = Number.POSITIVE_INFINITY } = this.#parts
-    // Bytes that are here already belong to the next chunk.
-    const restBytes = sizeBytes - this.#sizeBytes + this.#filled
-    this.#kept = replicas?.outgoing.reserve(restBytes)
-    return chunks.stage({ isReadBack: replicas !== undefined && this.#kept === undefined })
+    // The buffered bytes belong to the new chunk, so they count as remaining.
+    const remainingBytes = sizeBytes - this.#sizeBytes + this.#bufferedBytes
+    this.#keptChunk = replicas?.outgoing.reserve(remainingBytes)
+    return chunks.stage({ isReadBack: replicas !== undefined && this.#keptChunk === undefined })
   }
 
   #hash(bytes: Uint8Array): void {
     if (this.#sizeBytes > CHUNK_BYTES) this.#chunkHash ??= createHash('sha256')
-    this.#whole.update(bytes)
+    this.#blobHash.update(bytes)
     this.#sha1.update(bytes)
     this.#chunkHash?.update(bytes)
   }
 
-  #blob(whole = this.#whole, sha1 = this.#sha1): Blob {
-    const digest = whole.digest('hex') as Digest
+  #finalizeHashes(blobHash = this.#blobHash, sha1 = this.#sha1): Blob {
+    const digest = blobHash.digest('hex') as Digest
     return { digest, sha1: sha1.digest('hex'), sizeBytes: this.#sizeBytes }
   }
 }

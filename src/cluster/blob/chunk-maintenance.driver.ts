@@ -29,30 +29,30 @@ export type ChunkMaintenanceOptions = {
   readonly map: BlobMap
   readonly control: Pick<ControlStore, 'get' | 'write'>
   readonly placement: ChunkPlacement
-  /** Absent on a single node. Its owner closes it. */
+  /** Replication of chunks between nodes. Absent on a single node. The caller closes it. */
   readonly replication: BlobReplication | undefined
-  /** Absent without `[storage]`. It is closed with this. */
+  /** The object store. Absent without `[storage]`. `ChunkMaintenance.close` closes it. */
   readonly outside?: OutsideStore | undefined
-  /** Whether all members know the feature `chunk-references`. */
+  /** Reports whether all members support the feature `chunk-references`. */
   readonly isEnabled: () => boolean
-  /** Whether work that one node does for all is this one's. */
+  /** Reports whether this node runs the cluster-wide tasks. */
   readonly isCoordinator: () => boolean
   readonly members: ReplicaCounterOptions['members']
   readonly busyMembers: MoveThrottleOptions['busyMembers']
   readonly jobs: Jobs
   readonly report: Report
-  /** Shorter times, for tests. */
+  /** Shorter intervals for tests. */
   readonly timing?: {
     readonly tickMs: number
     readonly arrivalMs: number
-    /** As in `SweeperOptions`. */
+    /** See `SweeperOptions.pauseMs`. */
     readonly pauseMs: number
-    /** As in `ChunkIndexOptions`. */
+    /** See `ChunkIndexOptions.graceMs`. */
     readonly graceMs?: number
   }
 }
 
-/** An entry of the map after a write; without a value it was deleted. */
+/** A map entry after a write. `value` is undefined if the entry was deleted. */
 type ChangedEntry = {
   readonly space: string
   readonly partitionKey: string
@@ -60,19 +60,30 @@ type ChangedEntry = {
   readonly value: Uint8Array | undefined
 }
 
-/** A move waits for a tick at each step; an idle one costs some microseconds. */
+/**
+ * Job interval. It is short because each step of a move waits for a tick, and an idle tick costs
+ * only microseconds.
+ */
 const TICK_MS = 250
 
-/** A single node moves nothing. */
-const ALONE_TICK_MS = 1_000
+/** Job interval on a single node, where no partitions move. */
+const SINGLE_NODE_TICK_MS = 1_000
 
-/** What makes this work fail, such as a damaged record, seldom passes sooner. */
+/**
+ * Retry delay of the jobs. Their typical errors, such as a damaged record, rarely clear up sooner.
+ */
 const BACK_OFF = { firstMs: 60_000, maxMs: 60_000 }
 
-/** A chunk is sent together with its reference, so it is overdue after this time. */
+/**
+ * Time after which the chunk of a new reference counts as missing. A chunk and its reference are
+ * sent together.
+ */
 const ARRIVAL_MS = 2_000
 
-/** The background work on the chunks of this node: references, repair, counts and sweeps. */
+/**
+ * Runs this node's background jobs for chunks: reference backfill, repair, replica counts and
+ * sweeps.
+ */
 export class ChunkMaintenance {
   readonly index: ChunkIndex
   readonly backfill: IndexBackfill
@@ -82,17 +93,21 @@ export class ChunkMaintenance {
   readonly sweeper: ChunkSweeper
   readonly replicaCounter: ReplicaCounter
   readonly scrubber: ChunkScrubber
-  /** Undefined without an object store. */
+  /** Offloading to the object store. Undefined without an object store. */
   readonly offload: Offload | undefined
-  /** Undefined with an object store. */
+  /**
+   * Detector for offloaded chunks that this node cannot read. Undefined if it has an object store.
+   */
   readonly missingStore: MissingStore | undefined
   readonly objectScrubber: ObjectScrubber
   readonly #options: ChunkMaintenanceOptions
   readonly #jobs: readonly Job[]
   #followed = new Set<PartitionId>()
   #kept = new Set<PartitionId>()
-  #connected = 0
-  /** Partitions were lost with references in them, which the manifests have to restore. */
+  #connectedPeerCount = 0
+  /**
+   * True if lost partitions may have held references, which must be restored from the manifests.
+   */
   #hasLostReferences = false
 
   constructor(options: ChunkMaintenanceOptions) {
@@ -161,12 +176,12 @@ export class ChunkMaintenance {
     this.#jobs = this.#createJobs()
   }
 
-  /** Whether all blobs have their chunk references. Nothing is swept or moved before. */
+  /** True once all blobs have their chunk references. Until then nothing is swept or moved. */
   get isIndexed(): boolean {
     return this.backfill.state === 'complete'
   }
 
-  /** The partitions in which this node has references or manifests. */
+  /** Returns the partitions in which this node has references or manifests. */
   async usedPartitions(): Promise<ReadonlySet<PartitionId>> {
     const { map } = this.#options
     const spaces = [REFERENCE_SPACE, MANIFEST_SPACE]
@@ -179,21 +194,20 @@ export class ChunkMaintenance {
     for (const job of this.#jobs) job.start(0)
   }
 
-  /** Entries were stored in this node's replica. Cheap. */
+  /**
+   * Handles entries that were stored in this node's replica. It only schedules work, so it is
+   * cheap.
+   */
   stored(partition: PartitionId, entries: readonly ChangedEntry[]): void {
     const arrivalMs = this.#options.timing?.arrivalMs ?? ARRIVAL_MS
     for (const { space, partitionKey, sortKey, value } of entries) {
       const isReference = space === REFERENCE_SPACE
       const isFreed = value === undefined || (isReference && isOffloadedValue(value))
-      if (isReference && isFreed) this.sweeper.schedule(partitionKey as Digest)
-      if (isReference) this.missingStore?.referenceChanged(partition, value)
       if (isReference) {
-        this.offload?.referenceChanged(
-          partition,
-          partitionKey as Digest,
-          sortKey,
-          value === undefined,
-        )
+        const chunk = partitionKey as Digest
+        if (isFreed) this.sweeper.schedule(chunk)
+        this.missingStore?.referenceChanged(partition, value)
+        this.offload?.referenceChanged(partition, chunk, sortKey, value === undefined)
       }
       if (space !== this.catalog.space) continue
       const inventory = this.repair.inventoryOf(partition)
@@ -207,24 +221,27 @@ export class ChunkMaintenance {
     }
   }
 
-  /** The replicas have caught up: nobody sends the chunks of what they had missed. */
+  /**
+   * Stops waiting for expected chunks once the replicas have caught up, since no upload sends the
+   * chunks of missed writes.
+   */
   caughtUp(): void {
     for (const inventory of this.repair.inventories) inventory.stopExpecting()
   }
 
-  /** The partition table may have changed. */
+  /** Handles a possible change of the partition table. */
   tableChanged(): void {
     const { placement } = this.#options
     const followed = new Set(PARTITIONS.filter((partition) => placement.follows(partition)))
     const kept = new Set(PARTITIONS.filter((partition) => placement.keeps(partition)))
-    const gained = without(followed, this.#followed)
+    const gained = difference(followed, this.#followed)
     for (const partition of gained) this.repair.inventoryOf(partition).invalidate()
-    for (const partition of without(this.#followed, followed)) {
+    for (const partition of difference(this.#followed, followed)) {
       this.repair.inventoryOf(partition).outdate()
     }
-    // A manifest in any partition may name chunks of the gained ones.
+    // A manifest in any partition may list chunks of the gained partitions.
     if (gained.length > 0 && !this.isIndexed) this.#invalidateAll()
-    if (without(this.#kept, kept).length > 0) this.sweeper.schedule()
+    if (difference(this.#kept, kept).length > 0) this.sweeper.schedule()
     this.#followed = followed
     this.#kept = kept
     this.#hasLostReferences ||= this.#hasLostPartitions()
@@ -233,7 +250,7 @@ export class ChunkMaintenance {
     this.missingStore?.tableChanged()
   }
 
-  /** Resolves when the work under way has ended, which may wait for calls to other nodes. */
+  /** Stops the jobs and waits for work in progress, which may include calls to other nodes. */
   async close(): Promise<void> {
     this.index.close()
     const closing = this.#jobs.map((job) => job.close())
@@ -266,7 +283,7 @@ export class ChunkMaintenance {
 
   #createJobs(): readonly Job[] {
     const { jobs, timing, replication } = this.#options
-    const intervalMs = timing?.tickMs ?? (replication === undefined ? ALONE_TICK_MS : TICK_MS)
+    const intervalMs = timing?.tickMs ?? (replication === undefined ? SINGLE_NODE_TICK_MS : TICK_MS)
     const job = (name: string, failure: string, run: (signal: AbortSignal) => Promise<void>) =>
       jobs.add({ name, intervalMs, backOff: BACK_OFF, run, failure })
     return [
@@ -302,7 +319,10 @@ export class ChunkMaintenance {
     return PARTITIONS.some((partition) => placement.row(partition)?.primary === LOST)
   }
 
-  /** Once a loss is accepted. Otherwise the status would not know the files that it has broken. */
+  /**
+   * Restores references from the manifests after a partition loss was accepted. Without them, the
+   * status could not list the files that the loss has broken.
+   */
   async #restoreReferences(signal: AbortSignal): Promise<void> {
     const { map, placement } = this.#options
     if (this.#hasLostPartitions()) return
@@ -322,12 +342,13 @@ export class ChunkMaintenance {
     const { placement, replication } = this.#options
     if (replication === undefined) return
     const connected = placement.members().filter((id) => replication.peers.isConnected(id)).length
-    if (connected > this.#connected)
+    if (connected > this.#connectedPeerCount) {
       for (const inventory of this.repair.inventories) inventory.retryNow()
-    this.#connected = connected
+    }
+    this.#connectedPeerCount = connected
   }
 }
 
-function without<T>(all: ReadonlySet<T>, left: ReadonlySet<T>): T[] {
-  return [...all].filter((each) => !left.has(each))
+function difference<T>(all: ReadonlySet<T>, excluded: ReadonlySet<T>): T[] {
+  return [...all].filter((each) => !excluded.has(each))
 }

@@ -8,10 +8,10 @@ import {
 } from '../partition/index.ts'
 import { REFERENCE_SPACE } from './chunk-reference.ts'
 
-/** What chunks need of a row of the partition table. */
+/** The fields of a partition table row that chunk placement uses. */
 export type ChunkRow = Pick<PartitionRow, 'replicas' | 'primary' | 'epoch' | 'learners' | 'former'>
 
-/** All partitions that chunks and manifests fall into. */
+/** The ids of all partitions. */
 export const PARTITIONS = Array.from({ length: PARTITION_COUNT }, (_, at) => at as PartitionId)
 
 export function partitionOfChunk(digest: Digest): PartitionId {
@@ -20,13 +20,13 @@ export function partitionOfChunk(digest: Digest): PartitionId {
 
 export type ChunkPlacementOptions = {
   readonly self: NodeId
-  /** Undefined while there is no table. */
+  /** Returns the partition's row, or undefined while there is no partition table. */
   readonly row: (partition: PartitionId) => ChunkRow | undefined
-  /** All members, this node included. */
+  /** Returns all members, including this node. */
   readonly members: () => readonly NodeId[]
 }
 
-/** Where chunks belong: on the replicas of the partition that their digest falls into. */
+/** Maps chunks to nodes. A chunk belongs on the replicas of its digest's partition. */
 export class ChunkPlacement {
   readonly self: NodeId
   readonly row: ChunkPlacementOptions['row']
@@ -50,26 +50,29 @@ export class ChunkPlacement {
     return this.row(partition)?.primary === this.self
   }
 
-  /** Whether this node must hold the partition's chunks, as a replica or a learner. */
+  /** Reports whether this node must hold the partition's chunks, as a replica or a learner. */
   follows(partition: PartitionId): boolean {
     const row = this.row(partition)
     return row !== undefined && followsPartition(row, this.self)
   }
 
-  /** Whether it follows the partition, or did before a move that is not complete. */
+  /**
+   * Reports whether this node follows the partition, or followed it before a move that is still in
+   * progress.
+   */
   keeps(partition: PartitionId): boolean {
     const row = this.row(partition)
     return row !== undefined && keepsPartition(row, this.self)
   }
 
-  /** The other members: those that the chunk's row names, and the rest. */
+  /** Splits the other members into `holders`, which are listed in the chunk's row, and `others`. */
   sourcesOf(digest: Digest): { readonly holders: NodeId[]; readonly others: NodeId[] } {
     const { replicas = [], former = [], learners = [] } = this.rowOf(digest) ?? {}
-    const named = [...replicas, ...former, ...learners]
+    const inRow = [...replicas, ...former, ...learners]
     const peers = this.members().filter((id) => id !== this.self)
     return {
-      holders: named.filter((id) => peers.includes(id)),
-      others: peers.filter((id) => !named.includes(id)),
+      holders: inRow.filter((id) => peers.includes(id)),
+      others: peers.filter((id) => !inRow.includes(id)),
     }
   }
 }

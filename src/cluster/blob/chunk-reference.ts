@@ -1,6 +1,7 @@
 /**
- * Says that a blob needs a chunk. References are entries of the map in the chunk's own partition,
- * so a node knows from its own partitions which chunks it must hold and which are garbage.
+ * A chunk reference records that a blob needs a chunk. References are map entries in the chunk's
+ * partition, so a node can determine from its own partitions which chunks it must hold and which
+ * are garbage.
  *
  *     partition key   the chunk's digest
  *     sort key        <the blob's digest>/<generation>
@@ -10,7 +11,7 @@
  *
  * References are written before their manifest and removed after it. The same blob may be stored
  * again while it is being deleted, so each attempt writes references of its own *generation*, and
- * the manifest names the one that holds.
+ * the manifest records which generation is valid.
  */
 import { BinaryReader, encodeBinary } from '../../base/binary.ts'
 import { AetherError } from '../../base/fault.ts'
@@ -18,19 +19,21 @@ import type { Digest } from '../../base/ids.ts'
 import type { StoredEntry } from '../map/index.ts'
 import type { ChunkEntry, Generation, ManifestFormat } from './manifest.ts'
 
-/** The space of the references. Chunks have always been placed as if they were its entries. */
+/** The map space of the references. Its name also determines which partition a chunk belongs to. */
 export const REFERENCE_SPACE = 'chunks'
 
 export type ChunkReference = {
   readonly blob: Digest
   readonly generation: Generation
-  /** When it was written, by the writer's clock. Only decides when a leftover is collected. */
+  /**
+   * Write time, by the writer's clock. Used only to decide when an orphaned reference is collected.
+   */
   readonly timeMs: number
-  /** The object store has the chunk for this reference, so no disk has to. */
+  /** True if the object store has the chunk for this reference, so no copy on disk is needed. */
   readonly isOffloaded: boolean
 }
 
-/** A chunk and its references. Those are empty while chunks are known from manifests alone. */
+/** A chunk and its references. `references` is empty while chunks are known only from manifests. */
 export type ReferencedChunk = {
   readonly entry: ChunkEntry
   readonly references: readonly ChunkReference[]
@@ -39,17 +42,17 @@ export type ReferencedChunk = {
 const FORMAT = 1
 const FORMAT_OFFLOADED = 2
 
-/** Whether the replicas of its partition have to hold the chunk. */
+/** Reports whether the replicas of the chunk's partition must keep the chunk on disk. */
 export function isOnDisks({ references }: ReferencedChunk): boolean {
   return references.length === 0 || references.some(({ isOffloaded }) => !isOffloaded)
 }
 
-/** Whether the value of a reference says that it is offloaded. */
+/** Reports whether an encoded reference is marked as offloaded. */
 export function isOffloadedValue(value: Uint8Array): boolean {
   return value[0] === FORMAT_OFFLOADED
 }
 
-/** A copy of the value of a reference, with the mark set or cleared. */
+/** Returns a copy of an encoded reference with the offloaded mark set or cleared. */
 export function withOffloaded(value: Uint8Array, isOffloaded: boolean): Uint8Array {
   return Uint8Array.of(isOffloaded ? FORMAT_OFFLOADED : FORMAT, ...value.subarray(1))
 }
@@ -73,11 +76,11 @@ export function encodeReference(entry: ChunkEntry, timeMs: number): Uint8Array {
 
 export function decodeReference({ partitionKey, sortKey, value }: StoredEntry): ReferencedChunk {
   const reader = new BinaryReader(value)
-  const found = reader.uint8()
-  if (found !== FORMAT && found !== FORMAT_OFFLOADED) {
+  const referenceFormat = reader.uint8()
+  if (referenceFormat !== FORMAT && referenceFormat !== FORMAT_OFFLOADED) {
     throw new AetherError(
       'data-format-newer',
-      `a chunk reference has format ${found}, but this version supports only formats up to ${FORMAT_OFFLOADED}`,
+      `a chunk reference has format ${referenceFormat}, but this version supports only formats up to ${FORMAT_OFFLOADED}`,
       'start the version of Aether that wrote this data directory, or a later one',
     )
   }
@@ -89,11 +92,13 @@ export function decodeReference({ partitionKey, sortKey, value }: StoredEntry): 
   const { blob, generation } = parseReferenceKey(sortKey)
   return {
     entry: { digest: partitionKey as Digest, sizeBytes, format, checksums },
-    references: [{ blob, generation, timeMs, isOffloaded: found === FORMAT_OFFLOADED }],
+    references: [{ blob, generation, timeMs, isOffloaded: referenceFormat === FORMAT_OFFLOADED }],
   }
 }
 
-/** Each chunk once, from the entries of `REFERENCE_SPACE` in the order of their keys. */
+/**
+ * Yields each chunk once, with its references. `entries` are from `REFERENCE_SPACE`, in key order.
+ */
 export async function* groupByChunk(
   entries: AsyncIterable<StoredEntry>,
 ): AsyncGenerator<ReferencedChunk> {

@@ -1,12 +1,12 @@
 /**
- * Pauses the deletion of blobs while backups run, so that every record in a backup has its blob.
+ * Pauses blob deletion while backups run, so that every record in a backup has its blob.
  *
- * A backup takes a lease before it reads anything. A record is deleted before its reference is
- * released, so a release that finds no lease belongs to a record that no backup can see. Other
- * releases are written to the map, and carried out when the last lease has gone.
+ * A backup acquires a lease before it reads anything. A record is deleted before its blob reference
+ * is released, so if a release finds no lease, no backup can see the record. Otherwise the release
+ * is written to the map, and executed after the last lease is removed.
  *
- * A lease counts until it is removed, and its holder then fails to renew it. So a wrong clock can
- * fail a backup, but cannot make one inconsistent.
+ * A lease stays in effect until it is removed, after which its holder fails to renew it. A wrong
+ * clock can therefore fail a backup, but cannot make it inconsistent.
  */
 
 import { randomUUID } from 'node:crypto'
@@ -20,33 +20,36 @@ import { CONTENDED, retryOnConflict } from '../../base/retry-on-conflict.ts'
 import { scanPages } from '../../base/scan.ts'
 import type { ManifestRefusal } from './manifests.driver.ts'
 
-/** The space of the leases and the deferred releases. Not part of a backup. */
+/** The map space of the leases and the deferred releases. It is not backed up. */
 export const PAUSE_SPACE = 'blob-releases'
 
 const PARTITION_KEY = 'pause'
-/** The sort key of all leases: JSON, the expiry time of each by its id. Absent without leases. */
-const LEASES = 'leases'
-/** Followed by `<digest>/<reference>`. */
-const DEFERRED = 'release/'
+/**
+ * Sort key of the leases, a JSON object that maps lease ids to expiry times. The entry is deleted
+ * with the last lease.
+ */
+const LEASES_KEY = 'leases'
+/** Sort key prefix of a deferred release, followed by `<digest>/<reference>`. */
+const DEFERRED_PREFIX = 'release/'
 
-/** Ten renewals may fail, and clocks may differ by minutes. */
+/** Lease duration. It tolerates ten failed renewals, or minutes of clock skew. */
 const LEASE_MS = 300_000
 
-/** How long after the end of a lease the space of deleted blobs may still be in use. */
+/** Polling interval. The space of deleted blobs may stay in use this long after a lease expires. */
 const CHECK_MS = 30_000
 
 export type DeletionPauseOptions = {
   readonly space: MapSpace
-  readonly release: (digest: Digest, reference: BlobReference) => Outcome<void>
+  readonly release: (digest: Digest, reference: BlobReference) => AsyncResult<void>
   readonly clock: DeletionClock
   readonly jobs: Jobs
-  /** `LEASE_MS` if absent. */
+  /** Lease duration. Defaults to `LEASE_MS`. */
   readonly leaseMs?: number
-  /** `CHECK_MS` if absent. */
+  /** Polling interval. Defaults to `CHECK_MS`. */
   readonly checkMs?: number
 }
 
-type Outcome<T> = Promise<Result<T, ManifestRefusal>>
+type AsyncResult<T> = Promise<Result<T, ManifestRefusal>>
 
 export class DeletionPause {
   readonly #options: DeletionPauseOptions
@@ -58,8 +61,9 @@ export class DeletionPause {
       let isDone = false
       try {
         const released = await this.#releaseDeferred(signal)
-        if (!released.ok)
+        if (!released.ok) {
           return err({ reason: `the metadata store rejected the write: ${released.error.kind}` })
+        }
         isDone = released.value
         return undefined
       } finally {
@@ -70,42 +74,49 @@ export class DeletionPause {
     this.#job = options.jobs.start({ name: 'deferred-deletion', run, backOff: 'none', failure })
   }
 
-  /** Takes a lease and resolves with its id. */
-  async acquire(): Outcome<string> {
+  /** Acquires a lease and returns its id. */
+  async acquire(): AsyncResult<string> {
     const id = randomUUID()
     this.checkLater()
-    const changed = await this.#change((leases) => void leases.set(id, this.#expiryMs()))
+    const changed = await this.#updateLeases((leases) => void leases.set(id, this.#expiryMs()))
     return changed.ok ? ok(id) : changed
   }
 
-  /** Extends a lease. True means that no blob was deleted since it was taken. */
-  async renew(id: string): Outcome<boolean> {
-    const changed = await this.#change((leases) => {
+  /**
+   * Extends a lease. Returns true if it still exists, which means that no blob was deleted since it
+   * was acquired.
+   */
+  async renew(id: string): AsyncResult<boolean> {
+    const changed = await this.#updateLeases((leases) => {
       if (leases.has(id)) leases.set(id, this.#expiryMs())
     })
     return changed.ok ? ok(changed.value.has(id)) : changed
   }
 
-  /** Gives a lease up. Idempotent. */
-  async end(id: string): Outcome<void> {
-    const changed = await this.#change((leases) => void leases.delete(id))
+  /** Removes a lease. Idempotent. */
+  async end(id: string): AsyncResult<void> {
+    const changed = await this.#updateLeases((leases) => void leases.delete(id))
     this.#job.wake()
     return changed.ok ? ok(undefined) : changed
   }
 
-  /** Whether released blobs stay for now. True too when that is unknown. */
+  /** Reports whether deletion is paused. Also returns true if the leases cannot be read. */
   async isPaused(): Promise<boolean> {
-    const leases = await this.#options.space.get(PARTITION_KEY, LEASES)
+    const leases = await this.#options.space.get(PARTITION_KEY, LEASES_KEY)
     return !leases.ok || leases.value !== undefined
   }
 
-  /** Records the release for later if there is a lease, and resolves with whether it has. */
-  async defer(digest: Digest, references: readonly BlobReference[]): Outcome<boolean> {
-    const leases = await this.#options.space.get(PARTITION_KEY, LEASES)
+  /** Defers the release if a lease exists, and reports whether it was deferred. */
+  async defer(digest: Digest, references: readonly BlobReference[]): AsyncResult<boolean> {
+    const leases = await this.#options.space.get(PARTITION_KEY, LEASES_KEY)
     if (!leases.ok) return leases
     if (leases.value === undefined) return ok(false)
     const operations = [...new Set(references)].map((reference): MapOperation => {
-      return { kind: 'put', sortKey: `${DEFERRED}${digest}/${reference}`, value: new Uint8Array() }
+      return {
+        kind: 'put',
+        sortKey: `${DEFERRED_PREFIX}${digest}/${reference}`,
+        value: new Uint8Array(),
+      }
     })
     for (let at = 0; at < operations.length; at += OPERATIONS_MAX) {
       const written = await this.#write(operations.slice(at, at + OPERATIONS_MAX))
@@ -115,7 +126,7 @@ export class DeletionPause {
     return ok(true)
   }
 
-  /** Polls for expired leases and deferred releases, until there are none. */
+  /** Starts polling for expired leases and deferred releases, until none are left. */
   checkLater(): void {
     this.#job.wake(this.#options.checkMs ?? CHECK_MS)
   }
@@ -124,15 +135,23 @@ export class DeletionPause {
     return this.#job.close()
   }
 
-  /** Resolves with whether neither a lease nor a deferred release is left. */
+  /**
+   * Removes expired leases and, if no lease remains, executes the deferred releases. Returns true
+   * if no lease or release is left.
+   */
   async #releaseDeferred(signal: AbortSignal): Promise<Result<boolean, { readonly kind: string }>> {
     const { space, release, clock } = this.#options
-    // Scanned before the leases are read: a backup that begins later cannot see these records.
-    for await (const page of scanPages(space, PARTITION_KEY, DEFERRED, { limit: OPERATIONS_MAX })) {
+    // Scan each page before reading the leases: a backup that starts later cannot see these
+    // records.
+    for await (const page of scanPages(space, PARTITION_KEY, DEFERRED_PREFIX, {
+      limit: OPERATIONS_MAX,
+    })) {
       if (!page.ok) return page
       signal.throwIfAborted()
-      const leases = await this.#change((all) => {
-        for (const [id, expiryMs] of all) if (expiryMs < clock.reachedMs()) all.delete(id)
+      const leases = await this.#updateLeases((all) => {
+        for (const [id, expiryMs] of all) {
+          if (expiryMs < clock.reachedMs()) all.delete(id)
+        }
       })
       if (!leases.ok) return leases
       if (leases.value.size > 0) return ok(false)
@@ -150,10 +169,12 @@ export class DeletionPause {
     return ok(true)
   }
 
-  /** Lets `edit` change the leases, and resolves with them. Writes only if they differ. */
-  async #change(edit: (leases: Map<string, number>) => void): Outcome<ReadonlyMap<string, number>> {
+  /** Applies `edit` to the leases, writes them if they have changed, and returns them. */
+  async #updateLeases(
+    edit: (leases: Map<string, number>) => void,
+  ): AsyncResult<ReadonlyMap<string, number>> {
     return retryOnConflict(CONTENDED, async () => {
-      const found = await this.#options.space.get(PARTITION_KEY, LEASES)
+      const found = await this.#options.space.get(PARTITION_KEY, LEASES_KEY)
       if (!found.ok) return found
       const before = found.value === undefined ? '{}' : text(found.value.value)
       const leases = new Map(Object.entries<number>(JSON.parse(before)))
@@ -163,16 +184,16 @@ export class DeletionPause {
       const condition = found.value?.version ?? 'absent'
       const written = await this.#write([
         leases.size === 0
-          ? { kind: 'delete', sortKey: LEASES, condition }
-          : { kind: 'put', sortKey: LEASES, value: utf8(after), condition },
+          ? { kind: 'delete', sortKey: LEASES_KEY, condition }
+          : { kind: 'put', sortKey: LEASES_KEY, value: utf8(after), condition },
       ])
       if (!written.ok) return written
       return written.value ? ok(leases) : 'conflict'
     })
   }
 
-  /** False when a condition did not hold. */
-  async #write(operations: readonly MapOperation[]): Outcome<boolean> {
+  /** Writes the operations. Returns false if a condition failed. */
+  async #write(operations: readonly MapOperation[]): AsyncResult<boolean> {
     const requestId = `pause-${randomUUID()}` as RequestId
     const written = await this.#options.space.write(PARTITION_KEY, operations, { requestId })
     if (written.ok) return ok(true)

@@ -1,58 +1,54 @@
 import { assert } from '../../base/assert.ts'
 import { SegmentPool } from '../../storage/index.ts'
 
-/**
- * Segments per read of a download: twice as many are no faster, half as many cost 20 % more
- * processor time.
- */
+/** Segments per disk read. Twice as many are no faster, and half as many cost 20% more CPU time. */
 const READ_SEGMENTS = 4
 
 /**
- * Downloads with memory of their own, 128 MiB together: more than are fast at a time on a busy
- * node. A stalled client keeps its memory, since it cannot be told from a slow one.
+ * Maximum number of downloads with a dedicated buffer, 128 MiB in total. A busy node has fewer fast
+ * downloads than this. A stalled client keeps its buffer, since it looks the same as a slow client.
  */
 export const OWN_MEMORY_MAX = 128
 
-/** The memory of each further download, as much as nginx gives a connection. */
+/**
+ * Buffer size of a download without a dedicated buffer. nginx uses the same size per connection.
+ */
 export const COPY_BYTES = 64 * 1_024
 
 /**
- * Segments that all further downloads share: more than the disk reads at a time, so that none waits
- * without need.
+ * Number of segments shared by the downloads without a dedicated buffer. It exceeds the number of
+ * concurrent disk reads, so no download waits needlessly.
  */
 const SHARED_SEGMENTS = 16
 
 /**
- * The memory of all downloads together. Downloads without memory of their own read into a shared
- * segment, copy a little from it and return it at once. That reads each segment four times, but no
- * client can delay another one.
+ * The buffers of all downloads. A download without a dedicated buffer reads into a shared segment,
+ * copies `COPY_BYTES` from it, and returns the segment immediately. Each segment is then read four
+ * times, but no client can delay another.
  */
 export class DownloadMemory {
-  readonly #own = new SegmentPool(READ_SEGMENTS)
+  readonly #dedicated = new SegmentPool(READ_SEGMENTS)
   readonly #shared = new SegmentPool()
   readonly #waiting: ((segment: Uint8Array) => void)[] = []
-  #ownCount = 0
+  #dedicatedCount = 0
   #sharedCount = 0
 
-  /**
-   * Segments for a whole download, or undefined when too many downloads have some. The content is
-   * arbitrary.
-   */
+  /** Returns a dedicated buffer with uninitialized content, or undefined if all are in use. */
   take(): Uint8Array | undefined {
-    if (this.#ownCount === OWN_MEMORY_MAX) return undefined
-    this.#ownCount++
-    return this.#own.take()
+    if (this.#dedicatedCount === OWN_MEMORY_MAX) return undefined
+    this.#dedicatedCount++
+    return this.#dedicated.take()
   }
 
-  /** Nothing reads or writes it any more. */
+  /** Returns a dedicated buffer to the pool. The caller must not use it afterwards. */
   give(memory: Uint8Array): void {
-    this.#ownCount--
-    this.#own.give(memory)
+    this.#dedicatedCount--
+    this.#dedicated.give(memory)
   }
 
   /**
-   * A segment for the time of one read; never hold it while a client receives data. Calls are
-   * served in order.
+   * Borrows a shared segment for one read. Never hold it while sending to a client. Waiting callers
+   * are served in order.
    */
   async borrow(): Promise<Uint8Array> {
     if (this.#sharedCount === SHARED_SEGMENTS) {

@@ -1,6 +1,6 @@
 /**
- * The manifest of a blob: one value, or several pages under consecutive sort keys, in the partition
- * key of its digest.
+ * The encoding of blob manifests. A manifest is one or more pages under consecutive sort keys. Its
+ * partition key is the blob's digest.
  *
  *     first page   format (1)  kind (1)  size (8)  SHA-1 (20)  the bytes (inline) or chunk entries
  *     later page   format (1)  kind (1)  chunk entries
@@ -8,9 +8,10 @@
  *     references   format (1)  kind (1)  reference (16 each)
  *     generation   format (1)  kind (1)  generation (16): see chunk-reference.ts
  *
- * The last two have keys of their own, and go with the first page. Integers are big-endian. The
- * checksums are CRC-32 in format 1 and `fastChecksum` in format 2; an inline page has none, and
- * format 1. All chunks but the last have `CHUNK_BYTES`, so an entry is found by its index.
+ * The references and the generation have their own sort keys, and are deleted with the first page.
+ * Integers are big-endian. Checksums are CRC-32 in format 1 and `fastChecksum` in format 2. An
+ * inline page has no checksums, and always uses format 1. Every chunk except the last is
+ * `CHUNK_BYTES` long, so an entry can be located by its index.
  */
 import { assert } from '../../base/assert.ts'
 import { bytesOfHex, concat, hex, viewOf } from '../../base/bytes.ts'
@@ -20,12 +21,12 @@ import type { BlobReference, Digest } from '../../base/ids.ts'
 import { type Blob, VALUE_BYTES_MAX } from '../../base/port.ts'
 import { CHUNK_BYTES, SEGMENT_BYTES } from '../../storage/index.ts'
 
-/** The space of the map that holds the manifests. */
+/** The map space that holds the manifests. */
 export const MANIFEST_SPACE = 'blobs'
 
 /**
- * Up to this size a blob is inside its manifest: one commit instead of a file, a rename and two
- * syncs.
+ * Maximum size of a blob that is stored inside its manifest, which costs one commit instead of a
+ * file, a rename and two syncs.
  */
 export const INLINE_BLOB_BYTES_MAX = 64 * 1_024
 
@@ -34,13 +35,15 @@ const ENTRY_BYTES = 36 + 4 * SEGMENTS_PER_CHUNK
 const FIRST_HEADER_BYTES = 30
 const LATER_HEADER_BYTES = 2
 
-/** 10 GiB per page; a full page of entries and a header stay below the largest value. */
+/**
+ * Chunk entries per page, which covers 10 GiB. A full page stays below the map's value size limit.
+ */
 export const CHUNKS_PER_PAGE = 2_560
 
-/** All pages are written at once, so their number is bounded. */
+/** Maximum number of pages. It is limited because all pages are stored in one write. */
 const PAGES_MAX = 16
 
-/** 160 GiB. */
+/** Maximum blob size: 160 GiB. */
 export const BLOB_BYTES_MAX = PAGES_MAX * CHUNKS_PER_PAGE * CHUNK_BYTES
 
 assert(
@@ -48,14 +51,17 @@ assert(
   'a full manifest page would exceed the value size limit',
 )
 
-/** The checksum of segments, by the format of the page. */
+/** The segment checksum function of each page format. */
 const CHECKSUMS = { 1: crc32, 2: fastChecksum }
 
 export type ManifestFormat = keyof typeof CHECKSUMS
 
-/** What is written. */
+/** The format in which new manifests are written. */
 export const FORMAT_NEWEST: ManifestFormat = 2
-/** The format of references, and the latest known one; programs without references ignore it. */
+/**
+ * Format of the references entry, and the highest supported format. Releases without blob
+ * references ignore that entry.
+ */
 const REFERENCES_FORMAT = 3
 const KIND_INLINE = 0
 const KIND_FIRST = 1
@@ -63,7 +69,7 @@ const KIND_LATER = 2
 const KIND_REFERENCES = 3
 const KIND_GENERATION = 4
 
-/** A chunk as its manifest describes it, with a checksum for each of its segments. */
+/** A chunk's entry in a manifest, with a checksum for each segment. */
 export type ChunkEntry = {
   readonly digest: Digest
   readonly sizeBytes: number
@@ -71,12 +77,12 @@ export type ChunkEntry = {
   readonly checksums: readonly number[]
 }
 
-/** The checksum of a segment in manifests of this format. */
+/** Computes a segment's checksum for the given manifest format. */
 export function segmentChecksum(segment: Uint8Array, format: ManifestFormat): number {
   return CHECKSUMS[format](segment)
 }
 
-/** Whether `segment` matches the manifest's checksum of the chunk's segment at `index`. */
+/** Reports whether `segment` matches the checksum of the chunk's segment at `index`. */
 export function isIntact(
   segment: Uint8Array,
   { format, checksums }: ChunkEntry,
@@ -85,18 +91,18 @@ export function isIntact(
   return segmentChecksum(segment, format) === checksums[index]
 }
 
-/** The sort key of a page. */
+/** Returns the sort key of a page. */
 export function pageKey(index: number): string {
   return index.toString().padStart(4, '0')
 }
 
-/** The sort keys of all pages of a blob of this size. */
+/** Returns the sort keys of all manifest pages for a blob of this size. */
 export function pageKeys(sizeBytes: number): readonly string[] {
   const count = Math.max(1, Math.ceil(sizeBytes / (CHUNKS_PER_PAGE * CHUNK_BYTES)))
   return Array.from({ length: count }, (_, index) => pageKey(index))
 }
 
-/** The sort key of the references. */
+/** Sort key of the blob's references. */
 export const REFERENCES_KEY = 'references'
 
 const REFERENCE_BYTES = 16
@@ -115,18 +121,27 @@ export function decodeReferences(bytes: Uint8Array): readonly BlobReference[] {
   return references
 }
 
-/** Random, 32 hex digits. Names the one set of chunk references that holds for a manifest. */
+/**
+ * A random id of 32 hex digits. It identifies the set of chunk references that is valid for a
+ * manifest.
+ */
 export type Generation = string
 
-/** The sort key of the generation. A manifest without one has no chunk references yet. */
+/** Sort key of the generation. A manifest without a generation has no chunk references yet. */
 export const GENERATION_KEY = 'generation'
 
-/** The sort key of an entry that keeps a generation from ever becoming the manifest's. */
+/**
+ * Returns the sort key of a fence, an entry that prevents the manifest from ever adopting
+ * `generation`.
+ */
 export function fenceKey(generation: Generation): string {
   return `${GENERATION_KEY}/fenced/${generation}`
 }
 
-/** Whether the entry only concerns chunk references, which a restore records anew. */
+/**
+ * Reports whether the key belongs to a generation or fence. These entries only concern chunk
+ * references, which a restore writes again.
+ */
 export function isGenerationKey(sortKey: string): boolean {
   return sortKey.startsWith(GENERATION_KEY)
 }
@@ -140,7 +155,7 @@ export function decodeGeneration(bytes: Uint8Array): Generation {
   return hex(bytes.subarray(2))
 }
 
-/** The only page of a blob that is inside it. */
+/** Encodes the single manifest page of an inline blob. */
 export function encodeInline(blob: Blob, bytes: Uint8Array): Uint8Array {
   assert(
     bytes.length === blob.sizeBytes && bytes.length <= INLINE_BLOB_BYTES_MAX,
@@ -152,7 +167,7 @@ export function encodeInline(blob: Blob, bytes: Uint8Array): Uint8Array {
   return page
 }
 
-/** Collects the chunk entries of an upload in their encoded form: 100 bytes each. */
+/** Collects the encoded chunk entries of an upload, at 100 bytes each. */
 export class ChunkList {
   readonly #pages: { readonly bytes: Uint8Array; used: number }[] = []
   readonly #format: ManifestFormat
@@ -172,13 +187,14 @@ export class ChunkList {
       page !== undefined && this.#pages.length <= PAGES_MAX,
       'the chunk list of a blob must fit in 1 to 16 records',
     )
-    const bytes = page.used + ENTRY_BYTES > page.bytes.length ? doubled(page.bytes) : page.bytes
+    const bytes =
+      page.used + ENTRY_BYTES > page.bytes.length ? growToDoubleSize(page.bytes) : page.bytes
     const used = page.used + writeEntry(bytes, page.used, entry)
     this.#pages[this.#pages.length - 1] = { bytes, used }
     this.#count++
   }
 
-  /** The pages in order. */
+  /** Returns the manifest pages in order. */
   encode(blob: Blob): Uint8Array[] {
     return this.#pages.map(({ bytes, used }, index) => {
       const page = bytes.subarray(0, used)
@@ -189,7 +205,7 @@ export class ChunkList {
   }
 }
 
-/** The content of the first page: the blob, and its bytes if they are inline. */
+/** Decodes the first page into the blob's description and, for an inline blob, its bytes. */
 export function decodeFirstPage(
   digest: Digest,
   page: Uint8Array,
@@ -201,7 +217,7 @@ export function decodeFirstPage(
   return { blob, inline: kind === KIND_INLINE ? page.subarray(FIRST_HEADER_BYTES) : undefined }
 }
 
-/** The entry at `index` of a page, counted from 0 in each page. */
+/** Decodes the chunk entry at `index`, which starts at 0 in each page. */
 export function decodeEntry(page: Uint8Array, index: number): ChunkEntry {
   const header = kindOf(page) === KIND_FIRST ? FIRST_HEADER_BYTES : LATER_HEADER_BYTES
   const start = header + index * ENTRY_BYTES
@@ -215,14 +231,14 @@ export function decodeEntry(page: Uint8Array, index: number): ChunkEntry {
 }
 
 /**
- * Whether this version can read a page; a newer node may have written it while the nodes are
- * upgraded one by one.
+ * Reports whether this version can read the page. During a rolling upgrade, a newer node may have
+ * written it.
  */
 export function isReadable(page: Uint8Array): boolean {
   return (page[0] ?? 0) <= REFERENCES_FORMAT
 }
 
-/** The chunks that a page refers to, as it describes them. */
+/** Yields the chunk entries of a page. */
 export function* entriesOf(page: Uint8Array): Generator<ChunkEntry> {
   const kind = kindOf(page)
   if (kind !== KIND_FIRST && kind !== KIND_LATER) return
@@ -231,18 +247,18 @@ export function* entriesOf(page: Uint8Array): Generator<ChunkEntry> {
   for (let index = 0; index < count; index++) yield decodeEntry(page, index)
 }
 
-/** The chunks of these pages, each once. */
+/** Returns the chunk entries of the pages, without duplicates. */
 export function distinctEntries(pages: readonly Uint8Array[]): readonly ChunkEntry[] {
   const entries = pages.flatMap((page) => [...entriesOf(page)])
   return [...new Map(entries.map((entry) => [entry.digest, entry])).values()]
 }
 
-/** The chunks that a page refers to. */
+/** Yields the digests of a page's chunks. */
 export function* referencedChunks(page: Uint8Array): Generator<Digest> {
   for (const { digest } of entriesOf(page)) yield digest
 }
 
-/** The SHA-256 and size of each piece of the blob that a page describes; inline bytes are one. */
+/** Returns the SHA-256 and size of each chunk in a page. An inline blob counts as one piece. */
 export function piecesOf(digest: Digest, page: Uint8Array): readonly (readonly [Digest, number])[] {
   if (kindOf(page) === KIND_INLINE) return [[digest, page.length - FIRST_HEADER_BYTES]]
   return Array.from(entriesOf(page), (entry) => [entry.digest, entry.sizeBytes])
@@ -281,7 +297,7 @@ function writeEntry(page: Uint8Array, start: number, entry: Omit<ChunkEntry, 'fo
   return 36 + 4 * entry.checksums.length
 }
 
-function doubled(bytes: Uint8Array): Uint8Array {
+function growToDoubleSize(bytes: Uint8Array): Uint8Array {
   const larger = new Uint8Array(bytes.length * 2)
   larger.set(bytes)
   return larger

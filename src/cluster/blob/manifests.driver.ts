@@ -28,18 +28,17 @@ import {
 
 export type ManifestRefusal = Unavailable | OutcomeUnknown | NoSpace
 
-/** A manifest as it is stored. */
 export type StoredManifest = {
   readonly pages: readonly Uint8Array[]
   readonly generation: Generation | undefined
 }
 
 /**
- * The manifests of blobs in the map, with their references. Pages and references change in one
- * write.
+ * Reads and writes blob manifests and their references in the map. Pages and references change in
+ * one atomic write.
  *
- * A manifest without references is older than references, or had too many of them. It is unknown
- * whether it is still used, so it stays for good.
+ * A manifest without references was written by an older release, or exceeded `REFERENCES_MAX`. It
+ * may still be in use, so it is never deleted.
  */
 export class Manifests {
   readonly #space: MapSpace
@@ -49,14 +48,14 @@ export class Manifests {
   }
 
   async page(digest: Digest, index: number): Promise<Result<Uint8Array, Missing | Unavailable>> {
-    const known = this.#space.peek(digest, pageKey(index))
-    if (known !== undefined) return ok(known.value)
+    const local = this.#space.peek(digest, pageKey(index))
+    if (local !== undefined) return ok(local.value)
     const found = await this.#space.get(digest, pageKey(index))
     if (!found.ok) return found
     return found.value === undefined ? err({ kind: 'missing' }) : ok(found.value.value)
   }
 
-  /** Undefined when the blob is missing, or stays for good. */
+  /** Returns the blob's references, or undefined if the blob is missing or is kept permanently. */
   async references(
     digest: Digest,
   ): Promise<Result<readonly BlobReference[] | undefined, Unavailable>> {
@@ -64,7 +63,7 @@ export class Manifests {
     return found.ok ? ok(found.value && decodeReferences(found.value.value)) : found
   }
 
-  /** All pages, from the primary; undefined if there is no such blob. */
+  /** Reads the whole manifest from the primary. Returns undefined if the blob does not exist. */
   async read(digest: Digest): Promise<Result<ReadManifest | undefined, Unavailable>> {
     const [first, stamp] = await Promise.all([
       this.#space.get(digest, pageKey(0)),
@@ -85,18 +84,22 @@ export class Manifests {
     return ok({ pages, generation, generationCondition: stamp.value?.version ?? 'absent' })
   }
 
-  /** Whether the blob has a generation, or had one lately. Asks no other node. */
+  /**
+   * Reports whether the blob has a generation. Reads only local data, so the result may be stale.
+   */
   seemsIndexed(digest: Digest): boolean {
     return this.#space.peek(digest, GENERATION_KEY) !== undefined
   }
 
-  /** Undefined if there is no such blob, or it has none. */
+  /** Returns the blob's generation, or undefined if the blob is missing or has no generation. */
   async generationOf(digest: Digest): Promise<Result<Generation | undefined, Unavailable>> {
     const found = await this.#space.get(digest, GENERATION_KEY)
     return found.ok ? ok(found.value && decodeGeneration(found.value.value)) : found
   }
 
-  /** Writes a manifest. False if there is one already, or if the generation was fenced. */
+  /**
+   * Writes a manifest. Returns false if a manifest already exists, or if the generation was fenced.
+   */
   async create(
     digest: Digest,
     { pages, generation }: StoredManifest,
@@ -112,7 +115,10 @@ export class Manifests {
     )
   }
 
-  /** Gives a manifest its generation. False if it is gone or has one, or if this one was fenced. */
+  /**
+   * Sets a manifest's generation. Returns false if the manifest is missing or already has a
+   * generation, or if `generation` was fenced.
+   */
   async stamp(digest: Digest, generation: Generation): Promise<Result<boolean, ManifestRefusal>> {
     const first = await this.#space.get(digest, pageKey(0))
     if (!first.ok) return first
@@ -125,7 +131,10 @@ export class Manifests {
     return wasWritten(written)
   }
 
-  /** True means that the generation is not the manifest's, and can never become it. */
+  /**
+   * Fences a generation. Returns true if it is not the manifest's generation and can never become
+   * it.
+   */
   async fence(digest: Digest, generation: Generation): Promise<Result<boolean, ManifestRefusal>> {
     const found = await this.#space.get(digest, GENERATION_KEY)
     if (!found.ok) return found
@@ -137,7 +146,7 @@ export class Manifests {
     return wasWritten(written)
   }
 
-  /** Adds these references if the blob exists, and resolves with whether it does. Idempotent. */
+  /** Adds references if the blob exists, and reports whether it exists. Idempotent. */
   async retain(
     digest: Digest,
     references: readonly BlobReference[],
@@ -146,12 +155,13 @@ export class Manifests {
       const first = await this.#space.get(digest, pageKey(0))
       if (!first.ok) return first
       if (first.value === undefined) return ok(false)
-      const joined = await this.#join(digest, references)
-      return joined !== 'conflict' && joined.ok ? ok(true) : joined
+      const retained = await this.#addReferences(digest, references)
+      if (retained === 'conflict' || !retained.ok) return retained
+      return ok(true)
     })
   }
 
-  /** Resolves with the manifest if the blob is gone with these references. */
+  /** Removes references. If none remain, deletes the manifest and returns it. */
   async release(
     digest: Digest,
     released: readonly BlobReference[],
@@ -162,17 +172,17 @@ export class Manifests {
       if (found.value === undefined) return ok(undefined)
       const { value, version: condition } = found.value
       const references = decodeReferences(value)
-      const left = references.filter((each) => !released.includes(each))
-      if (left.length === references.length) return ok(undefined)
-      const isLast = left.length === 0
+      const remaining = references.filter((each) => !released.includes(each))
+      if (remaining.length === references.length) return ok(undefined)
+      const isLast = remaining.length === 0
       return isLast
         ? await this.#remove(digest, condition)
-        : await this.#write(digest, [{ ...putReferences(left), condition }])
+        : await this.#write(digest, [{ ...putReferences(remaining), condition }])
     })
   }
 
-  /** On the condition that its references have this version. */
-  async #remove(digest: Digest, condition: Version): Promise<Outcome<StoredManifest>> {
+  /** Deletes the manifest, provided that its references still have the version `condition`. */
+  async #remove(digest: Digest, condition: Version): Promise<WriteOutcome<StoredManifest>> {
     const found = await this.read(digest)
     if (!found.ok) return found
     if (found.value === undefined) return 'conflict'
@@ -183,25 +193,29 @@ export class Manifests {
       ...pages.map((_, index) => ({ kind: 'delete', sortKey: pageKey(index) }) as const),
       { kind, sortKey: GENERATION_KEY, condition: generationCondition },
     ])
-    return written !== 'conflict' && written.ok ? ok({ pages, generation }) : written
+    if (written === 'conflict' || !written.ok) return written
+    return ok({ pages, generation })
   }
 
   /** Adds references to an existing manifest. */
-  async #join(digest: Digest, added: readonly BlobReference[]): Promise<Outcome> {
+  async #addReferences(digest: Digest, added: readonly BlobReference[]): Promise<WriteOutcome> {
     const found = await this.#space.get(digest, REFERENCES_KEY)
     if (!found.ok) return found
-    if (found.value === undefined) return this.#stays(digest)
+    if (found.value === undefined) return this.#checkPermanent(digest)
     const { value, version: condition } = found.value
     const references = [...new Set([...decodeReferences(value), ...added])]
-    const joined: MapOperation =
+    const operation: MapOperation =
       references.length <= REFERENCES_MAX
         ? { ...putReferences(references), condition }
         : { kind: 'delete', sortKey: REFERENCES_KEY, condition }
-    return this.#write(digest, [joined])
+    return this.#write(digest, [operation])
   }
 
-  /** Whether there is a manifest without references, in one state. */
-  async #stays(digest: Digest): Promise<Outcome> {
+  /**
+   * Checks atomically that the manifest exists and has no references, so that it is kept
+   * permanently.
+   */
+  async #checkPermanent(digest: Digest): Promise<WriteOutcome> {
     const first = await this.#space.get(digest, pageKey(0))
     if (!first.ok) return first
     if (first.value === undefined) return 'conflict'
@@ -211,7 +225,7 @@ export class Manifests {
     ])
   }
 
-  async #write(digest: Digest, operations: readonly MapOperation[]): Promise<Outcome> {
+  async #write(digest: Digest, operations: readonly MapOperation[]): Promise<WriteOutcome> {
     const requestId = `blob-${randomUUID()}` as RequestId
     const written = await this.#space.write(digest, operations, { requestId })
     if (written.ok) return ok(undefined)
@@ -220,25 +234,33 @@ export class Manifests {
   }
 }
 
-/** `conflict`: a condition did not hold, and nothing was written. */
-type Outcome<T = undefined> = Result<T, ManifestRefusal> | 'conflict'
+/**
+ * The result of a conditional write. `conflict` means that a condition failed and nothing was
+ * written.
+ */
+type WriteOutcome<T = undefined> = Result<T, ManifestRefusal> | 'conflict'
 
 type ReadManifest = StoredManifest & { readonly generationCondition: Condition }
 
-function wasWritten(outcome: Outcome): Result<boolean, ManifestRefusal> {
+function wasWritten(outcome: WriteOutcome): Result<boolean, ManifestRefusal> {
   if (outcome === 'conflict') return ok(false)
   return outcome.ok ? ok(true) : outcome
 }
 
-/** More uploads and releases of the same bytes than three nodes can have under way. */
-const SHARERS_MAX = 1_024
+/**
+ * Retry limit. It exceeds the number of uploads and releases of the same content that three nodes
+ * can run concurrently.
+ */
+const ATTEMPTS_MAX = 1_024
 
-/** Retries a conditional write that all uploads and releases of the same bytes compete for. */
+/**
+ * Retries a conditional write that competes with other uploads and releases of the same content.
+ */
 export function retryOnSharing<T>(attempt: (conflicts: number) => Promise<T | 'conflict'>) {
-  return retryOnConflict(err(CONTENDED), attempt, SHARERS_MAX)
+  return retryOnConflict(err(CONTENDED), attempt, ATTEMPTS_MAX)
 }
 
-/** 16 KiB of them. Blobs that this many artifacts share stay for good. */
+/** Maximum number of references per blob (16 KiB). A blob that exceeds it is kept permanently. */
 const REFERENCES_MAX = 1_024
 
 const CONTENDED: Unavailable = {

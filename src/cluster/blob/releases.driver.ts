@@ -3,31 +3,31 @@ import type { Job, JobResult, Jobs } from '../../base/jobs.ts'
 import { err, type Result } from '../../base/result.ts'
 import { showCount } from '../../base/text.ts'
 
-/** Releases references to one blob, or returns why that has to wait. May be repeated. */
+/** Releases references to one blob, or returns an error. Must be idempotent. */
 export type Release<Refusal> = (
   digest: Digest,
   references: readonly BlobReference[],
 ) => Promise<Result<void, Refusal>>
 
 /**
- * Releases references, and tries again later if the disk was full or there was no answer, since
- * nothing else knows of them. Those that are left when the node stops cost space for good.
+ * Releases blob references, and retries if the disk was full or the cluster was unavailable.
+ * Pending releases are recorded nowhere else, so their space is lost permanently if the node stops.
  */
 export class Releases<Refusal> {
   readonly #release: Release<Refusal>
-  readonly #pauseMs: number
-  /** One for each deleted file; some hundred bytes each. */
-  readonly #left = new Map<BlobReference, Digest>()
-  readonly #joining = new Map<Digest, Joining<Refusal>>()
+  readonly #retryDelayMs: number
+  /** Failed releases that await a retry. Each deleted file adds an entry of a few hundred bytes. */
+  readonly #failed = new Map<BlobReference, Digest>()
+  readonly #batches = new Map<Digest, Batch<Refusal>>()
   readonly #job: Job
 
-  constructor(release: Release<Refusal>, jobs: Jobs, pauseMs = PAUSE_MS) {
+  constructor(release: Release<Refusal>, jobs: Jobs, retryDelayMs = RETRY_DELAY_MS) {
     this.#release = release
-    this.#pauseMs = pauseMs
+    this.#retryDelayMs = retryDelayMs
     this.#job = jobs.start({
       name: 'release-retry',
       run: (signal) => this.#retry(signal),
-      backOff: { firstMs: pauseMs, maxMs: pauseMs },
+      backOff: { firstMs: retryDelayMs, maxMs: retryDelayMs },
     })
   }
 
@@ -36,52 +36,55 @@ export class Releases<Refusal> {
   }
 
   /**
-   * Resolves with the outcome of the first attempt. Files that are deleted together may have the
-   * same bytes, which takes one write.
+   * Releases a reference, and returns the result of the first attempt. Concurrent releases of the
+   * same blob are batched into one write.
    */
   release(digest: Digest, reference: BlobReference): Promise<Result<void, Refusal>> {
-    const joining = this.#joining.get(digest)
-    if (joining !== undefined) {
-      joining.references.push(reference)
-      return joining.released
+    const batch = this.#batches.get(digest)
+    if (batch !== undefined) {
+      batch.references.push(reference)
+      return batch.released
     }
     const references = [reference]
-    const released = this.#releaseJoined(digest, references)
-    this.#joining.set(digest, { references, released })
+    const released = this.#releaseBatch(digest, references)
+    this.#batches.set(digest, { references, released })
     return released
   }
 
-  /** Further references can join until all received input was processed. */
-  async #releaseJoined(
+  /**
+   * Waits until pending I/O has been processed, so that more references can join the batch, and
+   * then releases the batch.
+   */
+  async #releaseBatch(
     digest: Digest,
     references: readonly BlobReference[],
   ): Promise<Result<void, Refusal>> {
     await new Promise((done) => setImmediate(done))
-    this.#joining.delete(digest)
+    this.#batches.delete(digest)
     const released = await this.#release(digest, references)
     if (!released.ok) {
-      for (const reference of references) this.#left.set(reference, digest)
-      this.#job.wake(this.#pauseMs)
+      for (const reference of references) this.#failed.set(reference, digest)
+      this.#job.wake(this.#retryDelayMs)
     }
     return released
   }
 
   async #retry(signal: AbortSignal): Promise<JobResult> {
-    for (const [reference, digest] of this.#left) {
+    for (const [reference, digest] of this.#failed) {
       signal.throwIfAborted()
       const released = await this.#release(digest, [reference])
-      if (released.ok) this.#left.delete(reference)
+      if (released.ok) this.#failed.delete(reference)
     }
-    if (this.#left.size === 0) return undefined
+    if (this.#failed.size === 0) return undefined
     return err({
-      reason: `could not free the space of ${showCount(this.#left.size, 'deleted file')}`,
+      reason: `could not free the space of ${showCount(this.#failed.size, 'deleted file')}`,
     })
   }
 }
 
-type Joining<Refusal> = {
+type Batch<Refusal> = {
   readonly references: BlobReference[]
   readonly released: Promise<Result<void, Refusal>>
 }
 
-const PAUSE_MS = 5_000
+const RETRY_DELAY_MS = 5_000

@@ -9,7 +9,7 @@ type SealedChunk = {
   readonly stage: ChunkStage
 }
 
-/** Reads the sealed chunks of an upload, until that ends. */
+/** Reads the sealed chunks of an upload while the upload is in progress. */
 export class SealedChunks implements PartialBlob {
   readonly #chunks: SealedChunk[] = []
   readonly #reads = new Set<Promise<void>>()
@@ -25,13 +25,13 @@ export class SealedChunks implements PartialBlob {
     return this.#sizeBytes
   }
 
-  /** All chunks but the last are full. */
+  /** Appends a chunk. Every chunk except the last must be full. */
   add(chunk: SealedChunk): void {
     this.#chunks.push(chunk)
     this.#sizeBytes += chunk.sizeBytes
   }
 
-  /** All bytes are taken. */
+  /** Resolves `whole`. Call it when all bytes have been received. */
   finish(blob: Blob): void {
     this.#whole.resolve(blob)
   }
@@ -52,7 +52,7 @@ export class SealedChunks implements PartialBlob {
     return part.length
   }
 
-  /** Call it before the stages end. Resolves when nothing is read any more. */
+  /** Stops further reads, and waits for reads in progress. Call it before the stages end. */
   async close(): Promise<void> {
     this.#isClosed = true
     this.#whole.resolve(undefined)

@@ -14,13 +14,16 @@ import type { BlobUpload } from './blob-upload.driver.ts'
 
 type Received = { readonly blob: Blob; readonly pages: readonly Uint8Array[] }
 
-/** Takes the whole source, checks it against the expected size and digest, and seals its chunks. */
+/**
+ * Reads the whole source into the upload, seals its chunks, and checks the expected size and
+ * digest.
+ */
 export async function receive(
   upload: BlobUpload,
   bytes: AsyncIterable<Uint8Array>,
   expected: BlobExpectation & { readonly maxBytes: number },
 ): Promise<Result<Received, Exclude<PutRefusal, OutcomeUnknown>>> {
-  const taken = await takeAll(upload, bytes, expected)
+  const taken = await consumeSource(upload, bytes, expected)
   if (!taken.ok) return taken
   if (expected.sizeBytes !== undefined && upload.sizeBytes !== expected.sizeBytes) {
     return err({ kind: 'size-mismatch', actual: upload.sizeBytes })
@@ -34,7 +37,7 @@ export async function receive(
   return finished
 }
 
-async function takeAll(
+async function consumeSource(
   upload: BlobUpload,
   bytes: AsyncIterable<Uint8Array>,
   expected: BlobExpectation & { readonly maxBytes: number },
@@ -47,13 +50,13 @@ async function takeAll(
       if (!piece.ok) return piece
       isAtEnd = piece.value === undefined
       if (piece.value === undefined) return ok(undefined)
-      const refused = refuseSize(upload.sizeBytes + piece.value.length, expected)
-      if (refused !== undefined) return err(refused)
+      const sizeError = checkSize(upload.sizeBytes + piece.value.length, expected)
+      if (sizeError !== undefined) return err(sizeError)
       const taken = await upload.take(piece.value)
       if (!taken.ok) return taken
     }
   } finally {
-    // Errors of the source while it stops are ignored, since the answer stands.
+    // Ignore errors from closing the source, since the result is already determined.
     if (!isAtEnd) await source.return?.().catch(() => {})
   }
 }
@@ -69,11 +72,11 @@ async function nextPiece(
   }
 }
 
-function refuseSize(
+function checkSize(
   sizeBytes: number,
   expected: BlobExpectation & { readonly maxBytes: number },
 ): SizeMismatch | TooLarge | undefined {
   if (sizeBytes > expected.maxBytes) return { kind: 'too-large', limitBytes: expected.maxBytes }
-  if (sizeBytes <= (expected.sizeBytes ?? sizeBytes)) return undefined
+  if (expected.sizeBytes === undefined || sizeBytes <= expected.sizeBytes) return undefined
   return { kind: 'size-mismatch', actual: sizeBytes }
 }

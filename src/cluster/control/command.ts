@@ -8,7 +8,7 @@ import {
   OPERATIONS_MAX,
 } from '../../base/port.ts'
 
-/** One write to the control state, as it is ordered among all others. */
+/** One write to the control state, as the consensus log orders it. */
 export type ControlCommand = {
   readonly operations: readonly ControlOperation[]
   readonly preconditions: readonly ControlPrecondition[]
@@ -16,18 +16,18 @@ export type ControlCommand = {
 }
 
 /**
- * The largest value that a `ControlStore` takes, since control state is in the memory of every
- * node.
+ * Maximum size of a control value. It is small because every node keeps the control state in
+ * memory.
  */
 const CONTROL_VALUE_BYTES_MAX = 64 * 1_024
 
 /**
- * The most bytes that a UTF-16 unit takes in UTF-8. A text that is short by this measure need not
- * be encoded to know its length.
+ * Maximum number of UTF-8 bytes per UTF-16 code unit. A string that fits at this ratio does not
+ * have to be encoded to check its size.
  */
 const UTF8_BYTES_MAX = 3
 
-/** Asserts the limits of `ControlStore.write`; exceeding them is a bug of the caller. */
+/** Asserts the limits of `ControlStore.write`. Exceeding them is a bug in the caller. */
 export function assertCommand({ operations, preconditions, requestId }: ControlCommand): void {
   assertText(requestId, KEY_BYTES_MAX, 'request id')
   assert(requestId.length > 0, 'the write has no request id')
@@ -49,11 +49,11 @@ export function assertCommand({ operations, preconditions, requestId }: ControlC
   assert(keys.size === operations.length, 'the write changes the same key twice')
 }
 
-function assertText(text: string, bytesMax: number, what: string): void {
-  assert(text.isWellFormed(), `the ${what} is not valid Unicode (unpaired surrogate)`)
-  const isShort = text.length * UTF8_BYTES_MAX <= bytesMax
+function assertText(text: string, bytesMax: number, label: string): void {
+  assert(text.isWellFormed(), `the ${label} is not valid Unicode (unpaired surrogate)`)
+  const fitsWithoutEncoding = text.length * UTF8_BYTES_MAX <= bytesMax
   assert(
-    isShort || (text.length <= bytesMax && utf8(text).length <= bytesMax),
-    `the ${what} exceeds ${bytesMax} bytes`,
+    fitsWithoutEncoding || (text.length <= bytesMax && utf8(text).length <= bytesMax),
+    `the ${label} exceeds ${bytesMax} bytes`,
   )
 }

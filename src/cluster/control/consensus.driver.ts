@@ -1,6 +1,6 @@
 /**
- * Runs a node's replica of the log: one event loop that connects the core with its log, its
- * snapshot, local clients and time. Messages to and from other nodes pass through its owner.
+ * Runs a node's replica of the consensus log. One event loop connects the `Rabia` core to the log,
+ * the snapshot, local clients and the timer. The owner carries messages to and from other nodes.
  */
 import { randomBytes } from 'node:crypto'
 import { hex } from '../../base/bytes.ts'
@@ -32,28 +32,31 @@ export class Consensus {
   readonly control: ReplicatedControlStore
   readonly machine = new ControlMachine()
   /**
-   * Resolves when this node must stop, because its disk has failed or has lost promises. Pending
-   * otherwise.
+   * Resolves when this node must stop, because its disk has failed or was rolled back. Otherwise
+   * stays pending.
    */
   readonly failed: Promise<unknown>
   readonly #options: ConsensusOptions
   readonly #rabia: Rabia
-  readonly #fail: (fault: unknown) => void
+  readonly #fail: (error: unknown) => void
   readonly #inputs: Input[] = []
   #log: RecordLog | undefined
   #outlet: ConsensusOutlet | undefined
   #timer: NodeJS.Timeout | undefined
   #saving: Promise<unknown> = Promise.resolve()
   #stalled: string | undefined
-  /** The machine makes a new object whenever another key may be needed. */
+  /**
+   * The encryption state that was last checked. The machine replaces the object whenever another
+   * key may be needed.
+   */
   #checkedEncryption: Encryption | undefined
   #idleTicks = 0
   #isStepping = false
-  #isOver = false
+  #isStopped = false
 
   /**
-   * Restores the snapshot and replays the log, in `directory`. Nothing is sent and no client served
-   * before `start`. Rejects with an AetherError when what is there cannot be used.
+   * Restores the snapshot and replays the log in `directory`. Nothing is sent and no client is
+   * served before `start`. Rejects with an AetherError if the stored data is unusable.
    */
   static async open(options: ConsensusOptions): Promise<Consensus> {
     const consensus = new Consensus(options)
@@ -61,17 +64,17 @@ export class Consensus {
     return consensus
   }
 
-  /** Use `open`. */
+  /** Use `Consensus.open` instead. */
   private constructor(options: ConsensusOptions) {
     const { self, cluster, contacts, limits, keyring } = options
     const { promise, resolve } = Promise.withResolvers<unknown>()
     this.failed = promise
     this.#fail = resolve
     this.#options = options
-    // Random rather than counted: a disk that was restored from a copy would count the same again.
+    // A random id instead of a counter, which would repeat after a disk is restored from a copy.
     const boot = hex(randomBytes(BOOT_BYTES))
     const { machine } = this
-    const input = (it: Input): void => this.#take(it)
+    const input = (it: Input): void => this.#process(it)
     this.control = new ReplicatedControlStore({ node: self, boot, machine, cipher: keyring, input })
     this.#rabia = new Rabia({
       self,
@@ -84,12 +87,12 @@ export class Consensus {
     })
   }
 
-  /** Names the disk of this node by its log. */
+  /** The identity of this node's disk, taken from its log. */
   get incarnation(): string {
     return this.#log === undefined ? (this.#options.incarnation ?? '') : hex(this.#log.identity)
   }
 
-  /** Why this program can apply nothing more, if so. */
+  /** The reason why this version cannot apply further commands, if any. */
   get stalled(): string | undefined {
     return this.#stalled
   }
@@ -98,38 +101,38 @@ export class Consensus {
     return this.#rabia.status()
   }
 
-  /** Starts to take part in the log. Call it once. */
+  /** Starts participating in consensus. Call it once. */
   start(outlet: ConsensusOutlet): void {
     this.#outlet = outlet
-    this.#take({ kind: 'start' })
+    this.#process({ kind: 'start' })
     this.#tickEvery(TICK_MS)
   }
 
-  /** A message of an admitted node. */
+  /** Handles a message from an admitted node. */
   receive(from: NodeId, message: Message): void {
-    this.#take({ kind: 'message', from, message })
+    this.#process({ kind: 'message', from, message })
   }
 
-  /** There is a new connection to `peer`; messages sent before may be lost. */
+  /** Handles a new connection to `peer`. Messages sent earlier may have been lost. */
   connected(peer: NodeId): void {
-    this.#take({ kind: 'connected', peer })
+    this.#process({ kind: 'connected', peer })
   }
 
   /**
-   * Takes the next step to remove the commands and snapshots up to `slot`, which is applied, from
-   * the disk. Call it until it returns true, when they are gone.
+   * Takes the next step in removing the commands and snapshots up to `slot` from disk. `slot` must
+   * have been applied. Call it repeatedly until it returns true.
    */
   purge(slot: SlotNumber): boolean {
     const { snapshot = -1, slot: next } = this.status()
     const lastToDrop = this.#log?.release(slot)
     const needed = Math.max(slot, lastToDrop ?? slot)
-    if (snapshot < needed && needed < next) this.#take({ kind: 'compact' })
+    if (snapshot < needed && needed < next) this.#process({ kind: 'compact' })
     return lastToDrop === undefined && snapshot >= slot
   }
 
-  /** Answers waiting requests and closes the files. No call may follow. */
+  /** Fails the pending requests and closes the files. No method may be called afterwards. */
   async close(): Promise<void> {
-    this.#isOver = true
+    this.#isStopped = true
     clearInterval(this.#timer)
     this.control.close()
     await closeInOrder([() => this.#saving, async () => this.#log?.close()])
@@ -137,11 +140,14 @@ export class Consensus {
 
   async #recover(): Promise<void> {
     const { disk, directory, snapshot, incarnation, meter: _, ...rest } = this.#options
-    if (snapshot !== undefined) this.#rabia.step({ kind: 'restore', snapshot: parse(snapshot) })
+    if (snapshot !== undefined) {
+      this.#rabia.step({ kind: 'restore', snapshot: parseSnapshot(snapshot) })
+    }
     let records = 0
     const replay = (record: LogRecord): void => {
-      if (snapshot === undefined)
+      if (snapshot === undefined) {
         throw logMissing('the snapshot that the log is based on is missing')
+      }
       records++
       for (const effect of this.#rabia.step({ kind: 'replay', record })) {
         if (effect.kind === 'stalled') this.#stalled = effect.reason
@@ -162,33 +168,38 @@ export class Consensus {
     )
   }
 
-  /** Throws an AetherError unless this node has the key in use, and that of every stored value. */
+  /**
+   * Throws an AetherError unless this node has the current key, and the key of every stored value.
+   */
   #requireKeys(): void {
     const { keyring } = this.#options
     const { encryption, state } = this.machine
     if (keyring === undefined || encryption === undefined) return
     if (encryption === this.#checkedEncryption) return
-    const ids = new Set([encryption.keyId, ...state.storedValues().map((it) => keyIdOf(it.value))])
-    for (const keyId of ids) if (keyId !== undefined) keyring.require(keyId)
+    const storedKeyIds = state.storedValues().map(({ value }) => keyIdOf(value))
+    for (const keyId of new Set([encryption.keyId, ...storedKeyIds])) {
+      if (keyId !== undefined) keyring.require(keyId)
+    }
     this.#checkedEncryption = encryption
   }
 
   #tickEvery(intervalMs: number): void {
     clearInterval(this.#timer)
     this.#timer = setInterval(() => {
-      this.#take({ kind: 'tick' })
+      this.#process({ kind: 'tick' })
       this.control.tick()
       this.#outlet?.ticked()
-      if (!this.#outlet?.isAlone || this.#isOver) return
-      // The deadlines of requests count in ticks.
+      if (!this.#outlet?.isAlone || this.#isStopped) return
+      // Keep the fast tick while requests are pending, since their deadlines are measured in ticks.
       if (this.control.hasRequests) this.#idleTicks = 0
-      if (++this.#idleTicks === IDLE_AFTER_TICKS) this.#tickEvery(IDLE_TICK_MS)
+      this.#idleTicks++
+      if (this.#idleTicks === IDLE_AFTER_TICKS) this.#tickEvery(IDLE_TICK_MS)
     }, intervalMs)
   }
 
-  /** Inputs that arise during another input wait for its end. */
-  #take(input: Input): void {
-    if (input.kind !== 'tick' && !this.#isOver) {
+  /** Processes an input. Inputs that arrive during processing are queued until it finishes. */
+  #process(input: Input): void {
+    if (input.kind !== 'tick' && !this.#isStopped) {
       if (this.#idleTicks >= IDLE_AFTER_TICKS) this.#tickEvery(TICK_MS)
       this.#idleTicks = 0
     }
@@ -197,12 +208,14 @@ export class Consensus {
     this.#isStepping = true
     try {
       for (let next = this.#inputs.shift(); next; next = this.#inputs.shift()) {
-        if (this.#isOver) continue
-        for (const effect of this.#rabia.step(next)) if (!this.#isOver) this.#perform(effect)
+        if (this.#isStopped) continue
+        for (const effect of this.#rabia.step(next)) {
+          if (!this.#isStopped) this.#perform(effect)
+        }
       }
-    } catch (bug) {
-      // The caller of this input cannot handle the failure.
-      this.#stop(bug)
+    } catch (error) {
+      // The caller that supplied the input cannot handle this error, so stop the node.
+      this.#stop(error)
     }
     this.#isStepping = false
   }
@@ -237,7 +250,7 @@ export class Consensus {
         this.#outlet?.violated(effect.from, effect.reason)
         break
       case 'fatal':
-        this.#condemn()
+        this.#stopAfterRollback()
         break
     }
     this.control.take(effect)
@@ -248,11 +261,11 @@ export class Consensus {
     this.#log?.append(token, records).then(
       ({ ok }) => {
         if (ok) this.#options.meter.synced(performance.now() - startMs)
-        // Requests that have arrived by now are taken first, so that they are in this proposal
-        // instead of the next.
-        setImmediate(() => this.#take({ kind: ok ? 'persisted' : 'no-space', token }))
+        // Let requests that have already arrived go first, so that they join this proposal instead
+        // of the next.
+        setImmediate(() => this.#process({ kind: ok ? 'persisted' : 'no-space', token }))
       },
-      (fault) => this.#stop(fault),
+      (error) => this.#stop(error),
     )
   }
 
@@ -260,92 +273,108 @@ export class Consensus {
     this.#saving = this.#options.file.save(bytes).then(
       ({ ok }) => {
         if (ok) this.#options.meter.saved()
-        this.#take({ kind: ok ? 'saved' : 'not-saved', slot })
+        this.#process({ kind: ok ? 'saved' : 'not-saved', slot })
       },
-      (fault) => this.#stop(fault),
+      (error) => this.#stop(error),
     )
   }
 
   /**
-   * Records it on the disk, since at the next start nobody may be there who remembers the lost
-   * promises.
+   * Records the rollback on disk, and then stops. At the next start, no peer that remembers the
+   * lost votes may be reachable.
    */
-  #condemn(): void {
-    this.#isOver = true
-    const { self, condemn } = this.#options
+  #stopAfterRollback(): void {
+    this.#isStopped = true
+    const { self, condemn: markRolledBack } = this.#options
     const stop = (): void => this.#stop(rolledBack(self))
-    this.#saving = Promise.all([this.#saving, condemn().then(stop, stop)])
+    this.#saving = Promise.all([this.#saving, markRolledBack().then(stop, stop)])
   }
 
-  /** Stops sending: anything this node says now could break its promises. */
-  #stop(fault: unknown): void {
-    this.#isOver = true
-    this.#fail(fault)
+  /**
+   * Stops processing and sending, since any further message could contradict this node's earlier
+   * votes.
+   */
+  #stop(error: unknown): void {
+    this.#isStopped = true
+    this.#fail(error)
   }
 }
 
 export type ConsensusOptions = {
   readonly disk: Disk
-  /** The directory of the log, with nothing else in it; exists and is durable. */
+  /** The log's directory. It must exist durably, and contain nothing else. */
   readonly directory: string
-  /** The snapshot's file and its content; undefined for a node that has not joined yet. */
+  /** The snapshot file. `snapshot` is its content, or undefined if the node has not joined yet. */
   readonly file: SnapshotFile
   readonly snapshot: Uint8Array | undefined
   readonly self: NodeId
   readonly cluster: string
-  /** The incarnation that the log must have by the data directory; undefined for a new one. */
+  /**
+   * The incarnation recorded in the data directory, which the log must match. Undefined for a new
+   * directory.
+   */
   readonly incarnation: string | undefined
-  /** Whether the member with this node's name is this incarnation. */
+  /** Reports whether the member with this node's id has this incarnation. */
   readonly isSelf: (members: Membership, incarnation: string) => boolean
-  /** The nodes to ask for a snapshot when there is none. */
+  /** The nodes to request a snapshot from if this node has none. */
   readonly contacts: readonly NodeId[]
   readonly limits: Partial<RabiaLimits>
   readonly segmentBytes: number
   readonly admit: (sizeBytes: number) => Promise<boolean>
   readonly meter: ConsensusMeter
-  /** Absent in recovery and salvage, which leave encrypted values as they are. */
+  /**
+   * The encryption keys. Absent in recovery and salvage, which leave encrypted values unchanged.
+   */
   readonly keyring?: Keyring | undefined
-  /** Records durably that this disk has lost promises, before the node stops for that reason. */
+  /**
+   * Durably records that this disk was rolled back. Called before the node stops for that reason.
+   */
   readonly condemn: () => Promise<void>
 }
 
-/** Called within the event loop of the log: do little, and never throw. */
+/**
+ * Callbacks to the owner. They run inside the consensus event loop, so they must be quick and never
+ * throw.
+ */
 export type ConsensusOutlet = {
-  /** Best effort. */
+  /** Sends a message, with best-effort delivery. */
   send(to: readonly NodeId[], message: Message): void
-  /** The state has changed. */
+  /** Called after the state has changed. */
   applied(): void
-  /** `from` has broken the protocol, and was ignored. */
+  /** Called when `from` has violated the protocol and was ignored. */
   violated(from: NodeId, reason: string): void
-  /** A tick has passed. */
+  /** Called after each tick. */
   ticked(): void
-  /** There is no other node, so ticks may be rare while nothing happens. */
+  /** True if there are no other nodes, which allows a slow tick while idle. */
   readonly isAlone?: boolean
 }
 
 /** Metrics of the log. */
 export type ConsensusMeter = {
-  /** A slot was applied; without `phases` it was learned from others. */
+  /** Records an applied slot. `phases` is 0 if the decision was learned from another node. */
   applied(requests: number, phases: number, isForfeited: boolean): void
-  /** The time from handing records to the log until they were durable. */
+  /** Records the time from appending records until they were durable. */
   synced(durationMs: number): void
-  /** A snapshot has become the durable one. */
+  /** Records that a new snapshot is durable. */
   saved(): void
 }
 
 /**
- * How often the core repeats and asks: many times the round trip between nodes, few enough to cost
- * nothing.
+ * Tick interval, at which the core resends messages and queries peers. It is many times the
+ * round-trip time between nodes, and long enough to cost almost nothing.
  */
 export const TICK_MS = 20
 
-/** A single node has nobody to repeat anything to: after a second without input it ticks rarely. */
+/**
+ * Idle ticks (one second) after which a single node switches to `IDLE_TICK_MS`, since it has no
+ * messages to resend.
+ */
 const IDLE_AFTER_TICKS = 1_000 / TICK_MS
 const IDLE_TICK_MS = 1_000
 
 const BOOT_BYTES = 8
 
-function parse(bytes: Uint8Array): Snapshot {
+function parseSnapshot(bytes: Uint8Array): Snapshot {
   const { slot, digest } = decodeSnapshot(bytes)
   return { slot, digest, bytes }
 }

@@ -1,55 +1,69 @@
 /**
- * The form of encrypted values in the control state: a mark, the id of the key, a colon, and the
- * ciphertext. The log, its snapshots and the state machine hold only this form, and need no key.
+ * The format of encrypted control values: a marker, the key id, a colon and the ciphertext. The
+ * log, its snapshots and the state machine hold only this form, so they need no key.
  */
 import type { ControlState, StoredValue } from './state.ts'
 
-/** Encrypts and decrypts control values. Throws an AetherError when it lacks the key. */
+/** Encrypts and decrypts control values. Throws an AetherError if the encryption key is missing. */
 export type ValueCipher = {
-  /** Gives another text each time. */
+  /** Encrypts the value of the control key `key`. Each call returns a different ciphertext. */
   encrypt(keyId: string, key: string, value: string): string
-  /** A value that is not encrypted is returned as it is. */
+  /** Decrypts a stored value. An unencrypted value is returned unchanged. */
   decrypt(key: string, stored: string): string
 }
 
-/** The part of the replicated state that says how values are encrypted. */
+/** The encryption settings in the replicated state. */
 export type Encryption = {
-  /** New values are encrypted with this key. */
+  /** Id of the key that encrypts new values. */
   readonly keyId: string
   /**
-   * The state after this slot, and every later command, has only values under that key. Undefined
-   * while others remain.
+   * The slot after which the state and all commands contain only values encrypted with `keyId`.
+   * Undefined while other values remain.
    */
   readonly completeSlot?: number | undefined
 }
 
-/** Half a surrogate pair, which `assertCommand` refuses: no value of a client can begin with it. */
-const MARK = '\ud800'
+/**
+ * Marker of an encrypted value. It is an unpaired surrogate, which `assertCommand` rejects, so no
+ * client value can begin with it.
+ */
+const MARKER = '\ud800'
 
-/** Members and partitions are no secret, and recovery and salvage read them without a key. */
-const CLEAR_KEYS = 'cluster/'
+/**
+ * Prefix of the control keys that stay unencrypted. Members and partitions are not secret, and
+ * recovery and salvage read them without an encryption key.
+ */
+const UNENCRYPTED_PREFIX = 'cluster/'
 
-/** All other keys are encrypted, so that a new kind of secret needs no code of its own. */
+/**
+ * Reports whether the key's value must be encrypted. Encryption is the default, so a new kind of
+ * secret needs no extra code.
+ */
 export function needsEncryption(key: string): boolean {
-  return !key.startsWith(CLEAR_KEYS)
+  return !key.startsWith(UNENCRYPTED_PREFIX)
 }
 
-/** What every value under that key begins with. */
+/** Returns the prefix of all values that are encrypted with `keyId`. */
 export function prefixOf(keyId: string): string {
-  return `${MARK}${keyId}:`
+  return `${MARKER}${keyId}:`
 }
 
-/** Undefined for a value in the clear. */
+/** Returns the id of the key that encrypted a value, or undefined if the value is unencrypted. */
 export function keyIdOf(stored: string): string | undefined {
-  return stored.startsWith(MARK) ? stored.slice(MARK.length, stored.indexOf(':')) : undefined
+  return stored.startsWith(MARKER) ? stored.slice(MARKER.length, stored.indexOf(':')) : undefined
 }
 
-/** Whether a value is in the clear, or under another key, though it should be under `keyId`. */
+/**
+ * Reports whether a value should be encrypted with `keyId`, but is unencrypted or uses another key.
+ */
 export function isOutdated({ key, value }: Omit<StoredValue, 'revision'>, keyId: string): boolean {
   return needsEncryption(key) && keyIdOf(value) !== keyId
 }
 
-/** The values that have yet to be encrypted with `keyId`, those of the retained history too. */
+/**
+ * Returns the values that still have to be encrypted with `keyId`, including values in the retained
+ * history.
+ */
 export function outdatedValues(state: ControlState, keyId: string): StoredValue[] {
   return state.storedValues().filter((stored) => isOutdated(stored, keyId))
 }

@@ -1,12 +1,13 @@
 /**
- * The control state as single nodes kept it in their engine before there was a log: only read, and
- * then removed, when such a node first starts with a log. Its keys begin with a byte that nothing
- * else uses.
+ * The legacy control state, which single nodes of older releases stored in the storage engine
+ * instead of a consensus log. It is read and then removed when such a node first starts with a log.
+ * Its keys begin with a byte that nothing else uses.
  *
  *     entry        10 01 key          → format, revision in 6 bytes, value
- *     transition   10 02 revision     → format, sized request id, change count in 2 bytes, changes
+ *     transition   10 02 revision     → format, request id, change count in 2 bytes, changes
  *
- * A change is 0 and the sized key for a deletion, or 1, the sized key and the sized value.
+ * A delete is encoded as 0 and the key, and a put as 1, the key and the value. These keys and
+ * values, and the request id, are length-prefixed.
  */
 import { BinaryReader } from '../../base/binary.ts'
 import { concat, text } from '../../base/bytes.ts'
@@ -17,10 +18,10 @@ import { type ControlStateSnapshot, type StoredEntry, writesLost } from './state
 import type { Transition } from './transitions.ts'
 
 /**
- * The control state in `engine`; undefined when there is none. Rejects with `data-format-newer`
- * when a newer Aether wrote it, and with `data-damaged` when entries and transitions contradict
- * each other. If LevelDB has lost both for the last writes, this goes unnoticed: nothing else on
- * such a disk says how many there were.
+ * Reads the legacy control state, or returns undefined if `engine` has none. Rejects with
+ * `data-format-newer` if a newer Aether wrote it, and with `data-damaged` if entries and
+ * transitions contradict each other. If LevelDB has lost both for the last writes, the loss cannot
+ * be detected, because nothing else on the disk records the number of writes.
  */
 export async function readEngineState(engine: Engine): Promise<ControlStateSnapshot | undefined> {
   const entries = await readAll(engine, ENTRY_RANGE)
@@ -31,25 +32,25 @@ export async function readEngineState(engine: Engine): Promise<ControlStateSnaps
   return state
 }
 
-/** Removes it; the next call removes what a crash has left. */
+/** Removes the legacy control state. If a crash interrupts it, the next call removes the rest. */
 export async function removeEngineState(engine: Engine): Promise<void> {
   for (const range of [ENTRY_RANGE, TRANSITION_RANGE]) {
     for (;;) {
       const page = await engine.scan({ ...range, limit: PAGE_ENTRIES })
       if (page.length === 0) break
       const removed = await engine.commit(page.map(({ key }) => ({ kind: 'delete', key })))
-      // The old state does no harm, and a start with more room removes it.
+      // The leftover state is harmless, and a later start with more free space removes it.
       if (!removed.ok) return
     }
   }
 }
 
-const CONTROL = 0x10
+const CONTROL_PREFIX = 0x10
 const ENTRY_RANGE = rangeOf(0x01)
 const TRANSITION_RANGE = rangeOf(0x02)
 const FORMAT = 1
 
-/** Entries that are read at a time; a page of the largest values is still small. */
+/** Entries per page. A page stays small even with values of the maximum size. */
 const PAGE_ENTRIES = 64
 
 async function readAll(engine: Engine, { gte, lt }: Range): Promise<EngineEntry[]> {
@@ -63,11 +64,12 @@ async function readAll(engine: Engine, { gte, lt }: Range): Promise<EngineEntry[
   }
 }
 
-/** Each key must have the value of the last transition that changed it. */
+/** Checks that each entry has the revision of the last transition that changed its key. */
 function checkEntries({ entries, history }: ControlStateSnapshot): void {
   const found = new Map(entries)
-  const changes = new Map(history.flatMap((each) => each.changes).map((each) => [each.key, each]))
-  for (const { key, value, revision } of changes.values()) {
+  const changes = history.flatMap((transition) => transition.changes)
+  const lastChanges = new Map(changes.map((change) => [change.key, change]))
+  for (const { key, value, revision } of lastChanges.values()) {
     const expected = value === undefined ? undefined : revision
     if (found.get(key)?.revision === expected) continue
     throw writesLost(`the change made in revision ${revision} is missing from the stored data`)
@@ -94,7 +96,7 @@ function decodeTransition({ key, value }: EngineEntry): Transition {
 type Range = { readonly gte: Uint8Array; readonly lt: Uint8Array }
 
 function rangeOf(kind: number): Range {
-  return { gte: Uint8Array.of(CONTROL, kind), lt: Uint8Array.of(CONTROL, kind + 1) }
+  return { gte: Uint8Array.of(CONTROL_PREFIX, kind), lt: Uint8Array.of(CONTROL_PREFIX, kind + 1) }
 }
 
 function readerOf(value: Uint8Array): BinaryReader {

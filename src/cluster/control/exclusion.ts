@@ -1,66 +1,74 @@
 /**
- * Reasons why a node can no longer be a member, each with the commands that bring the machine back.
+ * Errors for a node that has lost its membership. Each includes the commands that add the machine
+ * again.
  */
 
 import { AetherError } from '../../base/fault.ts'
 import type { NodeId } from '../../base/ids.ts'
 import { shellWord } from '../../base/shell-word.ts'
 
-const SALVAGE =
+const SALVAGE_ADVICE =
   'Writes made since the restore may exist only on this disk. To read them, run `aether salvage <new directory>`.'
 
-/** Comes before `replacement`, since `cluster remove` is rejected without a quorum. */
-const AFTER_SNAPSHOTS = [
+/** Advice that is printed before `replacement`, since `cluster remove` fails without a quorum. */
+const SNAPSHOT_RESTORE_ADVICE = [
   'If no node has a quorum, follow "Restore all machines from snapshots" in the manual\'s High availability page:',
   'stop the node that is still running, run `aether cluster recover` on its machine, and start it again.',
   'Then skip the next line, which needs a quorum.',
 ].join('\n')
 
-/** The disk lacks promises that other nodes remember. */
+/** Returns the error for a rolled-back disk, which is missing votes that other nodes have seen. */
 export function rolledBack(self: NodeId): AetherError {
   return new AetherError(
     'membership-lost',
     "this node's disk is missing state that other nodes have seen: the data directory was restored from an older copy",
-    `${SALVAGE}\n${AFTER_SNAPSHOTS}\n${replacement(self)}`,
+    `${SALVAGE_ADVICE}\n${SNAPSHOT_RESTORE_ADVICE}\n${replacement(self)}`,
   )
 }
 
-/** The cluster keeps this node out; `peer` is the node that has said so, if any. */
+/**
+ * Returns the error for a node that the cluster rejects. `peer` is the node that reported it, if
+ * any.
+ */
 export function excluded(
   self: NodeId,
   reason: 'removed' | 'other-incarnation',
   peer?: NodeId,
 ): AetherError {
-  const who = peer === undefined ? 'the cluster' : `the cluster (reported by ${peer})`
+  const source = peer === undefined ? 'the cluster' : `the cluster (reported by ${peer})`
   if (reason === 'removed') {
-    return new AetherError('membership-lost', `${who} has removed ${self}`, readdition(self))
+    return new AetherError(
+      'membership-lost',
+      `${source} has removed ${self}`,
+      rejoinInstructions(self),
+    )
   }
-  const what = `${who} expects ${self} to use a different data directory: the one that ${self} joined with`
-  return new AetherError('membership-lost', what, replacement(self))
+  const problem = `${source} expects ${self} to use a different data directory: the one that ${self} joined with`
+  return new AetherError('membership-lost', problem, replacement(self))
 }
 
-/** This node has applied its own removal. */
+/** Returns the error for a node that has applied its own removal. */
 export function removed(self: NodeId, cluster: string): AetherError {
   return new AetherError(
     'membership-lost',
     `${self} was removed from the cluster ${cluster}`,
-    `The cluster can no longer use this node's data directory. To add the machine again:\n${readdition(self)}`,
+    `The cluster can no longer use this node's data directory. To add the machine again:\n${rejoinInstructions(self)}`,
   )
 }
 
-/** The planned end of a node, which is no failure. */
+/** Returns the error that stops a drained node. This stop is planned, and is not a failure. */
 export function drained(self: NodeId, cluster: string): AetherError {
   const { message, next } = removed(self, cluster)
   return new AetherError('drained', `the drain is complete: ${message}`, next)
 }
 
-/** The commands for a member whose disk can no longer be used. */
+/** Returns the instructions for replacing a member whose disk is unusable. */
 export function replacement(self: NodeId): string {
-  return `On another node run \`aether cluster remove ${shellWord(self)}\`.\n${readdition(self)}`
+  return `On another node run \`aether cluster remove ${shellWord(self)}\`.\n${rejoinInstructions(self)}`
 }
 
-/** The commands for a node that is no longer a member. */
-function readdition(self: NodeId): string {
+/** Returns the instructions for adding a removed node again. */
+function rejoinInstructions(self: NodeId): string {
   return [
     'On this machine, stop any remaining processes with `aether stop --data <directory>` and move the data directory aside.',
     'Do not delete it: its folder `instances` has the only copy of the data of applications with `data = true`.',

@@ -4,10 +4,10 @@ import { AetherError } from '../../base/fault.ts'
 import { hmacSha256 } from '../../base/hash.ts'
 import { keyIdOf, prefixOf, type ValueCipher } from './encrypted-value.ts'
 
-/** The keys in the settings of a node, as the operator has given them. */
+/** The encryption keys from a node's settings. */
 export type EncryptionKeys = {
   readonly current: Uint8Array
-  /** While the key changes. */
+  /** The old key, during a key rotation. */
   readonly previous?: Uint8Array | undefined
 }
 
@@ -15,21 +15,21 @@ const NONCE_BYTES = 12
 const TAG_BYTES = 16
 
 /**
- * The encryption keys of this node, perhaps none. A value is encrypted with AES-256-GCM and a
- * random nonce, and is bound to its control key.
+ * This node's encryption keys, if any. Values are encrypted with AES-256-GCM and a random nonce,
+ * with the control key as associated data.
  */
 export class Keyring implements ValueCipher {
-  /** The key that this node wants the cluster to use. */
+  /** Id of the key that this node is configured to encrypt with. */
   readonly currentId: string | undefined
   readonly hasPrevious: boolean
   readonly #keys: ReadonlyMap<string, Uint8Array>
 
   constructor(keys: EncryptionKeys | undefined) {
-    const given = [keys?.current, keys?.previous].filter((key) => key !== undefined)
+    const configured = [keys?.current, keys?.previous].filter((key) => key !== undefined)
     this.currentId = keys && fingerprintOf(keys.current)
     this.hasPrevious = keys?.previous !== undefined
     this.#keys = new Map(
-      given.map((key) => [fingerprintOf(key), hmacSha256(key, utf8('aether control values'))]),
+      configured.map((key) => [fingerprintOf(key), hmacSha256(key, utf8('aether control values'))]),
     )
   }
 
@@ -53,37 +53,40 @@ export class Keyring implements ValueCipher {
     try {
       return Buffer.concat([body, cipher.final()]).toString()
     } catch (cause) {
-      throw altered(key, cause)
+      throw tamperedError(key, cause)
     }
   }
 
-  /** The key with this id. Throws an AetherError when this node lacks it. */
+  /** Returns the key with this id. Throws an AetherError if this node does not have it. */
   require(keyId: string): Uint8Array {
     const key = this.#keys.get(keyId)
-    if (key === undefined) throw keyMissing(keyId, [...this.#keys.keys()])
+    if (key === undefined) throw keyMissingError(keyId, [...this.#keys.keys()])
     return key
   }
 }
 
-/** Names a key or a secret in the status and in messages, and reveals nothing of it. */
+/**
+ * Returns a short id for a key or secret, for the status and messages. It reveals nothing about the
+ * key.
+ */
 export function fingerprintOf(key: Uint8Array): string {
   return hex(hmacSha256(key, utf8('aether key id'))).slice(0, 12)
 }
 
-function keyMissing(keyId: string, own: readonly string[]): AetherError {
-  const has = own.length === 0 ? 'none' : `only ${own.join(' and ')}`
+function keyMissingError(keyId: string, availableIds: readonly string[]): AetherError {
+  const available = availableIds.length === 0 ? 'none' : `only ${availableIds.join(' and ')}`
   const remedy =
-    own.length === 0
+    availableIds.length === 0
       ? 'Set encryption_key_file to the key file, or set AETHER_ENCRYPTION_KEY.'
       : "Set encryption_key_file to the file with the cluster's key. If you are rotating keys, set previous_encryption_key_file to that file instead."
   return new AetherError(
     'settings-refused',
-    `the secrets of this cluster are encrypted with the key ${keyId}, but this node has ${has}`,
+    `the secrets of this cluster are encrypted with the key ${keyId}, but this node has ${available}`,
     `${remedy} Nothing was changed. If the key is lost, restore a backup into empty data directories: aether backup restore`,
   )
 }
 
-function altered(key: string, cause: unknown): AetherError {
+function tamperedError(key: string, cause: unknown): AetherError {
   return new AetherError(
     'data-damaged',
     `the encrypted value of ${key} was altered`,

@@ -1,16 +1,16 @@
 /**
- * The control state as the log's state machine.
+ * The state machine of the consensus log, which holds the control state.
  *
- * Programs of different versions apply one log, and have to agree. So a command says which format
- * it has, and the state has a gate: the highest format that is enabled. A change of what a command
- * does is a new format, with the old behaviour kept below it; results are part of a slot's digest,
- * so their words never change either.
+ * Different Aether versions apply the same log, and must reach the same state. Each command
+ * therefore has a format, and the state has a gate: the highest enabled format. Changing what a
+ * command does requires a new format, and lower formats keep the old behavior. Results are part of
+ * a slot's digest, so their text never changes either.
  *
- * 1. Above the gate a command is refused by every program, also by one that knows it.
- * 2. The gate rises only to a format that all voters have announced, and every later voter must
- *    know it too.
- * 3. A program that still meets an enabled format it does not know stops in front of it: to skip it
- *    would be to differ.
+ * 1. Every version rejects a command above the gate, even a version that supports the format.
+ * 2. The gate rises only to a format that all voters have announced. Later voters must support that
+ *    format too.
+ * 3. A version that still encounters an enabled but unsupported format stalls before that command,
+ *    since skipping it would make the state diverge.
  */
 import type { NodeId } from '../../base/ids.ts'
 import { FEATURES, FIRST_LEVEL, LEVEL } from '../feature.ts'
@@ -34,41 +34,44 @@ import { ControlState, type ControlStateSnapshot } from './state.ts'
 export class ControlMachine implements StateMachine {
   readonly state = new ControlState()
   readonly membership: Membership
-  readonly #knows: number
+  readonly #supportedFormat: number
   #announced = new Map<NodeId, number>()
   #gate = FIRST_LEVEL
   #encryption: Encryption | undefined
 
   /**
-   * `founders` is empty when the state will come from a snapshot. `knows` is the
-   * highest format this program knows.
+   * Creates the initial state. `founders` is empty if the state will come from a snapshot.
+   * `supportedFormat` is the highest format that this version supports.
    */
-  constructor(founders: readonly Member[] = [], knows = LEVEL) {
+  constructor(founders: readonly Member[] = [], supportedFormat = LEVEL) {
     this.membership = new Membership(founders)
-    this.#knows = knows
+    this.#supportedFormat = supportedFormat
   }
 
-  /** The gate: nothing above it may be sent to other nodes. */
+  /** The cluster's level, which is the gate. Nothing above it may be sent to other nodes. */
   get level(): number {
     return this.#gate
   }
 
-  /** Undefined until encryption has begun. */
+  /** The encryption settings, or undefined until encryption has started. */
   get encryption(): Encryption | undefined {
     return this.#encryption
   }
 
-  /** Programs up to 0.3.0 would take encrypted values for clear ones. */
+  /**
+   * True if the state is encrypted. Versions up to 0.3.0 would mistake encrypted values for
+   * plaintext.
+   */
   get needsNewerReader(): boolean {
     return this.#encryption !== undefined
   }
 
-  /** The state becomes the genesis of another log, in which the slots of this one mean nothing. */
+  /** Clears the slot numbers, so that the state can be the initial state of another log. */
   forgetSlots(): void {
     this.#encryption &&= { keyId: this.#encryption.keyId }
   }
 
-  /** The level that the program on `node` has announced, perhaps long ago. */
+  /** Returns the level that `node` last announced, which may be outdated. */
   levelOf(node: NodeId): number {
     return this.#announced.get(node) ?? FIRST_LEVEL
   }
@@ -78,8 +81,8 @@ export class ControlMachine implements StateMachine {
     if (command.format > this.#gate) {
       return applied({ kind: 'refused', why: 'format-not-enabled' })
     }
-    if (command.format > this.#knows) {
-      const reason = `a consensus log entry has data format ${command.format}, but this version of Aether supports format ${this.#knows}`
+    if (command.format > this.#supportedFormat) {
+      const reason = `a consensus log entry has data format ${command.format}, but this version of Aether supports format ${this.#supportedFormat}`
       return { kind: 'stalled', reason }
     }
     return applied(this.#execute(command, slot))
@@ -90,7 +93,7 @@ export class ControlMachine implements StateMachine {
   }
 
   snapshot(): string {
-    const content: Content = {
+    const content: SnapshotJson = {
       gate: this.#gate,
       announced: [...this.#announced],
       membership: this.membership.snapshot(),
@@ -101,7 +104,7 @@ export class ControlMachine implements StateMachine {
   }
 
   restore(snapshot: string): void {
-    const { gate, announced, membership, state, encryption } = JSON.parse(snapshot) as Content
+    const { gate, announced, membership, state, encryption } = JSON.parse(snapshot) as SnapshotJson
     this.#gate = gate
     this.#encryption = encryption
     this.#announced = new Map(announced)
@@ -121,7 +124,7 @@ export class ControlMachine implements StateMachine {
       case 'remove':
       case 'bind':
       case 'move':
-        return this.#change(command)
+        return this.#changeMembership(command)
       case 'announce':
         this.#announced.set(command.node, command.knows)
         return { kind: 'done' }
@@ -142,8 +145,9 @@ export class ControlMachine implements StateMachine {
   }
 
   /**
-   * A write may have been proposed before its node knew of the key. It is in the logs even if it is
-   * refused, so the encryption has to be completed again.
+   * Marks encryption as incomplete if the write has a value that is not encrypted with the current
+   * key. This happens if the write was proposed before its node learned of the key. The value is in
+   * the log even if the write is rejected.
    */
   #noteOutdatedValues({ operations }: ControlCommand): void {
     if (this.#encryption === undefined) return
@@ -152,14 +156,15 @@ export class ControlMachine implements StateMachine {
     if (hasOutdated) this.#encryption = { keyId }
   }
 
-  #change(change: MembershipChange & FormattedCommand): OrderedResult {
+  #changeMembership(change: MembershipChange & FormattedCommand): OrderedResult {
     if (change.kind === 'promote' && !this.#isKnownBy([change.node], this.#gate)) {
       return { kind: 'refused', why: 'format-not-known-by-all' }
     }
     const why = this.membership.apply(change)
-    const isFresh = change.kind === 'add' && change.format >= FEATURES['fresh-member']
-    if (isFresh && why === undefined) this.#announced.delete(change.node)
-    return why === undefined ? { kind: 'done' } : { kind: 'refused', why }
+    if (why !== undefined) return { kind: 'refused', why }
+    const isFreshMember = change.kind === 'add' && change.format >= FEATURES['fresh-member']
+    if (isFreshMember) this.#announced.delete(change.node)
+    return { kind: 'done' }
   }
 
   #isKnownBy(nodes: readonly NodeId[], format: number): boolean {
@@ -167,7 +172,7 @@ export class ControlMachine implements StateMachine {
   }
 }
 
-type Content = {
+type SnapshotJson = {
   readonly gate: number
   readonly announced: readonly (readonly [NodeId, number])[]
   readonly membership: MembershipSnapshot

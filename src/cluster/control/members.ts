@@ -1,18 +1,18 @@
 /**
- * The members of the cluster as a value, and the effect of each change. Pure and deterministic.
+ * The cluster's member list, and the effect of each change. Pure and deterministic.
  *
- * 1. One change at a time: each names an epoch and is refused in another one, and every change
- *    begins the next epoch.
- * 2. A node joins as a learner, without a vote, and becomes a voter later.
- * 3. An incarnation is bound to its name for as long as the node is a member. A node that lost its
- *    disk is a new one.
+ * 1. Changes happen one at a time. A change that specifies an epoch is rejected in any other epoch,
+ *    and every change starts a new epoch.
+ * 2. A node joins as a learner without a vote, and becomes a voter later.
+ * 3. A node id is bound to one incarnation for as long as the node is a member. A node that has
+ *    lost its disk counts as a new node.
  */
 import type { NodeId } from '../../base/ids.ts'
 import { type VoterSet, voterSet } from '../rabia/index.ts'
 
 /**
- * A node of the cluster. A founder's `incarnation` is not known until it is bound. `address` is
- * where peers reach it.
+ * A node of the cluster. A founder's `incarnation` is undefined until its `bind`. `address` is
+ * where peers connect to the node.
  */
 export type Member = {
   readonly id: NodeId
@@ -22,12 +22,14 @@ export type Member = {
 }
 
 /**
+ * A change to the member list.
+ *
  * - `add`: a node joins as a learner.
- * - `promote`: a learner votes from the next slot on.
- * - `remove`: a node is no longer a member.
- * - `bind`: names the founder's disk. The first one counts; it needs no epoch, since all founders
- *   bind at once.
- * - `move`: a node has another address. It needs no epoch, since the node says so itself.
+ * - `promote`: a learner becomes a voter, starting with the next slot.
+ * - `remove`: a node leaves the cluster.
+ * - `bind`: sets a founder's incarnation. The first `bind` wins. It has no epoch, since all
+ *   founders bind concurrently.
+ * - `move`: changes a node's address. It has no epoch, since the node itself proposes it.
  */
 export type MembershipChange =
   | {
@@ -48,7 +50,8 @@ export type MembershipChange =
     }
 
 /**
- * Why a change did not take place. Part of the digest of a slot: the same words in all versions.
+ * The reason why a change was rejected. These strings are part of a slot's digest, so they must be
+ * the same in all versions.
  */
 export type MembershipRefusal =
   | 'other-epoch'
@@ -59,35 +62,41 @@ export type MembershipRefusal =
   | 'last-voter'
   | 'other-incarnation'
 
-/** The input of `restore`; plain JSON. */
+/** The input of `restore`, as plain JSON. */
 export type MembershipSnapshot = { readonly epoch: number; readonly members: readonly Member[] }
 
-/** More voters make agreement slower and not noticeably safer; further nodes stay learners. */
+/**
+ * Maximum number of voters. More would slow consensus without making it noticeably safer, so
+ * further nodes stay learners.
+ */
 export const VOTERS_MAX = 5
 
 export class Membership {
   #epoch: number
-  /** Ascending by id. */
+  /** The members, sorted by id. */
   #members: readonly Member[]
   #voterSet: VoterSet
 
-  /** The founders of a new cluster, at epoch 1; empty and at epoch 0 until it is restored. */
+  /**
+   * Creates a new cluster's membership at epoch 1. Without founders it stays at epoch 0 until
+   * `restore`.
+   */
   constructor(founders: readonly Member[] = []) {
     this.#epoch = founders.length > 0 ? 1 : 0
     this.#members = [...founders].sort((a, b) => (a.id < b.id ? -1 : 1))
-    this.#voterSet = this.#voters()
+    this.#voterSet = this.#computeVoterSet()
   }
 
   get epoch(): number {
     return this.#epoch
   }
 
-  /** Ascending by id. */
+  /** The members, sorted by id. */
   get members(): readonly Member[] {
     return this.#members
   }
 
-  /** The voters; the same object until the epoch changes. */
+  /** The voters. The same object is returned until the epoch changes. */
   get voterSet(): VoterSet {
     return this.#voterSet
   }
@@ -96,14 +105,14 @@ export class Membership {
     return this.#members.find((member) => member.id === id)
   }
 
-  /** Applies the change, or returns why not and changes nothing. */
+  /** Applies the change, or changes nothing and returns the reason for rejecting it. */
   apply(change: MembershipChange): MembershipRefusal | undefined {
     if ('epoch' in change && change.epoch !== this.#epoch) return 'other-epoch'
     const member = this.find(change.node)
     if (change.kind === 'add') {
       if (member) return 'already-member'
       const { node: id, incarnation, address } = change
-      return this.#change([...this.#members, { id, incarnation, address, role: 'learner' }])
+      return this.#startNextEpoch([...this.#members, { id, incarnation, address, role: 'learner' }])
     }
     if (!member) return 'not-a-member'
     const others = this.#members.filter(({ id }) => id !== member.id)
@@ -111,18 +120,18 @@ export class Membership {
       case 'promote':
         if (member.role === 'voter') return 'not-a-learner'
         if (this.#voterSet.members.length >= VOTERS_MAX) return 'too-many-voters'
-        return this.#change([...others, { ...member, role: 'voter' }])
+        return this.#startNextEpoch([...others, { ...member, role: 'voter' }])
       case 'remove':
         if (!others.some(({ role }) => role === 'voter')) return 'last-voter'
-        return this.#change(others)
+        return this.#startNextEpoch(others)
       case 'bind':
         if (member.incarnation === change.incarnation) return undefined
         if (member.incarnation !== undefined) return 'other-incarnation'
-        return this.#change([...others, { ...member, incarnation: change.incarnation }])
+        return this.#startNextEpoch([...others, { ...member, incarnation: change.incarnation }])
       case 'move':
         if (member.incarnation !== change.incarnation) return 'other-incarnation'
         if (member.address === change.address) return undefined
-        return this.#change([...others, { ...member, address: change.address }])
+        return this.#startNextEpoch([...others, { ...member, address: change.address }])
     }
   }
 
@@ -133,17 +142,17 @@ export class Membership {
   restore({ epoch, members }: MembershipSnapshot): void {
     this.#epoch = epoch
     this.#members = members
-    this.#voterSet = this.#voters()
+    this.#voterSet = this.#computeVoterSet()
   }
 
-  #change(members: readonly Member[]): undefined {
+  #startNextEpoch(members: readonly Member[]): undefined {
     this.restore({
       epoch: this.#epoch + 1,
       members: [...members].sort((a, b) => (a.id < b.id ? -1 : 1)),
     })
   }
 
-  #voters(): VoterSet {
+  #computeVoterSet(): VoterSet {
     const voters = this.#members.filter(({ role }) => role === 'voter')
     return voterSet(
       this.#epoch,

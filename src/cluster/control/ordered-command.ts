@@ -14,16 +14,15 @@ import type { MembershipChange, MembershipRefusal } from './members.ts'
 import type { StoredValue } from './state.ts'
 
 /**
- * A command of the replicated control state, as the log orders it.
+ * A command in the consensus log.
  *
- * - `write`: of the key-value store.
- * - `add`, `promote`, `remove`, `bind`, `move`: a change of the members, in effect from the next
- *   slot on.
- * - `announce`: the program on `node` knows all commands up to format `knows`.
- * - `enable`: from here on commands up to format `upTo` take effect, if all voters have announced
- *   that they know them.
- * - `encrypt`: new values are encrypted with `keyId` from here on, and `values` replace the stored
- *   ones of the same key and revision.
+ * - `write`: a write to the key-value store.
+ * - `add`, `promote`, `remove`, `bind`, `move`: a membership change, effective from the next slot.
+ * - `announce`: the Aether version on `node` supports all commands up to the format `knows`.
+ * - `enable`: enables commands up to the format `upTo`, if all voters have announced support for
+ *   it.
+ * - `encrypt`: makes `keyId` the encryption key for new values. `values` replace the stored values
+ *   with the same key and revision.
  */
 export type OrderedCommand =
   | ({ readonly kind: 'write' } & ControlCommand)
@@ -33,15 +32,16 @@ export type OrderedCommand =
   | { readonly kind: 'encrypt'; readonly keyId: string; readonly values: readonly StoredValue[] }
 
 /**
- * The format is the level of the programs that know the command (`FEATURES`), and the first one
- * unless it says so. A change of what a command does is a new format.
+ * A command to propose. `format` is the level in `FEATURES` that is needed to apply it, and
+ * defaults to `FIRST_LEVEL`. Changing what a command does requires a new format.
  */
 export type ProposedCommand = OrderedCommand & { readonly format?: number }
 
 export type FormattedCommand = OrderedCommand & { readonly format: number }
 
 /**
- * The result of a command. Part of the digest of a slot, so its words are the same in all versions.
+ * The result of a command. It is part of a slot's digest, so its text must be the same in all
+ * versions.
  */
 export type OrderedResult =
   | { readonly kind: 'written'; readonly revision: Revision }
@@ -56,24 +56,28 @@ export type OrderedResult =
         | MembershipRefusal
     }
 
-/** The text for `apply`. A command that is too large for the log is a bug of the caller. */
+/**
+ * Encodes a command for `ControlMachine.apply`. A command that is too large for the log is a bug in
+ * the caller.
+ */
 export function encodeOrdered(command: ProposedCommand): string {
-  const said = command.kind === 'write' ? listOf(command) : { format: FIRST_LEVEL, ...command }
-  const text = JSON.stringify(said)
+  const payload =
+    command.kind === 'write' ? toWriteList(command) : { format: FIRST_LEVEL, ...command }
+  const text = JSON.stringify(payload)
   assert(fitsIntoRecord(text), 'the write is too large for one log record')
   return text
 }
 
 /**
- * The inverse, for commands of any format. Only the format may be read of those that this program
- * does not know.
+ * Decodes a command of any format. If this version does not support the format, only the `format`
+ * field may be read.
  */
 export function decodeOrdered(text: string): FormattedCommand {
-  const said = JSON.parse(text) as WriteList | FormattedCommand
-  return 'kind' in said ? said : writeOf(said)
+  const payload = JSON.parse(text) as WriteList | FormattedCommand
+  return 'kind' in payload ? payload : fromWriteList(payload)
 }
 
-/** The same text as from `JSON.stringify`. */
+/** Encodes a result exactly as `JSON.stringify` would, with a fast path for `written`. */
 export function encodeResult(result: OrderedResult): string {
   if (result.kind !== 'written') return JSON.stringify(result)
   return `{"kind":"written","revision":${result.revision}}`
@@ -84,9 +88,9 @@ export function decodeResult(text: string): OrderedResult {
 }
 
 /**
- * A write as a list, since every node parses it: that takes a third of the time of nested objects,
- * which earlier versions wrote. The changes are each a key and its new value, or null when it is
- * deleted.
+ * A write encoded as an array. Every node parses each write, and an array takes a third of the time
+ * of the nested objects that earlier versions wrote. `changes` alternates between a key and its new
+ * value, which is null for a delete.
  */
 type WriteList = readonly [
   format: number,
@@ -95,7 +99,7 @@ type WriteList = readonly [
   ...changes: (string | null)[],
 ]
 
-function listOf({ operations, preconditions, requestId }: ControlCommand): WriteList {
+function toWriteList({ operations, preconditions, requestId }: ControlCommand): WriteList {
   const changes: (string | null)[] = []
   for (const operation of operations) {
     changes.push(operation.key, operation.kind === 'put' ? operation.value : null)
@@ -103,7 +107,12 @@ function listOf({ operations, preconditions, requestId }: ControlCommand): Write
   return [FIRST_LEVEL, requestId, preconditions, ...changes]
 }
 
-function writeOf([format, requestId, preconditions, ...changes]: WriteList): FormattedCommand {
+function fromWriteList([
+  format,
+  requestId,
+  preconditions,
+  ...changes
+]: WriteList): FormattedCommand {
   const operations: ControlOperation[] = []
   for (let at = 0; at < changes.length; at += 2) {
     const key = changes[at] as string
@@ -113,10 +122,13 @@ function writeOf([format, requestId, preconditions, ...changes]: WriteList): For
   return { format, kind: 'write', operations, preconditions, requestId }
 }
 
-/** Leaves room for the rest of a record: a few names, each shorter than a key. */
+/**
+ * Maximum command size. It leaves room for the rest of a log record: a few names, each shorter than
+ * a key.
+ */
 const COMMAND_BYTES_MAX = FRAME_PAYLOAD_BYTES_MAX - 64 * 1_024
 
-/** A UTF-16 unit takes at most so many bytes in UTF-8. */
+/** Maximum number of UTF-8 bytes per UTF-16 code unit. */
 const UTF8_BYTES_MAX = 3
 
 function fitsIntoRecord(text: string): boolean {

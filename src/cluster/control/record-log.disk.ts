@@ -11,18 +11,18 @@ import { ConsensusLog, type ConsensusLogOptions } from '../../storage/log.disk.t
 import { decodeRecord, encodeRecord, type LogRecord, type SlotNumber } from '../rabia/index.ts'
 
 /**
- * The records of the protocol in a consensus log. The records of one token may be larger than a
- * frame of the log.
+ * Stores the protocol's records in a `ConsensusLog`. The records of one token are split across
+ * several frames if necessary.
  */
 export class RecordLog {
   readonly #log: ConsensusLog
   readonly #unwritten = new Map<number, Part[]>()
   readonly #running = new Map<number, Promise<Result<void, NoSpace>>>()
-  #lastPart = 0
+  #lastPartToken = 0
 
   /**
-   * Shows the records in their order; they are durable when it resolves. Rejects as
-   * `ConsensusLog.open` does, and with `data-format-newer`.
+   * Opens the log and passes each record to `onRecord`, in order. The records are durable when it
+   * resolves. Rejects like `ConsensusLog.open`, and also with `data-format-newer`.
    */
   static async open(
     disk: Disk,
@@ -33,57 +33,59 @@ export class RecordLog {
     return new RecordLog(log)
   }
 
-  /** Use `open`. */
+  /** Use `RecordLog.open` instead. */
   private constructor(log: ConsensusLog) {
     this.#log = log
   }
 
-  /** Names the log: 16 bytes. */
+  /** The log's 16-byte id. */
   get identity(): Uint8Array {
     return this.#log.identity
   }
 
   /**
-   * Resolves with ok when the records survive power loss; appends resolve in the order of the
-   * calls. With `no-space` they do not yet: later tokens are refused until this one is appended
-   * again, with the same records; doing so while it is under way has no effect. Rejects with
-   * `disk-failed`.
+   * Appends records, and resolves with ok once they are durable. Appends resolve in call order.
+   * After `no-space`, later tokens fail until this token is appended again with the same records.
+   * Repeating an append that is still in progress has no effect. Rejects with `disk-failed`.
    */
   append(token: number, records: readonly LogRecord[]): Promise<Result<void, NoSpace>> {
     const running = this.#running.get(token)
     if (running !== undefined) return running
-    const begun = this.#append(token, records).finally(() => this.#running.delete(token))
-    this.#running.set(token, begun)
-    return begun
+    const appending = this.#append(token, records).finally(() => this.#running.delete(token))
+    this.#running.set(token, appending)
+    return appending
   }
 
-  /** Records of lower slots are not needed any more. */
+  /** Allows the records of slots below `slot` to be discarded. */
   dropBelow(slot: SlotNumber): void {
     this.#log.dropBelow(slot)
   }
 
-  /** As `ConsensusLog.release`. */
+  /** Prepares to remove the records up to `slot` from disk; see `ConsensusLog.release`. */
   release(slot: SlotNumber): SlotNumber | undefined {
     return this.#log.release(slot)
   }
 
-  /** Waits for writes under way. No call may follow. */
+  /** Waits for writes in progress, and closes the log. No method may be called afterwards. */
   close(): Promise<void> {
     return this.#log.close()
   }
 
   async #append(token: number, records: readonly LogRecord[]): Promise<Result<void, NoSpace>> {
-    const parts = this.#unwritten.get(token) ?? this.#divide(records)
+    const parts = this.#unwritten.get(token) ?? this.#splitIntoParts(records)
     const outcomes = await Promise.all(
       parts.map((part) => this.#log.append(part.token, part.entries)),
     )
-    const refused = parts.filter((_, i) => outcomes[i]?.ok === false)
-    if (refused.length > 0) this.#unwritten.set(token, refused)
-    else this.#unwritten.delete(token)
-    return refused.length > 0 ? err({ kind: 'no-space' }) : ok(undefined)
+    const failedParts = parts.filter((_, i) => outcomes[i]?.ok === false)
+    if (failedParts.length > 0) {
+      this.#unwritten.set(token, failedParts)
+      return err({ kind: 'no-space' })
+    }
+    this.#unwritten.delete(token)
+    return ok(undefined)
   }
 
-  #divide(records: readonly LogRecord[]): Part[] {
+  #splitIntoParts(records: readonly LogRecord[]): Part[] {
     const parts: Part[] = []
     let sizeBytes = 0
     for (const record of records) {
@@ -92,18 +94,20 @@ export class RecordLog {
       const last = parts.at(-1)
       sizeBytes += entryBytes
       if (last === undefined || sizeBytes > FRAME_PAYLOAD_BYTES_MAX) {
-        parts.push({ token: ++this.#lastPart, entries: [entry] })
+        parts.push({ token: ++this.#lastPartToken, entries: [entry] })
         sizeBytes = entryBytes
-      } else last.entries.push(entry)
+      } else {
+        last.entries.push(entry)
+      }
     }
     return parts
   }
 }
 
-/** The entries of one frame, with the log's own token. */
+/** The entries of one frame, with their token in the underlying `ConsensusLog`. */
 type Part = { readonly token: number; readonly entries: LogEntry[] }
 
-/** The data directory's log is missing or belongs to another directory. */
+/** Returns the error for a log that is missing or belongs to another data directory. */
 export function logMissing(detail: string): AetherError {
   return new AetherError(
     'data-damaged',

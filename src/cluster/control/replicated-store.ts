@@ -27,16 +27,16 @@ import type { Transition } from './transitions.ts'
 import { Watch } from './watch.ts'
 
 /**
- * The control store of a cluster on one node. Writes are commands of the log. Reads wait until this
- * node has applied everything that was acknowledged anywhere before. A watch without `from` begins
- * with the state that this node has applied, which may be a little older. Once encryption has
- * begun, values are encrypted before they are proposed, and decrypted when they are read.
+ * One node's view of the cluster's control store. Writes become commands in the consensus log.
+ * Reads wait until this node has applied every write that any node acknowledged earlier. A watch
+ * without `from` starts at this node's applied state, which may be slightly older. Once encryption
+ * has started, values are encrypted before they are proposed, and decrypted when they are read.
  *
- * The owner runs the log: it passes `input` to the node's replica, hands over every effect, and
- * counts the ticks.
+ * The owner runs the log: it forwards `input` to the node's replica, passes every effect to `take`,
+ * and calls `tick`.
  */
 export class ReplicatedControlStore implements ControlStore {
-  /** The state that this node has applied, which without a quorum may be of any age. */
+  /** The state that this node has applied. Without a quorum it may be arbitrarily stale. */
   readonly applied: Pick<ControlState, 'get' | 'list'> = {
     get: (key) => {
       const entry = this.#options.machine.state.get(key)
@@ -46,14 +46,14 @@ export class ReplicatedControlStore implements ControlStore {
       this.#options.machine.state.list(prefix).map((entry) => this.#decrypt(entry.key, entry)),
   }
   readonly #options: ReplicatedControlOptions
-  /** By the client of their session, in the order of their deadlines. */
-  readonly #writes = new Map<string, Write>()
-  readonly #reads = new Map<number, Waiting<boolean>>()
+  /** Pending writes by session client id, in deadline order. */
+  readonly #writes = new Map<string, PendingWrite>()
+  readonly #reads = new Map<number, Pending<boolean>>()
   readonly #watches = new Set<Watch>()
-  /** Idle sessions of the log; a session has one request at a time. */
-  readonly #idle: Session[] = []
-  #sessions = 0
-  #lastRead = 0
+  /** Idle log sessions. A session has at most one pending request. */
+  readonly #idleSessions: Session[] = []
+  #sessionCount = 0
+  #lastReadId = 0
   #tick = 0
 
   constructor(options: ReplicatedControlOptions) {
@@ -61,13 +61,13 @@ export class ReplicatedControlStore implements ControlStore {
   }
 
   async get(key: string): Promise<Result<ControlEntry | undefined, Unavailable>> {
-    return (await this.#catchUp()) ? ok(this.applied.get(key)) : err(CUT_OFF)
+    return (await this.#catchUp()) ? ok(this.applied.get(key)) : err(NO_QUORUM)
   }
 
   async list(
     prefix: string,
   ): Promise<Result<readonly (ControlEntry & { readonly key: string })[], Unavailable>> {
-    return (await this.#catchUp()) ? ok(this.applied.list(prefix)) : err(CUT_OFF)
+    return (await this.#catchUp()) ? ok(this.applied.list(prefix)) : err(NO_QUORUM)
   }
 
   async write(
@@ -85,23 +85,25 @@ export class ReplicatedControlStore implements ControlStore {
     const result = outcome.value
     if (result.kind === 'written') return ok(result.revision)
     if (result.kind === 'conflict') return err(result)
-    if (result.kind === 'refused' && result.why === 'state-full') return err(FULL)
+    if (result.kind === 'refused' && result.why === 'state-full') return err(STATE_FULL)
     const why = result.kind === 'refused' ? result.why : result.kind
     return err({ kind: 'unavailable', reason: `the cluster rejected the command: ${why}` })
   }
 
-  /** Whether all members know the feature, so that messages and commands of it may be sent. */
+  /**
+   * Reports whether all members support the feature, so that its messages and commands may be sent.
+   */
   isKnownByAll(feature: Feature): boolean {
     return this.#options.machine.level >= FEATURES[feature]
   }
 
-  /** Has the log order the command, and resolves with its result. */
+  /** Proposes a command to the log, and returns its result. */
   execute(command: ProposedCommand): Promise<OrderedOutcome> {
     const text = encodeOrdered(command)
-    const session = this.#idle.pop() ?? this.#newSession()
+    const session = this.#idleSessions.pop() ?? this.#newSession()
     const { client, seq } = session
     const { promise, resolve } = Promise.withResolvers<OrderedOutcome>()
-    this.#writes.set(client, { seq, resolve, deadline: this.#tick + TICKS_MAX })
+    this.#writes.set(client, { seq, resolve, deadline: this.#tick + TIMEOUT_TICKS })
     this.#options.input({ kind: 'request', request: { client, seq, command: text } })
     return promise
   }
@@ -122,7 +124,9 @@ export class ReplicatedControlStore implements ControlStore {
     return this.#options.machine.state.revision
   }
 
-  /** The applied writes after a revision; undefined when some of them are no longer kept. */
+  /**
+   * Returns the applied writes after `revision`, or undefined if some of them have been discarded.
+   */
   writesAfter(revision: Revision): readonly Transition[] | undefined {
     return this.#options.machine.state.after(revision)?.map((transition) => ({
       ...transition,
@@ -130,20 +134,21 @@ export class ReplicatedControlStore implements ControlStore {
     }))
   }
 
-  /** Handles an effect of the replica, after it has changed the state. */
+  /** Handles an effect of the replica. Call it after the effect has been applied to the state. */
   take(effect: Effect): void {
-    if (effect.kind === 'reply') this.#answer(effect, effect.outcome)
-    if (effect.kind === 'readable') this.#release(effect.id, true)
-    if (effect.kind === 'applied' || effect.kind === 'restored')
+    if (effect.kind === 'reply') this.#completeWrite(effect, effect.outcome)
+    if (effect.kind === 'readable') this.#completeRead(effect.id, true)
+    if (effect.kind === 'applied' || effect.kind === 'restored') {
       for (const watch of this.#watches) watch.wake()
+    }
   }
 
-  /** Whether a read or a write waits for its answer. */
+  /** True while a read or a write is pending. */
   get hasRequests(): boolean {
     return this.#writes.size + this.#reads.size > 0
   }
 
-  /** Counts a tick. Requests that wait too long are answered as unavailable. */
+  /** Advances the time by one tick, and fails the requests whose deadline has passed. */
   tick(): void {
     this.#tick++
     for (const [client, write] of this.#writes) {
@@ -154,13 +159,13 @@ export class ReplicatedControlStore implements ControlStore {
     }
     for (const [id, read] of this.#reads) {
       if (read.deadline > this.#tick) break
-      this.#release(id, false)
+      this.#completeRead(id, false)
     }
   }
 
-  /** Ends the watches and answers waiting requests. No call may follow. */
+  /** Stops the watches and fails the pending requests. No method may be called afterwards. */
   close(): void {
-    this.#tick += TICKS_MAX
+    this.#tick += TIMEOUT_TICKS
     this.tick()
     for (const watch of this.#watches) watch.end()
   }
@@ -179,42 +184,43 @@ export class ReplicatedControlStore implements ControlStore {
   #decrypt<T extends { readonly value: string | undefined }>(key: string, stored: T): T {
     const { machine, cipher } = this.#options
     const { value } = stored
-    if (machine.encryption === undefined || cipher === undefined || value === undefined)
+    if (machine.encryption === undefined || cipher === undefined || value === undefined) {
       return stored
+    }
     return { ...stored, value: cipher.decrypt(key, value) }
   }
 
   #catchUp(): Promise<boolean> {
     if (this.#reads.size >= READS_MAX) return Promise.resolve(false)
-    const id = ++this.#lastRead
+    const id = ++this.#lastReadId
     const { promise, resolve } = Promise.withResolvers<boolean>()
-    this.#reads.set(id, { resolve, deadline: this.#tick + TICKS_MAX })
+    this.#reads.set(id, { resolve, deadline: this.#tick + TIMEOUT_TICKS })
     this.#options.input({ kind: 'read', id })
     return promise
   }
 
-  #release(id: number, isRecent: boolean): void {
-    this.#reads.get(id)?.resolve(isRecent)
+  #completeRead(id: number, isCaughtUp: boolean): void {
+    this.#reads.get(id)?.resolve(isCaughtUp)
     this.#reads.delete(id)
   }
 
-  #answer({ client, seq }: Session, outcome: Outcome): void {
+  #completeWrite({ client, seq }: Session, outcome: Outcome): void {
     const waiting = this.#writes.get(client)
-    // The request was given up, so its session stays unused.
+    // The request has timed out, and its session is not reused.
     if (waiting?.seq !== seq) return
     this.#writes.delete(client)
     switch (outcome.kind) {
       case 'applied':
-        this.#idle.push({ client, seq: seq + 1 })
+        this.#idleSessions.push({ client, seq: seq + 1 })
         waiting.resolve(ok(decodeResult(outcome.result)))
         break
       case 'busy':
-        this.#idle.push({ client, seq })
+        this.#idleSessions.push({ client, seq })
         waiting.resolve(err({ kind: 'unavailable', reason: outcome.reason }))
         break
       case 'expired':
       case 'superseded':
-        // This copy of the request changed nothing, but an earlier one may have.
+        // This attempt changed nothing, but an earlier attempt of the same request may have.
         waiting.resolve(err({ kind: 'outcome-unknown', reason: 'the session has ended' }))
         break
     }
@@ -222,19 +228,19 @@ export class ReplicatedControlStore implements ControlStore {
 
   #newSession(): Session {
     const { node, boot } = this.#options
-    return { client: `${node}/${boot}/${++this.#sessions}`, seq: 1 }
+    return { client: `${node}/${boot}/${++this.#sessionCount}`, seq: 1 }
   }
 }
 
 export type ReplicatedControlOptions = {
   readonly node: NodeId
-  /** The same as of the node's replica: never the same for two starts. */
+  /** The boot id of the node's replica, which is unique to each start. */
   readonly boot: string
-  /** The replica's. */
+  /** The replica's state machine. */
   readonly machine: ControlMachine
-  /** Absent in recovery and salvage, which use only the keys that are never encrypted. */
+  /** Cipher for control values. Absent in recovery and salvage, which use only unencrypted keys. */
   readonly cipher?: ValueCipher | undefined
-  /** Passes an input to the replica; all effects come back through `take`. */
+  /** Passes an input to the replica. All effects come back through `take`. */
   readonly input: (input: Input) => void
 }
 
@@ -242,22 +248,27 @@ export type OrderedOutcome = Result<OrderedResult, Unavailable | OutcomeUnknown>
 
 type Session = { readonly client: string; readonly seq: number }
 
-type Waiting<T> = { readonly resolve: (value: T) => void; readonly deadline: number }
+type Pending<T> = { readonly resolve: (value: T) => void; readonly deadline: number }
 
-type Write = Waiting<OrderedOutcome> & { readonly seq: number }
+type PendingWrite = Pending<OrderedOutcome> & { readonly seq: number }
 
-/** Ten seconds at a tick of 20 ms: a healthy cluster answers in a few milliseconds. */
-const TICKS_MAX = 500
+/**
+ * Request timeout: ten seconds at 20 ms per tick. A healthy cluster responds in a few milliseconds.
+ */
+const TIMEOUT_TICKS = 500
 
-/** Reads are answered together, so this many waiting ones mean that there is no quorum. */
+/**
+ * Maximum number of pending reads. Reads complete in batches, so this many means that there is no
+ * quorum.
+ */
 const READS_MAX = 65_536
 
-const CUT_OFF: Unavailable = {
+const NO_QUORUM: Unavailable = {
   kind: 'unavailable',
   reason: 'too few cluster nodes are responding, so the latest state cannot be read',
 }
 
-const FULL: Unavailable = {
+const STATE_FULL: Unavailable = {
   kind: 'unavailable',
   reason: 'the control state is full: delete keys that are no longer needed',
 }

@@ -1,15 +1,15 @@
 /**
- * The control state as a value: applies commands in order and keeps the latest of them. Pure and
- * deterministic, so that replicas which apply the same commands have the same state. The owner
- * makes commands durable before it applies them.
+ * The in-memory control state. It applies commands in order, and retains the most recent changes.
+ * It is pure and deterministic, so replicas that apply the same commands have the same state. The
+ * owner makes commands durable before applying them.
  *
  * 1. Every accepted command gets the next revision, even if it changes nothing.
- * 2. A request id among the retained revisions gets its first answer and changes nothing. Refusals
- *    are not remembered.
- * 3. A command that would make the entries too large is refused; one that makes them smaller never
+ * 2. A command whose request id is in the retained history returns its original result and changes
+ *    nothing. Rejected commands are not remembered.
+ * 3. A command that would exceed the size limit is rejected. A command that shrinks the state never
  *    is.
- * 4. The retained revisions are consecutive and end with the latest: a watcher sees each change
- *    once, or learns that it is late.
+ * 4. The retained revisions are consecutive and end with the latest, so a watcher either sees each
+ *    change once or learns that it has fallen behind.
  */
 import { compareBytes, utf8 } from '../../base/bytes.ts'
 import { AetherError } from '../../base/fault.ts'
@@ -24,19 +24,19 @@ import type { ControlCommand } from './command.ts'
 import { type Transition, Transitions } from './transitions.ts'
 
 /**
- * The most that all keys and values may take together, in UTF-16 units. A snapshot of them is made
- * in one piece, on every node at the same slot, while nothing is decided: that takes a fraction of
- * a second at this size. Its JSON, up to six times as long, still is a string.
+ * Maximum total size of all keys and values, in UTF-16 code units. Every node takes a snapshot in
+ * one piece at the same slot, which blocks consensus for a fraction of a second at this size. The
+ * snapshot's JSON is up to six times as long, and still fits in a string.
  */
 export const CONTROL_STATE_UNITS_MAX = 64 * 1_024 * 1_024
 
-/** Empty at first, with revision 0. */
+/** The control state's entries and recent history. It starts empty, at revision 0. */
 export class ControlState {
   readonly #cells = new Map<string, Cell>()
   readonly #transitions = new Transitions()
   #entryUnits = 0
 
-  /** The latest. */
+  /** The latest revision. */
   get revision(): Revision {
     return this.#transitions.revision
   }
@@ -45,7 +45,7 @@ export class ControlState {
     return this.#cells.get(key)?.entry
   }
 
-  /** In ascending UTF-8 order of the keys. */
+  /** Returns the entries whose key starts with `prefix`, in ascending UTF-8 order of their keys. */
   list(prefix: string): (ControlEntry & { readonly key: string })[] {
     const found = [...this.#cells].filter(([key]) => key.startsWith(prefix))
     return found
@@ -54,18 +54,18 @@ export class ControlState {
   }
 
   /**
-   * Applies the next command of the log, which changes no key twice (`assertCommand`). A refused
-   * command changes nothing.
+   * Applies the next command of the log. The command must not change a key twice (see
+   * `assertCommand`). A rejected command changes nothing.
    */
   execute({ operations, preconditions, requestId }: ControlCommand): ControlOutcome {
-    const first = this.#transitions.find(requestId)
-    if (first !== undefined) return { kind: 'written', revision: first.revision }
+    const original = this.#transitions.find(requestId)
+    if (original !== undefined) return { kind: 'written', revision: original.revision }
     for (const { key, revision } of preconditions) {
       const current = this.get(key)?.revision
       if (current === (revision === 'absent' ? undefined : revision)) continue
       return { kind: 'conflict', key, current }
     }
-    // Each key is looked up once: looking up a new text in a `Map` costs more than the rest of a
+    // Look up each key only once: a `Map` lookup of a new string costs more than the rest of a
     // write.
     const cells = operations.map(({ key }) => this.#cells.get(key))
     const growth = growthOf(operations, cells)
@@ -74,14 +74,14 @@ export class ControlState {
     const revision = this.revision + 1
     const changes: ControlChange[] = []
     for (const [at, operation] of operations.entries()) {
-      const change = this.#change(operation, cells[at], revision)
+      const change = this.#applyOperation(operation, cells[at], revision)
       if (change !== undefined) changes.push(change)
     }
     this.#transitions.add({ revision, requestId, changes })
     return { kind: 'written', revision }
   }
 
-  /** Every value that the state holds, each once: of the entries, and of the retained history. */
+  /** Returns every value in the entries and in the retained history, without duplicates. */
   storedValues(): StoredValue[] {
     const { entries, history } = this.snapshot()
     const current = entries.map(([key, entry]) => ({ key, ...entry }))
@@ -93,13 +93,16 @@ export class ControlState {
   }
 
   /**
-   * Gives stored values another form, in the entries and in the history. This is no change: the
-   * revisions stay, and watchers hear nothing. Values that are gone by now are skipped.
+   * Replaces the stored form of values, in the entries and in the history. This does not count as a
+   * write: revisions stay the same, and watchers are not notified. Values that have been removed
+   * meanwhile are skipped.
    */
   replaceValues(values: readonly StoredValue[]): void {
-    const byName = new Map(values.map(({ key, revision, value }) => [`${revision} ${key}`, value]))
+    const newValues = new Map(
+      values.map(({ key, revision, value }) => [`${revision} ${key}`, value]),
+    )
     const replaced = <T extends { readonly revision: Revision }>(key: string, stored: T): T => {
-      const value = byName.get(`${stored.revision} ${key}`)
+      const value = newValues.get(`${stored.revision} ${key}`)
       return value === undefined ? stored : { ...stored, value }
     }
     const { entries, history } = this.snapshot()
@@ -113,8 +116,8 @@ export class ControlState {
   }
 
   /**
-   * The input of `restore`, as plain JSON. Replicas that applied the same commands have the same
-   * entries in the same order.
+   * Returns the state as plain JSON, for `restore`. Replicas that applied the same commands return
+   * the same entries in the same order.
    */
   snapshot(): ControlStateSnapshot {
     const entries = [...this.#cells].map(([key, { entry }]) => [key, entry] as const)
@@ -122,8 +125,8 @@ export class ControlState {
   }
 
   /**
-   * Replaces the state by a stored one: its entries, and the retained transitions that led to it,
-   * oldest first. Throws an AetherError `data-damaged` when some are missing.
+   * Replaces the state with a snapshot. Throws the AetherError `data-damaged` if transitions are
+   * missing from its history.
    */
   restore({ entries, history }: ControlStateSnapshot): void {
     this.#cells.clear()
@@ -142,15 +145,17 @@ export class ControlState {
   }
 
   /**
-   * The transitions after `revision`, oldest first; undefined when some of them are not retained
-   * any more.
+   * Returns the transitions after `revision`, oldest first, or undefined if some of them have been
+   * discarded.
    */
   after(revision: Revision): readonly Transition[] | undefined {
     return this.#transitions.after(revision)
   }
 
-  /** Deleting a missing key is no change. */
-  #change(
+  /**
+   * Applies one operation and returns the change. Returns undefined for a delete of a missing key.
+   */
+  #applyOperation(
     operation: ControlOperation,
     cell: Cell | undefined,
     revision: Revision,
@@ -166,14 +171,14 @@ export class ControlState {
   }
 }
 
-/** The result of a command; a repeated one gets `written` with its first revision. */
+/** The result of a command. A repeated command gets `written` with its original revision. */
 export type ControlOutcome =
   | { readonly kind: 'written'; readonly revision: Revision }
   | ControlConflict
-  /** The entries would take more than `CONTROL_STATE_UNITS_MAX`. */
+  /** The entries would exceed `CONTROL_STATE_UNITS_MAX`. */
   | { readonly kind: 'full' }
 
-/** Where the entry of a key is. */
+/** Mutable holder of a key's entry, so that an update needs no second `Map` lookup. */
 type Cell = { entry: ControlEntry }
 
 /** Entries, and the retained transitions that led to them, oldest first. */
@@ -182,14 +187,15 @@ export type ControlStateSnapshot = {
   readonly history: readonly Transition[]
 }
 
-/** The value that a key got in one revision. */
+/** The value that was written to a key in one revision. */
 export type StoredValue = ControlEntry & { readonly key: string }
 
 /** A key and its entry. */
 export type StoredEntry = readonly [key: string, entry: ControlEntry]
 
 /**
- * By how much the entries grow, in units, when the `operations` replace what is in their `cells`.
+ * Returns how much the entries grow, in UTF-16 code units, when `operations` replace the values in
+ * `cells`.
  */
 function growthOf(
   operations: readonly ControlOperation[],
@@ -204,13 +210,14 @@ function growthOf(
 }
 
 /**
- * The size of an entry in units, with what surrounds it in a snapshot; 0 for a key without a value.
+ * Returns an entry's size in UTF-16 code units, including its overhead in a snapshot. Returns 0 if
+ * there is no value.
  */
 function unitsOf(key: string, value: string | undefined): number {
   return value === undefined ? 0 : 100 + key.length + value.length
 }
 
-/** The stored control state lacks writes that must have existed. */
+/** Returns the error for a stored control state that is missing acknowledged writes. */
 export function writesLost(detail: string): AetherError {
   return new AetherError(
     'data-damaged',

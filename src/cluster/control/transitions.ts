@@ -3,7 +3,7 @@ import type { RequestId } from '../../base/ids.ts'
 import type { ControlChange, Revision } from '../../base/port.ts'
 import { digestText } from '../../base/text-digest.ts'
 
-/** The changes of one command. Deleting a missing key is none. */
+/** The changes made by one command. A delete of a missing key is not a change. */
 export type Transition = {
   readonly revision: Revision
   readonly requestId: RequestId
@@ -11,44 +11,45 @@ export type Transition = {
 }
 
 /**
- * Enough for a watcher that was away for a while; after a longer absence it has to list the keys
- * again.
+ * Maximum number of retained transitions, enough for a watcher that was briefly away. After a
+ * longer absence, the watcher must list the keys again.
  */
 const RETAINED_MAX = 1_024
 
-/**
- * Bounds the memory of the retained values: ten times what a cluster's configuration usually comes
- * to.
- */
+/** Memory limit of the retained values: ten times the usual size of a cluster's configuration. */
 const RETAINED_BYTES_MAX = 4 * 1_024 * 1_024
 
 /**
- * The last transitions of the control state, without gaps, by revision and by request. Every
- * request has a new id, and V8 would internalize each for a `Map`. So ids are hashed into buckets
- * instead: the transitions of a bucket form a chain, the latest first, which ends at the first that
- * is not retained any more. Digests, sizes and chains are in arrays of numbers, since the
- * transitions themselves have long left the caches of the processor.
+ * The latest transitions of the control state, without gaps, indexed by revision and by request id.
+ *
+ * The request index is a custom hash table, because every request has a new id, and V8 would
+ * internalize each id for a `Map`. The transitions in a bucket form a chain, newest first, which
+ * ends at the first discarded transition. Digests, sizes and links are kept in typed arrays, since
+ * the transition objects are rarely still in the CPU cache.
  */
 export class Transitions {
-  /** Each transition has the place `revision % RETAINED_MAX`, here and in the next three arrays. */
+  /**
+   * Ring buffer of the transitions. It and the next three arrays are indexed by `revision %
+   * RETAINED_MAX`.
+   */
   readonly #ring = new Array<Transition | undefined>(RETAINED_MAX).fill(undefined)
   readonly #sizes = new Uint32Array(RETAINED_MAX)
   /** The digests of the request ids. */
   readonly #digests = new Uint32Array(RETAINED_MAX)
   /** The revision of the next older transition in the same bucket. */
-  readonly #earlier = new Float64Array(RETAINED_MAX)
+  readonly #previousInBucket = new Float64Array(RETAINED_MAX)
   /** The latest revision in each bucket. A request is in the bucket `digest % RETAINED_MAX`. */
-  readonly #latest = new Float64Array(RETAINED_MAX)
+  readonly #bucketHeads = new Float64Array(RETAINED_MAX)
   #oldest: Revision = 1
   #revision: Revision = 0
   #sizeBytes = 0
 
-  /** The latest; 0 before the first. */
+  /** The latest revision, or 0 before the first transition. */
   get revision(): Revision {
     return this.#revision
   }
 
-  /** Retains the next one and drops the oldest. */
+  /** Appends the next transition, and drops the oldest transitions if a limit is exceeded. */
   add(transition: Transition): void {
     const { revision, requestId } = transition
     const isFirst = this.#revision === 0
@@ -59,34 +60,34 @@ export class Transitions {
     if (isFirst) this.#oldest = revision
     const sizeBytes = sizeOf(transition)
     while (this.#oldest < revision && this.#isFull(sizeBytes)) this.#dropOldest()
-    const place = revision % RETAINED_MAX
+    const index = revision % RETAINED_MAX
     const digest = digestText(requestId)
     const bucket = digest % RETAINED_MAX
-    this.#ring[place] = transition
-    this.#sizes[place] = sizeBytes
-    this.#digests[place] = digest
-    this.#earlier[place] = this.#latest[bucket] as Revision
-    this.#latest[bucket] = revision
+    this.#ring[index] = transition
+    this.#sizes[index] = sizeBytes
+    this.#digests[index] = digest
+    this.#previousInBucket[index] = this.#bucketHeads[bucket] as Revision
+    this.#bucketHeads[bucket] = revision
     this.#revision = revision
     this.#sizeBytes += sizeBytes
   }
 
-  /** The transition of a request, if it is retained. */
+  /** Returns the transition of a request, if it is still retained. */
   find(requestId: RequestId): Transition | undefined {
     const digest = digestText(requestId)
-    let revision = this.#latest[digest % RETAINED_MAX] as Revision
+    let revision = this.#bucketHeads[digest % RETAINED_MAX] as Revision
     while (revision >= this.#oldest) {
-      const place = revision % RETAINED_MAX
-      const transition = this.#digests[place] === digest ? this.#ring[place] : undefined
+      const index = revision % RETAINED_MAX
+      const transition = this.#digests[index] === digest ? this.#ring[index] : undefined
       if (transition?.requestId === requestId) return transition
-      revision = this.#earlier[place] as Revision
+      revision = this.#previousInBucket[index] as Revision
     }
     return undefined
   }
 
   /**
-   * The transitions after `revision`, or all, oldest first; undefined when some of them are not
-   * retained any more.
+   * Returns the transitions after `revision`, oldest first, or undefined if some of them have been
+   * discarded. By default, returns all retained transitions.
    */
   after(revision = this.#oldest - 1): readonly Transition[] | undefined {
     if (revision < this.#oldest - 1) return undefined
@@ -99,7 +100,7 @@ export class Transitions {
 
   clear(): void {
     this.#ring.fill(undefined)
-    this.#latest.fill(0)
+    this.#bucketHeads.fill(0)
     this.#oldest = 1
     this.#revision = 0
     this.#sizeBytes = 0
@@ -111,14 +112,14 @@ export class Transitions {
   }
 
   #dropOldest(): void {
-    const place = this.#oldest % RETAINED_MAX
-    this.#sizeBytes -= this.#sizes[place] as number
-    this.#ring[place] = undefined
+    const index = this.#oldest % RETAINED_MAX
+    this.#sizeBytes -= this.#sizes[index] as number
+    this.#ring[index] = undefined
     this.#oldest++
   }
 }
 
-/** About the memory it takes. */
+/** Estimates the memory that a transition takes, in bytes. */
 function sizeOf({ changes }: Transition): number {
   let size = 100
   for (const { key, value } of changes) size += 100 + key.length + (value?.length ?? 0)

@@ -2,30 +2,30 @@ import type { ControlChange, Revision } from '../../base/port.ts'
 import type { ControlState } from './state.ts'
 
 /**
- * One consumer of the changes. It keeps a position in the state's history rather than a queue, so a
- * slow consumer costs nothing; one that falls behind the history gets a `WatchTooLateError` and has
- * to begin again.
+ * An iterator over changes to the control state. It keeps a position in the state's history instead
+ * of a queue, so a slow consumer costs nothing. A consumer that falls behind the retained history
+ * gets a `WatchTooLateError`, and must start again.
  */
 export class Watch implements AsyncIterableIterator<ControlChange, undefined> {
   readonly #state: ControlState
   readonly #prefix: string
   readonly #decrypt: WatchOptions['decrypt']
   readonly #onEnd: (watch: Watch) => void
-  #place: Revision
-  /** The changes of the revision `#place` that have not been given out yet. */
+  #revision: Revision
+  /** The changes of revision `#revision` that have not been returned yet. */
   #pending: ControlChange[] = []
   #wake: (() => void) | undefined
-  #lastTurn: Promise<unknown> = Promise.resolve()
+  #lastCall: Promise<unknown> = Promise.resolve()
   #isEnded = false
 
   /**
-   * Changes after `from` of keys that begin with `prefix`. `onEnd` hears once that the consumer has
-   * left.
+   * Watches the keys that start with `prefix` for changes after the revision `from`. `onEnd` is
+   * called once when the watch stops.
    */
   constructor(state: ControlState, { prefix, from, decrypt, onEnd }: WatchOptions) {
     this.#state = state
     this.#prefix = prefix
-    this.#place = from
+    this.#revision = from
     this.#decrypt = decrypt
     this.#onEnd = onEnd
   }
@@ -34,11 +34,11 @@ export class Watch implements AsyncIterableIterator<ControlChange, undefined> {
     return this
   }
 
-  /** Calls that overlap are answered in their order. */
+  /** Returns the next change. Overlapping calls resolve in call order. */
   next(): Promise<IteratorResult<ControlChange, undefined>> {
-    const turn = this.#lastTurn.then(() => this.#take())
-    this.#lastTurn = turn.catch(() => this.end())
-    return turn
+    const call = this.#lastCall.then(() => this.#waitForChange())
+    this.#lastCall = call.catch(() => this.end())
+    return call
   }
 
   async return(): Promise<IteratorResult<ControlChange, undefined>> {
@@ -46,13 +46,13 @@ export class Watch implements AsyncIterableIterator<ControlChange, undefined> {
     return { done: true, value: undefined }
   }
 
-  /** The state may have changed. */
+  /** Wakes a waiting `next` call, because the state may have changed. */
   wake(): void {
     this.#wake?.()
     this.#wake = undefined
   }
 
-  /** Ends the watch; a waiting call is answered. */
+  /** Stops the watch. A waiting `next` call resolves as done. */
   end(): void {
     if (this.#isEnded) return
     this.#isEnded = true
@@ -61,7 +61,7 @@ export class Watch implements AsyncIterableIterator<ControlChange, undefined> {
     this.#onEnd(this)
   }
 
-  async #take(): Promise<IteratorResult<ControlChange, undefined>> {
+  async #waitForChange(): Promise<IteratorResult<ControlChange, undefined>> {
     for (;;) {
       if (this.#isEnded) return { done: true, value: undefined }
       const change = this.#pending.shift() ?? this.#advance()
@@ -73,10 +73,10 @@ export class Watch implements AsyncIterableIterator<ControlChange, undefined> {
   }
 
   #advance(): ControlChange | undefined {
-    const transitions = this.#state.after(this.#place)
-    if (transitions === undefined) throw new WatchTooLateError(this.#place)
+    const transitions = this.#state.after(this.#revision)
+    if (transitions === undefined) throw new WatchTooLateError(this.#revision)
     for (const { revision, changes } of transitions) {
-      this.#place = revision
+      this.#revision = revision
       this.#pending = changes.filter(({ key }) => key.startsWith(this.#prefix))
       const first = this.#pending.shift()
       if (first !== undefined) return first
@@ -92,13 +92,13 @@ type WatchOptions = {
   readonly onEnd: (watch: Watch) => void
 }
 
-/** The changes asked for are not kept any more. */
+/** Thrown when the requested changes have been discarded from the history. */
 class WatchTooLateError extends Error {
   override readonly name = 'WatchTooLateError'
 
-  constructor(place: Revision) {
+  constructor(revision: Revision) {
     super(
-      `some changes after revision ${place} are no longer kept: list the keys again, then start a new watch`,
+      `some changes after revision ${revision} are no longer kept: list the keys again, then start a new watch`,
     )
   }
 }

@@ -1,11 +1,11 @@
 /**
- * Chunks as objects in an outside store:
+ * Stores chunks in an external object store, under these keys:
  *
  *     <installation>/<the blob's digest>/<generation>/<the chunk's digest>
  *
- * An object belongs to one reference, and a generation is never used again. So a late delete cannot
- * hit a new upload of the same bytes. The installation is a random name that backups leave out, so
- * a restored cluster with the same settings touches no object of the original.
+ * Each object belongs to one reference, and generations are never reused, so a late delete cannot
+ * affect a new upload of the same content. The installation is a random name that is not backed up,
+ * so a restored cluster with the same settings never touches the original's objects.
  */
 
 import { randomBytes, randomUUID, subtle } from 'node:crypto'
@@ -19,10 +19,13 @@ import { CHUNK_BYTES } from '../../../storage/index.ts'
 import type { ObjectStore } from '../../../storage/s3-client/index.ts'
 import type { ReferenceName } from '../references/chunk-index.driver.ts'
 
-/** Absent in a cluster that never had an object store. */
+/** Control key of the installation name. Absent if the cluster has never had an object store. */
 export const INSTALLATION_KEY = 'cluster/object-store'
 
-/** The store that has the objects; absent before the first one, and after a move back has begun. */
+/**
+ * Control key of the URL of the store in use. Absent before the first object is written, and after
+ * a move back has started.
+ */
 export const URL_KEY = 'cluster/object-store-url'
 
 const OBJECT_KEY = /^[0-9a-f]+\/([0-9a-f]{64})\/([0-9a-f]{32})\/([0-9a-f]{64})$/
@@ -32,18 +35,21 @@ export type Control = Pick<ControlStore, 'get' | 'write'>
 export type ChunkObjectsOptions = {
   readonly store: ObjectStore
   readonly control: Control
-  /** Rejects when the store is a service of this very cluster. */
+  /** Rejects if the store is a service of this same cluster. */
   readonly requireOutside: () => Promise<void>
 }
 
-/** All calls reject with an AetherError when the store or the control state does not answer. */
+/**
+ * Reads and writes chunk objects. All methods reject with an AetherError if the store or the
+ * control state is unavailable.
+ */
 export class ChunkObjects {
   readonly #store: ObjectStore
   readonly #control: Control
   readonly #requireOutside: () => Promise<void>
   #installation: string | undefined
   #isUrlRecorded = false
-  /** The latest write has succeeded, so the next one needs no check of the store. */
+  /** True if the latest write succeeded, so that the next write can skip `checkStore`. */
   #isWritable = false
 
   constructor({ store, control, requireOutside }: ChunkObjectsOptions) {
@@ -56,7 +62,10 @@ export class ChunkObjects {
     return this.#store.url
   }
 
-  /** False, and nothing is written, when the bytes are not those of the chunk. */
+  /**
+   * Writes a chunk's object. Returns false without writing if the bytes do not match the chunk's
+   * digest.
+   */
   async put(name: ReferenceName, bytes: Uint8Array): Promise<boolean> {
     if ((await sha256Of(bytes)) !== name.chunk) return false
     if (!this.#isWritable) await this.checkStore()
@@ -66,7 +75,8 @@ export class ChunkObjects {
       this.#isWritable = false
       throw cause
     }
-    // Only now, so that a store which takes nothing is never the cluster's.
+    // Record the URL only after a successful write, so the cluster never adopts an unwritable
+    // store.
     while (!this.#isUrlRecorded) {
       await writeIf(this.#control, { kind: 'put', key: URL_KEY, value: this.url }, 'absent')
       await this.checkUrl()
@@ -75,14 +85,14 @@ export class ChunkObjects {
     return true
   }
 
-  /** Rejects when this cluster must not write to the store. */
+  /** Rejects if this cluster must not write to the store. */
   async checkStore(): Promise<void> {
     this.#isWritable = false
     await this.#requireOutside()
     await this.checkUrl()
   }
 
-  /** Rejects when the cluster keeps its objects in another store than this node's settings name. */
+  /** Rejects if this node is configured with a different store than the cluster uses. */
   async checkUrl(): Promise<void> {
     const recorded = answerOf(await this.#control.get(URL_KEY))?.value
     this.#isUrlRecorded = recorded === this.url
@@ -94,7 +104,7 @@ export class ChunkObjects {
     )
   }
 
-  /** Lets the cluster choose another store later. */
+  /** Deletes the recorded URL, so that the cluster can switch to another store later. */
   async releaseUrl(): Promise<void> {
     await this.checkUrl()
     const found = answerOf(await this.#control.get(URL_KEY))
@@ -102,13 +112,14 @@ export class ChunkObjects {
     await writeIf(this.#control, { kind: 'delete', key: URL_KEY }, found.revision)
   }
 
-  /** The chunk's bytes; undefined when the object is missing or has others. */
+  /** Returns the chunk's bytes, or undefined if the object is missing or damaged. */
   async get(name: ReferenceName): Promise<Uint8Array | undefined> {
     const bytes = await this.#store.get(await this.#keyOf(name), CHUNK_BYTES)
-    return bytes !== undefined && (await sha256Of(bytes)) === name.chunk ? bytes : undefined
+    if (bytes === undefined) return undefined
+    return (await sha256Of(bytes)) === name.chunk ? bytes : undefined
   }
 
-  /** Whether the object can be read and has this size. Its content is not checked. */
+  /** Reports whether the object is readable and has this size. Does not check its content. */
   async has(name: ReferenceName, sizeBytes: number): Promise<boolean> {
     return (await this.#store.probe(await this.#keyOf(name))) === sizeBytes
   }
@@ -117,7 +128,9 @@ export class ChunkObjects {
     await this.#store.remove(await this.#keyOf(name))
   }
 
-  /** The objects of this installation, or of one blob. Others' files among them are left out. */
+  /**
+   * Yields the objects of this installation, or of one blob. Skips keys that are not chunk objects.
+   */
   async *list(blob?: Digest): AsyncGenerator<ReferenceName> {
     for await (const { key } of this.#store.list(`${await this.installation()}/${blob ?? ''}`)) {
       const [, blob, generation, chunk] = OBJECT_KEY.exec(key) ?? []
@@ -129,7 +142,10 @@ export class ChunkObjects {
     return [await this.installation(), blob, generation, chunk].join('/')
   }
 
-  /** The folder of this cluster in the store. */
+  /**
+   * Returns the installation name, which is this cluster's folder in the store. Creates the name on
+   * first use.
+   */
   async installation(): Promise<string> {
     const key = INSTALLATION_KEY
     while (this.#installation === undefined) {
@@ -142,7 +158,9 @@ export class ChunkObjects {
   }
 }
 
-/** False when the key has another revision, because another node was first. */
+/**
+ * Writes `operation` if its key has the given revision. Returns false if another node wrote first.
+ */
 export async function writeIf(
   control: Control,
   operation: ControlOperation,
@@ -152,27 +170,27 @@ export async function writeIf(
     preconditions: [{ key: operation.key, revision }],
     requestId: `objects-${randomUUID()}` as RequestId,
   })
-  if (!written.ok && written.error.kind !== 'conflict') throw noAnswer(written.error.reason)
+  if (!written.ok && written.error.kind !== 'conflict') throw unavailableError(written.error.reason)
   return written.ok
 }
 
-/** An error and its advice as one line of a status. */
+/** Formats an error and its advice as one status line. */
 export function describeFailure(cause: unknown): string {
   const next = cause instanceof AetherError ? `. ${cause.next}` : ''
   return `${errorMessage(cause)}${next}`
 }
 
-/** The value of an answer of the cluster. Throws when there is none. */
-export function answerOf<T>(answer: Result<T, Unavailable>): T {
-  if (answer.ok) return answer.value
-  throw noAnswer(answer.error.reason)
+/** Returns the value of a result, or throws an AetherError if the cluster was unavailable. */
+export function answerOf<T>(result: Result<T, Unavailable>): T {
+  if (result.ok) return result.value
+  throw unavailableError(result.error.reason)
 }
 
-function noAnswer(reason: string): AetherError {
+function unavailableError(reason: string): AetherError {
   return new AetherError('object-store-failed', reason, 'aether cluster status')
 }
 
-/** On another thread, since 4 MiB would hold up requests. */
+/** Computes the SHA-256 on another thread, since hashing 4 MiB would block requests. */
 async function sha256Of(bytes: Uint8Array): Promise<string> {
   return hex(new Uint8Array(await subtle.digest('SHA-256', bytes as Uint8Array<ArrayBuffer>)))
 }

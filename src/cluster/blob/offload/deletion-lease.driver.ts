@@ -1,11 +1,13 @@
 /**
- * The right to delete objects. A copy of a data directory has the original's installation but other
- * references, so each takes objects of the other for garbage.
+ * The lease that allows a cluster to delete objects. A copy of a data directory has the same
+ * installation name as the original but different references, so each would delete the other's
+ * objects as garbage.
  *
  * A lease is the object `<installation>/leases/<random name>`. The control state lists the names
- * that this cluster has chosen, and any other name is a rival's. Each start and each renewal
- * chooses a new one, so a copy and its original soon differ. Both write their own and then list all:
- * at least one sees the other, and no conditional write is needed.
+ * that this cluster has chosen; any other name belongs to a rival cluster. Every start and every
+ * renewal chooses a new name, so a copy and its original soon differ. Each cluster writes its own
+ * lease and then lists all leases, so at least one cluster sees the other without a conditional
+ * write.
  */
 
 import { hash, randomUUID } from 'node:crypto'
@@ -27,41 +29,53 @@ export type DeletionLeaseOptions = {
   readonly objects: ChunkObjects
   readonly control: Control
   /**
-   * The inode of a single node's data directory, which reveals a copy while the original is stopped.
-   * Undefined in a cluster, whose members have one each.
+   * Inode of a single node's data directory. It reveals a copy even while the original is stopped.
+   * Undefined in a cluster, where each member has a different inode.
    */
   readonly directoryId: string | undefined
-  /** The time between two listings of the leases. */
+  /** Interval between listings of the leases. */
   readonly checkMs: number
   readonly report: Report
 }
 
-/** The value of `LEASES_KEY`. `names` are those of this cluster, oldest first. */
+/** The value of `LEASES_KEY`. `names` are this cluster's lease names, oldest first. */
 type OwnLeases = { readonly names: readonly string[]; readonly directoryId?: string | undefined }
 
-/** What a check has read. */
+/** The lease state that one check has read. */
 type Leases = {
   readonly folder: string
   readonly revision: Revision | 'absent'
-  /** The names that stay in `LEASES_KEY`. */
+  /** The names to keep in `LEASES_KEY`. */
   readonly names: readonly string[]
-  /** The leases in the store: this cluster's, oldest first, and all others. */
+  /** This cluster's leases in the store, oldest first. `others` holds all other leases. */
   readonly own: readonly StoredObject[]
   readonly others: readonly StoredObject[]
 }
 
 const LEASES_KEY = 'cluster/object-store-leases'
 
-/** Hourly. A copy that is older than the original's latest renewal knows itself for one. */
+/**
+ * Checks between renewals, which makes renewals hourly. A copy that was made before the original's
+ * latest renewal sees that lease as a rival's.
+ */
 const CHECKS_PER_RENEWAL = 60
 
-/** A running rival writes its lease again with its next check. This leaves it ten. */
+/**
+ * Consecutive checks without a rival before deletion starts. A running rival rewrites its lease on
+ * its next check, so this gives it ten chances.
+ */
 const CHECKS_BEFORE_DELETING = 10
 
-/** The rival may be the original, stopped for a while. Waiting only costs space. */
+/**
+ * Age at which a rival's lease is ignored. It is long because the rival may be the original,
+ * stopped temporarily, and waiting only costs space.
+ */
 const EXPIRY_DAYS = 30
 
-/** A write that has timed out may still arrive, so a name stays ours for this many renewals. */
+/**
+ * Number of recent names that are kept although the store does not list them, since a timed-out
+ * write may still arrive.
+ */
 const RECENT_NAMES = 8
 
 const NOT_DELETING = 'deletion of unused objects from the object store is paused'
@@ -70,34 +84,34 @@ export class DeletionLease {
   readonly #options: DeletionLeaseOptions
   readonly #checks = new SingleFlight<void>()
   #checkedMs = Number.NEGATIVE_INFINITY
-  /** The newest lease of this cluster, and when this process first saw it. */
+  /** This cluster's newest lease, and the time at which this process first saw it. */
   #newest: { readonly key: string; readonly sinceMs: number } | undefined
-  /** Since when every check has found a lease of this cluster and no other. */
-  #aloneSinceMs: number | undefined
+  /** Time since which every check has found this cluster's lease and no rival. */
+  #exclusiveSinceMs: number | undefined
   #failure: string | undefined
 
   constructor(options: DeletionLeaseOptions) {
     this.#options = options
   }
 
-  /** Why the latest check has not found this cluster alone. */
+  /** The reason why the latest check could not confirm exclusive use of the store, if any. */
   get failure(): string | undefined {
     return this.#failure
   }
 
-  /** Whether an object may be deleted now. */
+  /** Reports whether objects may be deleted now. */
   async isHeld(): Promise<boolean> {
     await this.advance()
-    const aloneMs = this.#checkedMs - (this.#aloneSinceMs ?? Number.POSITIVE_INFINITY)
-    return aloneMs >= CHECKS_BEFORE_DELETING * this.#options.checkMs
+    const exclusiveMs = this.#checkedMs - (this.#exclusiveSinceMs ?? Number.POSITIVE_INFINITY)
+    return exclusiveMs >= CHECKS_BEFORE_DELETING * this.#options.checkMs
   }
 
-  /** Checks if that is due. Call it regularly. */
+  /** Runs a check if it is due. Call it regularly. */
   async advance(): Promise<void> {
     if (performance.now() - this.#checkedMs >= this.#options.checkMs) await this.check()
   }
 
-  /** Renews the lease if that is due, and looks for rivals. Never rejects. */
+  /** Renews the lease if it is due, and looks for rivals. Never rejects. */
   check(): Promise<void> {
     return this.#checks.of('', async () => {
       const startMs = performance.now()
@@ -107,25 +121,27 @@ export class DeletionLease {
       }
       this.#failure = reason
       this.#checkedMs = startMs
-      this.#aloneSinceMs = reason === undefined ? (this.#aloneSinceMs ?? startMs) : undefined
+      this.#exclusiveSinceMs =
+        reason === undefined ? (this.#exclusiveSinceMs ?? startMs) : undefined
     })
   }
 
-  /** Describes the lease of another claimant, if there is one. */
+  /** Returns a message if a rival's lease exists or cannot be ruled out. */
   async #findRival(): Promise<string | undefined> {
     const { store, objects } = this.#options
     await objects.checkStore()
     let leases = await this.#read()
-    for (let isDue = this.#isRenewalDue(leases); isDue; ) {
+    while (this.#isRenewalDue(leases)) {
       const isRenewed = await this.#renew(leases)
       leases = await this.#read()
-      isDue = !isRenewed && this.#isRenewalDue(leases)
+      if (isRenewed) break
     }
     const own = leases.own.at(-1)
-    if (own === undefined)
+    if (own === undefined) {
       return `cannot confirm that only this cluster uses ${store.url}: this cluster wrote a marker object (its lease), but the store does not list that object`
+    }
     for (const { key } of leases.own.slice(0, -1)) await store.remove(key)
-    // Both times are the store's, so the clock of no node ends a lease.
+    // Both timestamps come from the store, so a wrong node clock cannot expire a lease.
     const rival = leases.others.find(
       (it) => own.modifiedMs - it.modifiedMs < EXPIRY_DAYS * 86_400_000,
     )
@@ -138,7 +154,8 @@ export class DeletionLease {
   async #read(): Promise<Leases> {
     const { store, objects, control, directoryId } = this.#options
     const folder = `${await objects.installation()}/leases/`
-    // A name is recorded before its lease is written, so this order takes none of ours for a rival's.
+    // List the store before reading the names. A name is recorded before its lease is written, so
+    // this order never mistakes this cluster's lease for a rival's.
     const listed = new Map<string, StoredObject>()
     for await (const lease of store.list(folder)) listed.set(lease.key.slice(folder.length), lease)
     const found = answerOf(await control.get(LEASES_KEY))
@@ -163,10 +180,13 @@ export class DeletionLease {
     return performance.now() - this.#newest.sinceMs >= CHECKS_PER_RENEWAL * this.#options.checkMs
   }
 
-  /** False when another member has recorded a name since `leases` were read. */
+  /**
+   * Writes a new lease. Returns false if another member has recorded a name since the leases were
+   * read.
+   */
   async #renew({ folder, revision, names, own }: Leases): Promise<boolean> {
     const { store, control, directoryId } = this.#options
-    // First, so that leases do not pile up in a store that refuses to delete.
+    // Remove old leases first, so that they do not pile up in a store that denies deletes.
     for (const { key } of own.slice(0, -1)) await store.remove(key)
     const name = randomUUID()
     const value = JSON.stringify({ names: [...names, name], directoryId } satisfies OwnLeases)

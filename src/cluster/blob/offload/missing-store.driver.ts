@@ -11,19 +11,20 @@ export type MissingStoreOptions = {
 }
 
 export type MissingStoreStatus = {
-  /** Set while content is in an object store. */
+  /** Error message. Set while any content is in an object store. */
   readonly failure: string | undefined
-  /** False until the references of this node were read after its start. */
+  /** True once this node's references have been read after startup. */
   readonly isCounted: boolean
 }
 
 const UNREADABLE = 'requests for large files fail with 503 on this node'
 
-/** On a node without `[storage]`: notices content that is in an object store all the same. */
+/** Detects offloaded content on a node without `[storage]`, which cannot read that content. */
 export class MissingStore {
   readonly #options: MissingStoreOptions
-  /** The partitions that have offloaded chunks, and those to read again. */
+  /** The partitions that have offloaded chunks. */
   readonly #offloaded = new Set<PartitionId>()
+  /** The partitions to rescan. */
   readonly #due = new Set<PartitionId>()
   #isCounted = false
   #failure: string | undefined
@@ -36,7 +37,10 @@ export class MissingStore {
     return { failure: this.#failure, isCounted: this.#isCounted }
   }
 
-  /** A reference was written in this node's replica, or without a value deleted. Cheap. */
+  /**
+   * Handles a reference write in this node's replica; `value` is undefined for a delete. It only
+   * schedules work, so it is cheap.
+   */
   referenceChanged(partition: PartitionId, value: Uint8Array | undefined): void {
     const isOffloaded = value !== undefined && isOffloadedValue(value)
     if (isOffloaded !== this.#offloaded.has(partition)) this.#due.add(partition)
@@ -46,14 +50,19 @@ export class MissingStore {
     for (const partition of this.#offloaded) this.#due.add(partition)
   }
 
-  /** Call it regularly. Reads nothing in a cluster that never had an object store. */
+  /**
+   * Rescans the changed partitions; call it regularly. Reads no references if the cluster has never
+   * had an object store.
+   */
   async advance(signal: AbortSignal): Promise<void> {
     const { catalog, control, report } = this.#options
     if (this.#isCounted && !catalog.isIndexed) return
     if (!this.#isCounted) {
       const installation = await control.get(INSTALLATION_KEY)
-      if (!installation.ok || (installation.value !== undefined && !catalog.isIndexed)) return
-      const partitions = installation.value === undefined ? [] : await catalog.partitions()
+      if (!installation.ok) return
+      const hasUsedStore = installation.value !== undefined
+      if (hasUsedStore && !catalog.isIndexed) return
+      const partitions = hasUsedStore ? await catalog.partitions() : []
       for (const partition of partitions) this.#due.add(partition)
     }
     for (const partition of [...this.#due]) {
@@ -78,9 +87,10 @@ export class MissingStore {
   }
 }
 
-/** Says where the content is that a node without `[storage]` cannot read, and what to do. */
+/** Returns a message that says where the offloaded content is, and how to fix the configuration. */
 export async function describeMissingStore(control: Control): Promise<string> {
   const found = await control.get(URL_KEY)
-  const store = (found.ok ? found.value?.value : undefined) ?? 'an object store'
+  const url = found.ok ? found.value?.value : undefined
+  const store = url ?? 'an object store'
   return `large files are stored in ${store}, but this node has no [storage] section. Restore the [storage] section, and do not delete the bucket. If you want to stop using the object store, set move_back = true in the restored section.`
 }

@@ -4,47 +4,56 @@ import { answerOf, type ChunkObjects } from './chunk-objects.driver.ts'
 export type ObjectCollectorOptions = {
   readonly objects: ChunkObjects
   readonly index: ChunkIndex
-  /** Whether work that one node does for all is this one's. */
+  /** Reports whether this node runs the cluster-wide tasks. */
   readonly isCoordinator: () => boolean
-  /** As `DeletionLease.isHeld`. */
+  /** Reports whether objects may be deleted now; see `DeletionLease.isHeld`. */
   readonly mayDelete: () => Promise<boolean>
-  /** `DELAY_MS` if absent. */
+  /** Delay before an object is deleted. Defaults to `DELAY_MS`. */
   readonly delayMs?: number | undefined
 }
 
-/** Downloads of a deleted blob can go on for this long. */
+/** Delay before an object is deleted, during which downloads of the deleted blob can finish. */
 const DELAY_MS = 3_600_000
 
-/** Listings are this many delays apart: daily. The first follows a start after one delay. */
+/**
+ * Interval between listings, in multiples of the delay: one day. The first listing runs one delay
+ * after startup.
+ */
 const DELAYS_PER_LISTING = 24
 
-/** Some 15 MB of memory. What has no room is found by the next listing. */
+/**
+ * Maximum queue length, about 15 MB of memory. The next listing finds the objects that did not fit.
+ */
 const WAITING_MAX = 50_000
 
 /**
- * Deletes the objects of references that are gone. The primary hears of most; a daily listing finds
- * those of crashes and restarts. Each is checked once more just before it is deleted.
+ * Deletes the objects of removed references. The primary is notified of most removals, and a daily
+ * listing finds the objects that crashes and restarts left behind. Each reference is checked again
+ * just before its object is deleted.
  */
 export class ObjectCollector {
   readonly #options: ObjectCollectorOptions
   readonly #delayMs: number
-  /** In the order of their times. */
+  /** Candidates for deletion, ordered by due time. */
   readonly #waiting = new Set<{ readonly name: ReferenceName; readonly dueMs: number }>()
-  #listAtMs: number
+  #nextListingMs: number
 
   constructor(options: ObjectCollectorOptions) {
     this.#options = options
     this.#delayMs = options.delayMs ?? DELAY_MS
-    this.#listAtMs = performance.now() + this.#delayMs
+    this.#nextListingMs = performance.now() + this.#delayMs
   }
 
-  /** The reference is gone, and may have had an object. */
+  /** Queues the object of a removed reference for deletion. The object may not exist. */
   suggest(name: ReferenceName): void {
     if (this.#waiting.size >= WAITING_MAX) return
     this.#waiting.add({ name, dueMs: performance.now() + this.#delayMs })
   }
 
-  /** Call it regularly. Rejects when the store or the cluster does not answer. */
+  /**
+   * Deletes the due objects, and lists the store when due; call it regularly. Rejects if the store
+   * or the cluster is unavailable.
+   */
   async advance(signal: AbortSignal): Promise<void> {
     const { objects, index, isCoordinator, mayDelete } = this.#options
     for (const waiting of this.#waiting) {
@@ -54,13 +63,16 @@ export class ObjectCollector {
       if (answerOf(await index.isGarbage(waiting.name))) await objects.remove(waiting.name)
       this.#waiting.delete(waiting)
     }
-    if (performance.now() < this.#listAtMs || !isCoordinator() || !(await mayDelete())) return
-    // A listing that fails is not repeated at once, since each page of it costs money.
-    this.#listAtMs = performance.now() + this.#delayMs
+    if (performance.now() < this.#nextListingMs || !isCoordinator()) return
+    if (!(await mayDelete())) return
+    // Do not retry a failed listing immediately, since each page costs money.
+    this.#nextListingMs = performance.now() + this.#delayMs
     for await (const name of objects.list()) {
       signal.throwIfAborted()
       if (answerOf(await index.isGarbage(name))) this.suggest(name)
     }
-    if (this.#waiting.size < WAITING_MAX) this.#listAtMs += (DELAYS_PER_LISTING - 1) * this.#delayMs
+    if (this.#waiting.size < WAITING_MAX) {
+      this.#nextListingMs += (DELAYS_PER_LISTING - 1) * this.#delayMs
+    }
   }
 }

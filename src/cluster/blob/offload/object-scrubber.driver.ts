@@ -7,13 +7,16 @@ import type { OffloadedReads } from './offloaded-reads.driver.ts'
 export type ObjectScrubberOptions = {
   readonly catalog: ChunkCatalog
   readonly control: Control
-  /** Undefined without an object store. */
+  /** Access to the object store. Undefined if this node has no object store configured. */
   readonly reads: OffloadedReads | undefined
 }
 
 export type ObjectScrubOptions = {
   readonly signal: AbortSignal
-  /** Download and hash each object. Otherwise it only has to be readable and have its size. */
+  /**
+   * If true, each object is downloaded and hashed. Otherwise only its readability and size are
+   * checked.
+   */
   readonly readsContent: boolean
   readonly afterChunk?: (sizeBytes: number) => Promise<void>
 }
@@ -26,7 +29,10 @@ export class ObjectScrubber {
     this.#options = options
   }
 
-  /** A missing or damaged object makes its chunk count as lost. Rejects for one it cannot check. */
+  /**
+   * Checks each object, and marks missing or damaged objects as lost. Rejects if an object cannot
+   * be checked.
+   */
   async scrub(partition: PartitionId, options: ObjectScrubOptions): Promise<void> {
     const { catalog, control, reads } = this.#options
     const { signal, readsContent, afterChunk } = options

@@ -13,15 +13,15 @@ import { OffloadedReads } from './offloaded-reads.driver.ts'
 import { Offloader, type OffloaderOptions } from './offloader.driver.ts'
 import { ReadProbe } from './read-probe.driver.ts'
 
-/** The object store of a node that has one. */
+/** A node's external object store, with its cache and settings. */
 export type OutsideStore = {
   readonly store: ObjectStore
   readonly cache: ChunkCache
-  /** The chunks are to return to the disks. */
+  /** True if chunks are being moved from the store back to the disks. */
   readonly isMovingBack: boolean
-  /** Rejects when the store is a service of the cluster that has this control state. */
+  /** Rejects if the store is a service of the cluster that owns `control`. */
   readonly requireOutside: (control: Pick<Control, 'get'>) => Promise<void>
-  /** As in `DeletionLeaseOptions`. */
+  /** See `DeletionLeaseOptions.directoryId`. */
   readonly directoryId: string | undefined
 }
 
@@ -31,36 +31,43 @@ export type OffloadOptions = OutsideStore &
     readonly isCoordinator: () => boolean
     readonly jobs: Jobs
     readonly report: Report
-    /** For tests: the time between all steps. */
+    /** Interval that replaces the default timings, for tests. */
     readonly tickMs?: number | undefined
   }
 
-/** The chunks of the partitions that one node leads, and its cache. */
+/** Offload status of the partitions that one node leads, and of the node's cache. */
 export type OffloadStatus = Offloader['totals'] & {
   readonly url: string
   readonly isMovingBack: boolean
   readonly cacheBytes: number
-  /** Why chunks do not move, or cannot be read. */
+  /** The reason why chunks cannot be moved or read, if any. */
   readonly failure: string | undefined
-  /** Why unused objects are not deleted. */
+  /** The reason why unused objects are not being deleted, if any. */
   readonly deletionFailure: string | undefined
-  /** Whether this node has tried to read from the store, which it does every minute. */
+  /** True once this node has probed the store, which it does every minute. */
   readonly isChecked: boolean
 }
 
-/** Uploads of the last second share a pass over their partition. */
+/** Job interval. Uploads within one interval share a single pass over their partition. */
 const TICK_MS = 1_000
 
-/** After the store has failed. Meanwhile the disks fill, so this is shorter than for other work. */
+/**
+ * Retry delay after a store error. It is shorter than for other jobs, because the disks fill up
+ * meanwhile.
+ */
 const FAILURE_PAUSE_MS = 10_000
 
-/** The store is probed and its leases are listed every minute: some 25 cents a month at Amazon. */
+/**
+ * Interval of the read probe and the lease listing. They cost about 25 cents a month on Amazon S3.
+ */
 const CHECK_MS = 60_000
 
-/** Another node waits two seconds for a status. */
+/**
+ * Timeout of an on-demand check. It is below the two seconds that other nodes wait for a status.
+ */
 const STATUS_WAIT_MS = 1_500
 
-/** Keeps chunks in an object store instead of on the disks of the nodes. */
+/** Keeps chunks in an object store instead of on the nodes' disks. */
 export class Offload {
   readonly reads: OffloadedReads
   readonly #options: OffloadOptions
@@ -144,13 +151,13 @@ export class Offload {
     }
   }
 
-  /** The status after a new check of the store. A check that takes too long counts as none. */
+  /** Checks the store again and returns the status. `isChecked` is false if the probe times out. */
   async checkedStatus(): Promise<OffloadStatus> {
     const probed = this.#probe.check().then(() => true)
-    const late = sleep(STATUS_WAIT_MS, false, { ref: false })
+    const timeout = sleep(STATUS_WAIT_MS, false, { ref: false })
     const [isProbed] = await Promise.all([
-      Promise.race([probed, late]),
-      Promise.race([this.#lease.check(), late]),
+      Promise.race([probed, timeout]),
+      Promise.race([this.#lease.check(), timeout]),
     ])
     return { ...this.status, isChecked: isProbed }
   }
@@ -159,7 +166,7 @@ export class Offload {
     for (const job of this.#jobs) job.start()
   }
 
-  /** A reference was written or deleted in this node's replica. */
+  /** Handles a reference that was written or deleted in this node's replica. */
   referenceChanged(partition: PartitionId, chunk: Digest, sortKey: string, isDeleted: boolean) {
     if (!this.#options.placement.leads(partition)) return
     this.#offloader.changed(partition)
@@ -170,7 +177,10 @@ export class Offload {
     this.#offloader.tableChanged()
   }
 
-  /** Rejects when content is in a store that is not this cluster's, or is a part of it. */
+  /**
+   * Rejects if content is offloaded, and the configured store is the wrong store or a service of
+   * this cluster.
+   */
   async checkStore(): Promise<void> {
     if (this.#offloader.totals.offloadedBytes > 0) await this.#objects.checkStore()
   }
@@ -190,8 +200,8 @@ export class Offload {
       const movedBefore = this.#offloader.moved
       await this.#offloader.advance(signal)
       const { moved, totals } = this.#offloader
-      const leftBytes = isMovingBack ? totals.offloadedBytes : totals.localBytes
-      if (moved > movedBefore || leftBytes === 0) this.#moveFailure = undefined
+      const remainingBytes = isMovingBack ? totals.offloadedBytes : totals.localBytes
+      if (moved > movedBefore || remainingBytes === 0) this.#moveFailure = undefined
     } catch (cause) {
       this.#moveFailure = describeFailure(cause)
       throw cause

@@ -16,19 +16,22 @@ export type OffloadedReadsOptions = {
   readonly report: Report
 }
 
-/** The bytes of a chunk; undefined when it has no object. */
+/** The bytes of a chunk, or undefined if the chunk has no object. */
 type Download = Result<Uint8Array | undefined, Corrupt | Unavailable>
 
-/** Each holds a chunk in memory twice, so 128 MiB in all. */
-const DOWNLOADS_AT_ONCE = 16
+/**
+ * Maximum number of concurrent downloads. Each holds a chunk in memory twice, so they take 128 MiB
+ * in total.
+ */
+const CONCURRENT_DOWNLOADS_MAX = 16
 
-/** They would wait for longer than clients do. */
+/** Maximum number of queued downloads. Further downloads would wait longer than clients do. */
 const DOWNLOADS_WAITING_MAX = 1_024
 
-/** Chunks that readers keep in memory while they send them: 256 MiB at most. */
-const HELD_MAX = 64
+/** Maximum number of chunks that readers keep in memory while sending them: 256 MiB in total. */
+const HELD_CHUNKS_MAX = 64
 
-/** A read that the store has refused. */
+/** A failed read from the store. */
 export type FailedRead = { readonly blob: Digest; readonly chunk: Digest; readonly reason: string }
 
 const UNREADABLE = 'content cannot be read from the object store'
@@ -45,7 +48,7 @@ const LOST =
 export class OffloadedReads {
   readonly cache: ChunkCache
   readonly #options: OffloadedReadsOptions
-  readonly #turns = new Semaphore(DOWNLOADS_AT_ONCE, DOWNLOADS_WAITING_MAX)
+  readonly #semaphore = new Semaphore(CONCURRENT_DOWNLOADS_MAX, DOWNLOADS_WAITING_MAX)
   readonly #downloads = new Map<string, Promise<Download>>()
   #heldCount = 0
   #failedRead: FailedRead | undefined
@@ -55,14 +58,18 @@ export class OffloadedReads {
     this.cache = options.cache
   }
 
-  /** The latest read that has failed, until that same chunk was read or is no longer needed. */
+  /**
+   * The latest failed read. Cleared when that chunk is read successfully or is not needed anymore.
+   */
   get failedRead(): FailedRead | undefined {
     return this.#failedRead
   }
 
-  /** Whether a reader may keep a whole chunk in memory. If so, it calls `release` afterwards. */
+  /**
+   * Reserves memory for a whole chunk. If it returns true, the caller must call `release` later.
+   */
   hold(): boolean {
-    if (this.#heldCount >= HELD_MAX) return false
+    if (this.#heldCount >= HELD_CHUNKS_MAX) return false
     this.#heldCount++
     return true
   }
@@ -71,13 +78,13 @@ export class OffloadedReads {
     this.#heldCount--
   }
 
-  /** The verified bytes of a chunk of the blob, which are cached too. Readers share a download. */
+  /** Downloads, verifies and caches a chunk of the blob. Concurrent callers share one download. */
   download(blob: Digest, digest: Digest): Promise<Download> {
     const key = `${blob}/${digest}`
-    const underWay = this.#downloads.get(key)
-    if (underWay !== undefined) return underWay
-    const download = this.#turns
-      .take(() => this.#noteOutcome(blob, digest, this.#download(blob, digest)))
+    const inFlight = this.#downloads.get(key)
+    if (inFlight !== undefined) return inFlight
+    const download = this.#semaphore
+      .take(() => this.#trackFailure(blob, digest, this.#download(blob, digest)))
       .then((outcome) => outcome ?? BUSY, unavailable)
       .finally(() => this.#downloads.delete(key))
     this.#downloads.set(key, download)
@@ -85,8 +92,8 @@ export class OffloadedReads {
   }
 
   /**
-   * For a chunk that belongs on the disks and is on none: its bytes from an object of any of its
-   * references. Those stay after a move back, and after a reference was lost and restored.
+   * Recovers a chunk that should be on disk but is on no node, from the object of any of its
+   * references. Such objects remain after a move back, and after a reference was lost and restored.
    */
   async salvage(chunk: Digest): Promise<Salvaged> {
     const { index, objects } = this.#options
@@ -105,14 +112,14 @@ export class OffloadedReads {
   }
 
   /**
-   * Marks the object as lost unless it has the chunk's size, or with `readsContent` its SHA-256.
-   * Rejects when that cannot be found out.
+   * Checks the object's size or, with `readsContent`, its SHA-256, and marks the object as lost on
+   * a mismatch. Rejects if the check cannot be completed.
    */
   async check(name: ReferenceName, sizeBytes: number, readsContent: boolean): Promise<void> {
     const { objects, index } = this.#options
     const isIntact = readsContent ? await objects.get(name) : await objects.has(name, sizeBytes)
     if (isIntact) return
-    // The blob may have been deleted since the caller has read its reference.
+    // The blob may have been deleted since the caller read the reference.
     const references = answerOf(await index.referencesOf(name.chunk, name.blob))
     if (!references.some((it) => it.generation === name.generation && it.isOffloaded)) return
     if (await this.markLost(name)) return
@@ -120,14 +127,14 @@ export class OffloadedReads {
   }
 
   /**
-   * The object of an offloaded reference is gone or damaged. The chunk counts as missing on the
-   * disks from then on, so the status names its artifact and a new deploy of it repairs it.
-   * Resolves with whether that could be recorded.
+   * Clears the offloaded mark of a reference whose object is missing or damaged. The chunk then
+   * counts as missing on disk, so the status lists its artifact and a redeploy repairs it. Returns
+   * false if the change could not be written.
    */
   async markLost(name: ReferenceName): Promise<boolean> {
     const { index, objects, report } = this.#options
     await objects.checkUrl()
-    // A wrong server has none of the objects, and must not make them all count as lost.
+    // Require at least one object, so that a misconfigured store does not mark all objects as lost.
     for await (const _ of objects.list()) {
       report('warn', LOST, { store: objects.url, sha256: name.blob, chunk: name.chunk })
       return index.setOffloaded(name, false)
@@ -137,7 +144,7 @@ export class OffloadedReads {
     )
   }
 
-  async #noteOutcome(blob: Digest, chunk: Digest, download: Promise<Download>): Promise<Download> {
+  async #trackFailure(blob: Digest, chunk: Digest, download: Promise<Download>): Promise<Download> {
     try {
       const outcome = await download
       if (this.#failedRead?.chunk === chunk) this.#failedRead = undefined
@@ -153,11 +160,16 @@ export class OffloadedReads {
   async #download(blob: Digest, chunk: Digest): Promise<Download> {
     const { index, objects, cache } = this.#options
     const references = answerOf(await index.referencesOf(chunk, blob))
-    const own = references.find(({ isOffloaded }) => isOffloaded) ?? references[0]
-    const name = own ? { blob, generation: own.generation, chunk } : await this.#leftOf(blob, chunk)
+    const reference = references.find(({ isOffloaded }) => isOffloaded) ?? references[0]
+    const name = reference
+      ? { blob, generation: reference.generation, chunk }
+      : await this.#findLeftoverObject(blob, chunk)
     const bytes = name && (await objects.get(name))
-    if (bytes !== undefined) await cache.add(chunk, bytes)
-    if (bytes !== undefined || name === undefined || !own?.isOffloaded) return ok(bytes)
+    if (bytes !== undefined) {
+      await cache.add(chunk, bytes)
+      return ok(bytes)
+    }
+    if (name === undefined || !reference?.isOffloaded) return ok(undefined)
     await this.markLost(name)
     return err({
       kind: 'corrupt',
@@ -165,8 +177,10 @@ export class OffloadedReads {
     })
   }
 
-  /** The objects of a deleted blob stay for a while, so that its downloads can finish. */
-  async #leftOf(blob: Digest, chunk: Digest): Promise<ReferenceName | undefined> {
+  /**
+   * Finds the object of a deleted blob. Objects are kept for a while, so that downloads can finish.
+   */
+  async #findLeftoverObject(blob: Digest, chunk: Digest): Promise<ReferenceName | undefined> {
     for await (const { generation } of this.#options.objects.list(blob)) {
       return { blob, generation, chunk }
     }

@@ -18,53 +18,61 @@ export type OffloaderOptions = {
   readonly placement: ChunkPlacement
   readonly index: ChunkIndex
   readonly fetcher: ChunkFetcher
-  /** The chunks are to return to the disks. */
+  /** True if chunks are being moved from the store back to the disks. */
   readonly isMovingBack: boolean
-  /** Called with a chunk that is damaged on this node. */
+  /** Callback for a chunk that is damaged on this node. */
   readonly suspect: (entry: ChunkEntry) => void
-  /** As `OffloadedReads.markLost`. */
+  /** Marks an object as lost; see `OffloadedReads.markLost`. */
   readonly markLost: (name: ReferenceName) => Promise<boolean>
-  /** `RETRY_MS` if absent. */
+  /** Retry delay. Defaults to `RETRY_MS`. */
   readonly retryMs?: number | undefined
 }
 
-/** Where the chunks are, of the partitions that a node leads. */
+/** The bytes in the object store and on disk, for partitions that this node leads. */
 export type OffloadTally = { offloadedBytes: number; localBytes: number }
 
-/** An offloaded chunk, with which a check can find out whether the store answers. */
+/** An offloaded chunk that the read probe can use to test the store. */
 export type Sample = { readonly name: ReferenceName; readonly sizeBytes: number }
 
-/** Each holds a chunk in memory. More would take the network from builds. */
-const PARTITIONS_AT_ONCE = 4
+/**
+ * Number of partitions processed concurrently. Each holds a chunk in memory, and more would take
+ * bandwidth from builds.
+ */
+const PARTITION_CONCURRENCY = 4
 
-/** For a chunk that has not arrived, or has no room. */
+/**
+ * Retry delay for a partition with a chunk that has not arrived yet, or does not fit on the disk.
+ */
 const RETRY_MS = 5_000
 
-/** What was deployed lately is about to be read; a move of old files must not flush the cache. */
+/**
+ * Maximum age of a chunk that is cached when it is offloaded. Recent deploys are likely to be read
+ * soon, while offloading old files must not flush the cache.
+ */
 const RECENT_MS = 86_400_000
 
 /**
- * Moves the chunks of the partitions that this node leads to the object store, or back. A chunk's
- * reference is marked after its object is durable, and only then do the replicas' sweeps remove
- * their copies. On the way back the mark is cleared, and the replicas' repair fetches the chunk.
+ * Moves the chunks of the partitions that this node leads to the object store, or back. A reference
+ * is marked as offloaded after its object is durable, and only then do the replicas sweep their
+ * copies. A move back clears the mark, and repair then fetches the chunk on each replica.
  */
 export class Offloader {
   readonly #options: OffloaderOptions
-  /** The partitions to go through, each with the time before which that is of no use. */
+  /** The partitions to process, each with the earliest time for its next pass. */
   readonly #due = new Map<PartitionId, number>()
   readonly #tallies = new Map<PartitionId, OffloadTally>()
   readonly #samples = new Map<PartitionId, Sample>()
-  #led = new Set<PartitionId>()
+  #ledPartitions = new Set<PartitionId>()
   #moved = 0
 
   constructor(options: OffloaderOptions) {
     this.#options = options
   }
 
-  /** `isCounted`: the numbers are of all partitions that this node leads. */
+  /** The byte totals. `isCounted` is true once they cover all partitions that this node leads. */
   get totals(): OffloadTally & { readonly isCounted: boolean } {
     const totals = { offloadedBytes: 0, localBytes: 0, isCounted: true }
-    for (const partition of this.#led) {
+    for (const partition of this.#ledPartitions) {
       const tally = this.#tallies.get(partition)
       totals.offloadedBytes += tally?.offloadedBytes ?? 0
       totals.localBytes += tally?.localBytes ?? 0
@@ -73,51 +81,56 @@ export class Offloader {
     return totals
   }
 
-  /** Undefined while no partition that this node leads is known to have an offloaded chunk. */
+  /** An offloaded chunk from a partition that this node leads, or undefined if none is known. */
   get sample(): Sample | undefined {
-    for (const [partition, sample] of this.#samples) if (this.#led.has(partition)) return sample
+    for (const [partition, sample] of this.#samples) {
+      if (this.#ledPartitions.has(partition)) return sample
+    }
     return undefined
   }
 
-  /** A reference in the partition has come, changed or gone. */
+  /** Schedules a pass over a partition in which a reference was added, changed or removed. */
   changed(partition: PartitionId): void {
     this.#due.set(partition, 0)
   }
 
-  /** How many references it has moved since the start. */
+  /** Number of references moved since startup. */
   get moved(): number {
     return this.#moved
   }
 
-  /** What another primary has done meanwhile is unknown, so a gained partition is counted anew. */
+  /** Schedules a recount of newly led partitions, which the previous primary may have changed. */
   tableChanged(): void {
     const led = new Set(PARTITIONS.filter((partition) => this.#options.placement.leads(partition)))
     for (const partition of led) {
-      if (this.#led.has(partition)) continue
+      if (this.#ledPartitions.has(partition)) continue
       this.#tallies.delete(partition)
       this.#samples.delete(partition)
       this.changed(partition)
     }
-    this.#led = led
+    this.#ledPartitions = led
   }
 
-  /** Call it regularly. Rejects when the store fails; the rest is done by the next call. */
+  /**
+   * Processes the due partitions; call it regularly. Rejects on a store error, and the next call
+   * continues the work.
+   */
   async advance(signal: AbortSignal): Promise<void> {
     const { placement, retryMs = RETRY_MS } = this.#options
     const due = [...this.#due].filter(([, dueMs]) => dueMs <= performance.now())
-    await concurrently(due, PARTITIONS_AT_ONCE, async ([partition]) => {
+    await concurrently(due, PARTITION_CONCURRENCY, async ([partition]) => {
       this.#due.delete(partition)
       let isDone = false
       try {
-        isDone = !placement.leads(partition) || (await this.#pass(partition, signal))
+        isDone = !placement.leads(partition) || (await this.#processPartition(partition, signal))
       } finally {
         if (!isDone) this.#due.set(partition, performance.now() + retryMs)
       }
     })
   }
 
-  /** Whether all chunks of the partition are where they belong. */
-  async #pass(partition: PartitionId, signal: AbortSignal): Promise<boolean> {
+  /** Moves and counts the partition's chunks. Returns true if no chunk is left to move. */
+  async #processPartition(partition: PartitionId, signal: AbortSignal): Promise<boolean> {
     const { catalog, isMovingBack } = this.#options
     const tally = { offloadedBytes: 0, localBytes: 0 }
     let failure: unknown
@@ -127,10 +140,10 @@ export class Offloader {
         signal.throwIfAborted()
         let { isOffloaded } = reference
         try {
-          const isMisplaced = isOffloaded === isMovingBack && failure === undefined
-          if (isMisplaced && (await this.#move(entry, reference))) isOffloaded = !isOffloaded
+          const shouldMove = isOffloaded === isMovingBack && failure === undefined
+          if (shouldMove && (await this.#move(entry, reference))) isOffloaded = !isOffloaded
         } catch (cause) {
-          // The rest is still counted, so that the status shows what waits.
+          // Keep counting the remaining chunks, so that the status shows the backlog.
           failure = cause
         }
         if (isOffloaded !== reference.isOffloaded) this.#moved++
@@ -144,12 +157,13 @@ export class Offloader {
     if (sample === undefined) this.#samples.delete(partition)
     else this.#samples.set(partition, sample)
     if (failure !== undefined) throw failure
-    return (isMovingBack ? tally.offloadedBytes : tally.localBytes) === 0
+    const remainingBytes = isMovingBack ? tally.offloadedBytes : tally.localBytes
+    return remainingBytes === 0
   }
 
   #move(entry: ChunkEntry, reference: ChunkReference): Promise<boolean> {
     return reference.isOffloaded
-      ? this.#bringBack(entry, reference)
+      ? this.#moveBack(entry, reference)
       : this.#offload(entry, reference)
   }
 
@@ -166,15 +180,18 @@ export class Offloader {
     return index.setOffloaded(name, true)
   }
 
-  /** This node gets the chunk first, so that the others find it here. */
-  async #bringBack(entry: ChunkEntry, { blob, generation }: ChunkReference) {
+  /**
+   * Stores the chunk on this node before clearing the mark, so that other replicas can fetch it
+   * from here.
+   */
+  async #moveBack(entry: ChunkEntry, { blob, generation }: ChunkReference) {
     const { objects, fetcher, index } = this.#options
     const name = { blob, generation, chunk: entry.digest }
     const bytes = await objects.get(name)
     if (bytes === undefined) return this.#options.markLost(name)
-    if (!(await fetcher.store(entry, bytes))) throw new Error(NO_ROOM)
+    if (!(await fetcher.store(entry, bytes))) throw new Error(NO_SPACE)
     return index.setOffloaded(name, false)
   }
 }
 
-const NO_ROOM = 'not enough disk space on this node to move chunks back from the object store'
+const NO_SPACE = 'not enough disk space on this node to move chunks back from the object store'

@@ -10,18 +10,24 @@ export type ReadProbeOptions = {
   readonly objects: ChunkObjects
   readonly reads: OffloadedReads
   readonly sample: () => Sample | undefined
-  /** The time between two checks. */
+  /** Interval between checks. */
   readonly checkMs: number
   readonly report: Report
 }
 
-/** Without a chunk to ask for, "no such key" shows that the store answers and takes our keys. */
+/**
+ * Key to probe when no chunk is offloaded. A "no such key" response shows that the store is
+ * reachable and accepts the credentials.
+ */
 const ABSENT_KEY = 'aether-probe'
 
 const UNREADABLE = 'the object store cannot be read'
 const READABLE = 'the object store is readable again'
 
-/** Finds out whether this node can read from the store, also while no build asks for anything. */
+/**
+ * Checks periodically that this node can read from the object store, even when there are no
+ * downloads.
+ */
 export class ReadProbe {
   readonly #options: ReadProbeOptions
   readonly #checks = new SingleFlight<void>()
@@ -32,30 +38,30 @@ export class ReadProbe {
     this.#options = options
   }
 
-  /** Why the latest check has failed. */
+  /** The reason why the latest check failed, if it did. */
   get failure(): string | undefined {
     return this.#failure
   }
 
-  /** Whether any check has ended. */
+  /** True once a check has finished. */
   get isChecked(): boolean {
     return this.#checkedMs !== undefined
   }
 
-  /** Checks if that is due. Call it regularly. */
+  /** Runs a check if it is due. Call it regularly. */
   async advance(): Promise<void> {
-    const sinceMs = performance.now() - (this.#checkedMs ?? Number.NEGATIVE_INFINITY)
-    if (sinceMs >= this.#options.checkMs) await this.check()
+    const elapsedMs = performance.now() - (this.#checkedMs ?? Number.NEGATIVE_INFINITY)
+    if (elapsedMs >= this.#options.checkMs) await this.check()
   }
 
-  /** Never rejects. */
+  /** Probes the store, and logs when it becomes unreadable or recovers. Never rejects. */
   check(): Promise<void> {
     return this.#checks.of('', async () => {
       const { report } = this.#options
       const reason = await this.#read().then(() => undefined, describeFailure)
-      if (reason !== undefined && this.#failure === undefined)
-        report('warn', UNREADABLE, { reason })
-      if (reason === undefined && this.#failure !== undefined) report('info', READABLE, {})
+      const wasFailing = this.#failure !== undefined
+      if (reason !== undefined && !wasFailing) report('warn', UNREADABLE, { reason })
+      if (reason === undefined && wasFailing) report('info', READABLE, {})
       this.#failure = reason
       this.#checkedMs = performance.now()
     })
@@ -67,7 +73,8 @@ export class ReadProbe {
     const sample = this.#options.sample()
     if (sample === undefined) await store.probe(ABSENT_KEY)
     else await reads.check(sample.name, sample.sizeBytes, false)
-    // A refusal may concern one object alone, such as an archived one.
+    // Retry the last failed read too, since an error may affect a single object, such as an
+    // archived object.
     const { failedRead } = reads
     if (failedRead !== undefined) await reads.download(failedRead.blob, failedRead.chunk)
   }

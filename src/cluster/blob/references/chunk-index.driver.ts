@@ -23,33 +23,36 @@ export type ReferenceSet = {
   readonly chunks: readonly ChunkEntry[]
 }
 
-/** For each chunk, the epoch of its partition in which its reference was committed. */
+/** Maps each chunk to the partition epoch in which its reference was committed. */
 export type ReferenceEpochs = ReadonlyMap<Digest, number>
 
 export type ChunkIndexOptions = {
   readonly references: MapSpace
   readonly manifests: Manifests
-  /** Whether all members know chunk references, as far as this node has heard. */
+  /** Reports whether all members support chunk references. The result may be stale. */
   readonly isEnabled: () => boolean
-  /** Resolves with true once `isEnabled` is as recent as the call. */
+  /** Brings `isEnabled` up to date. Returns false if that fails. */
   readonly refresh: () => Promise<boolean>
-  /** How long an upload may take from its references to its manifest; ten minutes if absent. */
+  /** Time allowed between an upload's references and its manifest. Defaults to `GRACE_MS`. */
   readonly graceMs?: number | undefined
 }
 
-/** One reference of one chunk. */
+/** The identity of one chunk reference. */
 export type ReferenceName = {
   readonly blob: Digest
   readonly generation: Generation
   readonly chunk: Digest
 }
 
-type Outcome<T> = Promise<Result<T, ManifestRefusal>>
+type AsyncResult<T> = Promise<Result<T, ManifestRefusal>>
 
-/** The writes of one blob go to different partitions, and share their syncs. */
-const WRITES_AT_ONCE = 32
+/** Concurrent writes per blob. They go to different partitions, and share disk syncs. */
+const WRITE_CONCURRENCY = 32
 
-/** An upload needs seconds; the rest is for clocks that differ. A slower one only starts over. */
+/**
+ * Age at which a reference without a manifest is removed. An upload needs only seconds; the rest
+ * allows for clock skew. A slower upload just retries its commit.
+ */
 const GRACE_MS = 600_000
 
 const RETRY_MS = 5_000
@@ -59,11 +62,14 @@ const NOT_STORED: Unavailable = {
   reason: 'could not store chunk references',
 }
 
-/** Writes, checks and removes the references of chunks, wherever their partitions are. */
+/** Writes, checks and removes chunk references in any partition. */
 export class ChunkIndex {
   readonly #options: ChunkIndexOptions
-  /** Removals that were refused. If the node stops first, the scrub collects their references. */
-  readonly #unremoved = new Set<ReferenceSet>()
+  /**
+   * Failed removals that await a retry. If the node stops first, the scrub removes their
+   * references.
+   */
+  readonly #failedRemovals = new Set<ReferenceSet>()
   #timer: NodeJS.Timeout | undefined
   #isClosed = false
 
@@ -75,13 +81,13 @@ export class ChunkIndex {
     return this.#options.isEnabled()
   }
 
-  /** As `isEnabled`, confirmed by a quorum. Undefined without one. */
+  /** Returns `isEnabled` as confirmed by a quorum, or undefined if there is no quorum. */
   async isEnabledNow(): Promise<boolean | undefined> {
     return (await this.#options.refresh()) ? this.isEnabled : undefined
   }
 
-  /** Writes the references. After a refusal some of them may exist. */
-  async add({ blob, generation, chunks }: ReferenceSet): Outcome<ReferenceEpochs> {
+  /** Writes the references. After an error, some of them may exist. */
+  async add({ blob, generation, chunks }: ReferenceSet): AsyncResult<ReferenceEpochs> {
     const sortKey = referenceKey(blob, generation)
     const timeMs = Date.now()
     return this.#writeEach(chunks, (entry) => {
@@ -89,28 +95,34 @@ export class ChunkIndex {
     })
   }
 
-  /** Removes references whose generation no manifest has or will have. Retries by itself. */
+  /**
+   * Removes references whose generation no manifest has or will have. Failed removals are retried
+   * in the background.
+   */
   async remove(set: ReferenceSet): Promise<void> {
     const sortKey = referenceKey(set.blob, set.generation)
     const removed = await this.#writeEach(set.chunks, () => ({ kind: 'delete', sortKey }))
     if (removed.ok) {
-      this.#unremoved.delete(set)
+      this.#failedRemovals.delete(set)
     } else if (!this.#isClosed) {
-      this.#unremoved.add(set)
+      this.#failedRemovals.add(set)
       this.#timer ??= setTimeout(() => void this.#retry(), RETRY_MS).unref()
     }
   }
 
-  /** Makes `set` the references of a manifest that has none; otherwise removes them. */
-  async attach(set: ReferenceSet): Outcome<void> {
+  /**
+   * Sets the generation of `set` on a manifest that has no generation. If that is not possible,
+   * removes the references.
+   */
+  async attach(set: ReferenceSet): AsyncResult<void> {
     const stamped = await this.#options.manifests.stamp(set.blob, set.generation)
     if (!stamped.ok) return stamped
     if (!stamped.value) await this.remove(set)
     return ok(undefined)
   }
 
-  /** Gives an existing blob the references that it lacks. Idempotent. */
-  async ensure(blob: Digest): Outcome<ReferenceEpochs> {
+  /** Adds the missing chunk references of an existing blob. Idempotent. */
+  async ensure(blob: Digest): AsyncResult<ReferenceEpochs> {
     const found = await this.#options.manifests.read(blob)
     if (!found.ok) return found
     const { pages = [], generation } = found.value ?? {}
@@ -119,18 +131,21 @@ export class ChunkIndex {
     if (generation !== undefined) return this.#addMissing({ blob, generation, chunks })
     const set = { blob, generation: newGeneration(), chunks }
     const added = await this.add(set)
-    if (!added.ok) await this.remove(set)
-    const attached = added.ok ? await this.attach(set) : added
+    if (!added.ok) {
+      await this.remove(set)
+      return added
+    }
+    const attached = await this.attach(set)
     return attached.ok ? added : attached
   }
 
-  /** Whether the chunk has any reference, as its partition's primary knows. */
+  /** Reports whether the chunk has any reference, according to its partition's primary. */
   async isReferenced(digest: Digest): Promise<Result<boolean, Unavailable>> {
     const page = await this.#options.references.scan(digest, '', { limit: 1 })
     return page.ok ? ok(page.value.entries.length > 0) : page
   }
 
-  /** The chunk's references as its partition's primary knows them, or those of one blob. */
+  /** Reads the chunk's references from its partition's primary, optionally only for one blob. */
   async referencesOf(chunk: Digest, blob = ''): Promise<Result<ChunkReference[], Unavailable>> {
     const entries = await scanAll(this.#options.references, chunk, blob)
     if (!entries.ok) return entries
@@ -138,34 +153,45 @@ export class ChunkIndex {
     return ok(decoded.flatMap(({ references }) => references))
   }
 
-  /** Whether the mark is as wanted now, or the reference is gone. It never brings one back. */
+  /**
+   * Sets or clears a reference's offloaded mark. Returns true on success, or if the reference does
+   * not exist. Never recreates a deleted reference.
+   */
   async setOffloaded(
     { blob, generation, chunk }: ReferenceName,
     isOffloaded: boolean,
   ): Promise<boolean> {
     const { references } = this.#options
     const sortKey = referenceKey(blob, generation)
-    // Uploads of the same bytes, and the offloader, may change it at the same time.
+    // Uploads of the same content and the offloader may change the mark concurrently.
     const isSet = await retryOnSharing(async () => {
       const found = await references.get(chunk, sortKey)
-      if (!found.ok || found.value === undefined) return found.ok
+      if (!found.ok) return false
+      if (found.value === undefined) return true
       if (isOffloadedValue(found.value.value) === isOffloaded) return true
       const value = withOffloaded(found.value.value, isOffloaded)
       const operation = { kind: 'put', sortKey, value, condition: found.value.version } as const
       const requestId = `chunk-${randomUUID()}` as RequestId
       const written = await references.write(chunk, [operation], { requestId })
-      return written.ok || (written.error.kind === 'conflict' && 'conflict')
+      if (written.ok) return true
+      return written.error.kind === 'conflict' ? 'conflict' : false
     })
     return isSet === true
   }
 
-  /** Clears the marks of a blob's references, so that its chunks are kept and offloaded again. */
-  async clearOffloaded(blob: Digest, chunks: readonly ChunkEntry[]): Outcome<void> {
+  /**
+   * Clears the offloaded marks of a blob's references, so that its chunks stay on disk and are
+   * offloaded again.
+   */
+  async clearOffloaded(blob: Digest, chunks: readonly ChunkEntry[]): AsyncResult<void> {
     let isDone = true
-    await concurrently(chunks, Math.min(chunks.length, WRITES_AT_ONCE), async ({ digest }) => {
+    await concurrently(chunks, Math.min(chunks.length, WRITE_CONCURRENCY), async ({ digest }) => {
       const references = await this.referencesOf(digest, blob)
-      if (!references.ok) isDone = false
-      for (const { generation, isOffloaded } of references.ok ? references.value : []) {
+      if (!references.ok) {
+        isDone = false
+        return
+      }
+      for (const { generation, isOffloaded } of references.value) {
         const name = { blob, generation, chunk: digest }
         if (isOffloaded && !(await this.setOffloaded(name, false))) isDone = false
       }
@@ -174,8 +200,8 @@ export class ChunkIndex {
   }
 
   /**
-   * Whether a reference that once existed is gone for good. One that a manifest still names was
-   * lost to damage, and the scrub restores it.
+   * Reports whether a reference was removed permanently. A missing reference whose generation is
+   * still in the manifest was lost to damage, and the scrub restores it.
    */
   async isGarbage({
     blob,
@@ -190,9 +216,9 @@ export class ChunkIndex {
   }
 
   /**
-   * The blobs that need the chunk, or may: one whose manifest cannot be read counts. The other
-   * references are of uploads that have not finished, or were left by a crash; old ones are
-   * removed.
+   * Returns the blobs that need the chunk, including blobs whose manifest cannot be read. The other
+   * references belong to unfinished or crashed uploads, and are removed once they are older than
+   * the grace period.
    */
   async blobsNeeding({ entry, references }: ReferencedChunk): Promise<readonly Digest[]> {
     const { manifests, graceMs = GRACE_MS } = this.#options
@@ -214,7 +240,7 @@ export class ChunkIndex {
     clearTimeout(this.#timer)
   }
 
-  async #addMissing(set: ReferenceSet): Outcome<ReferenceEpochs> {
+  async #addMissing(set: ReferenceSet): AsyncResult<ReferenceEpochs> {
     const sortKey = referenceKey(set.blob, set.generation)
     const chunks: ChunkEntry[] = []
     for (const entry of set.chunks) {
@@ -228,10 +254,10 @@ export class ChunkIndex {
   async #writeEach(
     chunks: readonly ChunkEntry[],
     operationFor: (entry: ChunkEntry) => MapOperation,
-  ): Outcome<ReferenceEpochs> {
+  ): AsyncResult<ReferenceEpochs> {
     const epochs = new Map<Digest, number>()
     let refusal: ManifestRefusal | undefined
-    await concurrently(chunks, Math.min(chunks.length, WRITES_AT_ONCE), async (entry) => {
+    await concurrently(chunks, Math.min(chunks.length, WRITE_CONCURRENCY), async (entry) => {
       if (refusal !== undefined) return
       const requestId = `chunk-${randomUUID()}` as RequestId
       const operations = [operationFor(entry)]
@@ -245,10 +271,10 @@ export class ChunkIndex {
 
   async #retry(): Promise<void> {
     this.#timer = undefined
-    for (const set of [...this.#unremoved]) {
-      // A rejection means that the node has failed and is about to stop.
+    for (const set of [...this.#failedRemovals]) {
+      // A rejection means that the node has failed and is about to stop, so it can be ignored.
       await this.remove(set).catch(() => {})
-      if (this.#isClosed || this.#unremoved.has(set)) return
+      if (this.#isClosed || this.#failedRemovals.has(set)) return
     }
   }
 }

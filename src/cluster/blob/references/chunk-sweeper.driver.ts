@@ -1,4 +1,4 @@
-/** Garbage collection of the chunks that no blob refers to. */
+/** Garbage collection of unreferenced chunks. */
 import { backOffMs } from '../../../base/back-off.ts'
 import type { Digest, PartitionId } from '../../../base/ids.ts'
 import type { Unavailable } from '../../../base/port.ts'
@@ -16,43 +16,52 @@ export type SweeperOptions = {
   readonly map: BlobMap
   readonly index: ChunkIndex
   readonly placement: ChunkPlacement
-  /** Absent on a single node. */
+  /** Client for the chunks on other nodes. Absent on a single node. */
   readonly peers: ChunkPeers | undefined
   readonly report: Report
-  /** Copies of chunks that are in the object store may go. */
+  /** If true, local copies of offloaded chunks are removed too. */
   readonly isOffloading?: boolean | undefined
-  /** How long a sweep waits for further deletions; `PAUSE_MS` if absent. */
+  /** Time that a sweep waits for further deletions. Defaults to `PAUSE_MS`. */
   readonly pauseMs?: number | undefined
 }
 
 const PAUSE_MS = 3_000
 
-/** The pause doubles up to this while sweeps remove nothing and have to spare something. */
+/**
+ * Maximum pause before a sweep. The pause doubles while sweeps remove nothing but have to skip
+ * chunks.
+ */
 const PAUSE_MAX_MS = 60_000
 
-/** The pause after a sweep is at least this many times what it took to read the references. */
-const REST = 20
+/** Minimum pause after a sweep, as a multiple of the time that it took to read the references. */
+const COOLDOWN_FACTOR = 20
 
-/** The longest pause after a partial sweep. On a busy node even a short scan takes long. */
-const PARTIAL_REST_MS_MAX = 30_000
+/**
+ * Maximum pause after a partial sweep. It is capped because even a small scan is slow on a busy
+ * node.
+ */
+const PARTIAL_COOLDOWN_MS_MAX = 30_000
 
-/** Some megabytes. Further chunks wait for the next full sweep. */
+/**
+ * Maximum number of chunks queued for a partial sweep, a few megabytes of memory. Further chunks
+ * wait for the next full sweep.
+ */
 const RELEASED_MAX = 50_000
 
 /**
- * Frees the space of chunks that have no reference or only offloaded ones, or whose partition has
- * moved to other nodes.
- * This node's replicas only suggest what to remove: the partition's primary confirms each chunk, so
- * a sweep needs a majority of that partition and no other member.
+ * Removes chunks that have no references or only offloaded references, or whose partition has moved
+ * to other nodes. The local replicas only supply candidates. The partition's primary confirms each
+ * removal, so a sweep needs a majority of that partition but no other member.
  *
- * A full sweep reads all references and lists all files, so it waits for further deletions first,
- * and rests afterwards. During the rest, partial sweeps examine the chunks that lost a reference.
+ * A full sweep reads all references and lists all files, so it first waits for further deletions,
+ * and is followed by a cooldown. During the cooldown, partial sweeps examine only the chunks that
+ * have lost a reference.
  */
 export class ChunkSweeper {
   readonly #options: SweeperOptions
   #dueMs: number | undefined
   #notBeforeMs = 0
-  #fruitlessSweeps = 0
+  #emptySweeps = 0
   /** The chunks that have lost a reference since the last sweep began. */
   #released = new Set<Digest>()
   #partialNotBeforeMs = 0
@@ -61,50 +70,57 @@ export class ChunkSweeper {
     this.#options = options
   }
 
-  /** A reference to the `released` chunk, or a partition, has gone from this node. */
+  /**
+   * Schedules a sweep, because this node has lost a partition or a reference to the chunk
+   * `released`.
+   */
   schedule(released?: Digest): void {
     if (released !== undefined && this.#released.size < RELEASED_MAX) this.#released.add(released)
     this.#options.chunks.expectOrphans()
-    if (this.#fruitlessSweeps > 0) this.#dueMs = undefined
-    this.#fruitlessSweeps = 0
+    if (this.#emptySweeps > 0) this.#dueMs = undefined
+    this.#emptySweeps = 0
   }
 
-  /** Sweeps if that is due. Call it regularly, and only when all blobs have their references. */
+  /**
+   * Runs a sweep if it is due. Call it regularly, but only once all blobs have their references.
+   */
   async advance(signal: AbortSignal): Promise<void> {
     const { chunks, placement, pauseMs = PAUSE_MS } = this.#options
     if (!chunks.needsSweep || !placement.hasTable) return
     const nowMs = performance.now()
     this.#dueMs ??=
-      nowMs + backOffMs({ firstMs: pauseMs, maxMs: PAUSE_MAX_MS }, this.#fruitlessSweeps + 1)
+      nowMs + backOffMs({ firstMs: pauseMs, maxMs: PAUSE_MAX_MS }, this.#emptySweeps + 1)
     if (nowMs < this.#dueMs) return
     if (nowMs < this.#notBeforeMs) return this.#sweepReleased(signal)
     this.#dueMs = undefined
-    this.#fruitlessSweeps++
+    this.#emptySweeps++
     this.#released.clear()
     const { removed } = await this.#sweep(this.#allReferenced(signal), signal)
-    if (removed > 0 || !chunks.needsSweep) this.#fruitlessSweeps = 0
+    if (removed > 0 || !chunks.needsSweep) this.#emptySweeps = 0
   }
 
   async #sweepReleased(signal: AbortSignal): Promise<void> {
     const released = this.#released
-    const begunMs = performance.now()
-    if (released.size === 0 || begunMs < this.#partialNotBeforeMs) return
+    const startMs = performance.now()
+    if (released.size === 0 || startMs < this.#partialNotBeforeMs) return
     this.#released = new Set()
     const partitions = new Set(Array.from(released, partitionOfChunk))
     const referenced = this.#referencedIn(partitions, signal)
     const { isUnavailable } = await this.#sweep(referenced, signal, released)
-    if (isUnavailable) for (const digest of released) this.schedule(digest)
+    if (isUnavailable) {
+      for (const digest of released) this.schedule(digest)
+    }
     const { pauseMs = PAUSE_MS } = this.#options
-    const endedMs = performance.now()
-    const restMs = Math.min(REST * (endedMs - begunMs), PARTIAL_REST_MS_MAX)
-    this.#partialNotBeforeMs = endedMs + Math.max(pauseMs, restMs)
+    const endMs = performance.now()
+    const cooldownMs = Math.min(COOLDOWN_FACTOR * (endMs - startMs), PARTIAL_COOLDOWN_MS_MAX)
+    this.#partialNotBeforeMs = endMs + Math.max(pauseMs, cooldownMs)
   }
 
   async #sweep(referenced: AsyncIterable<Digest>, signal: AbortSignal, only?: ReadonlySet<Digest>) {
     const { chunks, report } = this.#options
     let isUnavailable = false
     const mayRemove = async (digest: Digest) => {
-      // Without a quorum each request would wait for its time-out.
+      // Without a quorum, each further request would wait for its timeout.
       if (isUnavailable || signal.aborted) return false
       const verdict = await this.#mayRemove(digest)
       isUnavailable ||= verdict === undefined
@@ -116,10 +132,10 @@ export class ChunkSweeper {
   }
 
   async *#allReferenced(signal: AbortSignal): AsyncGenerator<Digest> {
-    const begunMs = performance.now()
+    const startMs = performance.now()
     yield* this.#referencedIn(await this.#options.map.partitionsWith(REFERENCE_SPACE), signal)
-    const endedMs = performance.now()
-    this.#notBeforeMs = endedMs + REST * (endedMs - begunMs)
+    const endMs = performance.now()
+    this.#notBeforeMs = endMs + COOLDOWN_FACTOR * (endMs - startMs)
   }
 
   async *#referencedIn(
@@ -136,11 +152,13 @@ export class ChunkSweeper {
     }
   }
 
-  /** Undefined when the chunk's partition does not answer. */
+  /**
+   * Reports whether the chunk may be removed. Returns undefined if its partition is unavailable.
+   */
   async #mayRemove(digest: Digest): Promise<boolean | undefined> {
-    const isReferenced = await this.#isNeededOnDisks(digest)
-    if (!isReferenced.ok) return undefined
-    return !isReferenced.value || this.#hasMoved(digest)
+    const isNeeded = await this.#isNeededOnDisks(digest)
+    if (!isNeeded.ok) return undefined
+    return !isNeeded.value || this.#hasMoved(digest)
   }
 
   async #isNeededOnDisks(digest: Digest): Promise<Result<boolean, Unavailable>> {
@@ -150,13 +168,13 @@ export class ChunkSweeper {
     return references.ok ? ok(references.value.some((it) => !it.isOffloaded)) : references
   }
 
-  /** Whether the chunk belongs on other nodes only, and all of them have it. */
+  /** Reports whether the chunk belongs only on other nodes, and all of them have it. */
   async #hasMoved(digest: Digest): Promise<boolean> {
     const { placement, peers } = this.#options
     const partition = partitionOfChunk(digest)
     const row = placement.row(partition)
     if (row === undefined || peers === undefined || placement.keeps(partition)) return false
-    const answers = await Promise.all(row.replicas.map((id) => peers.holds(id, [digest])))
-    return answers.every((held) => held?.[0] === true) && !placement.keeps(partition)
+    const responses = await Promise.all(row.replicas.map((id) => peers.holds(id, [digest])))
+    return responses.every((held) => held?.[0] === true) && !placement.keeps(partition)
   }
 }

@@ -8,8 +8,9 @@ import { decodeFirstPage, MANIFEST_SPACE, pageKey, REFERENCES_KEY } from '../man
 import type { ChunkIndex } from './chunk-index.driver.ts'
 
 /**
- * The control key that says that every blob has its chunk references. Its value is JSON:
- * `unreferencedBytes`, the size of the blobs that can never be deleted. A recovery removes it.
+ * Control key that exists once every blob has its chunk references. A recovery removes it. Its
+ * value is JSON with the field `unreferencedBytes`, the size of the blobs that can never be
+ * deleted.
  */
 export const INDEXED_KEY = 'cluster/chunks-indexed'
 
@@ -17,19 +18,25 @@ export type IndexBackfillOptions = {
   readonly map: BlobMap
   readonly index: ChunkIndex
   readonly control: Pick<ControlStore, 'get' | 'write'>
-  /** Whether the backfill is this node's job. Two at once do no harm. */
+  /** Reports whether this node runs the backfill. Two nodes can safely run it concurrently. */
   readonly isCoordinator: () => boolean
-  /** The partitions that may have manifests. */
+  /** Returns the partitions that may have manifests. */
   readonly partitions: () => Promise<readonly PartitionId[]>
-  /** Called when `state` has changed. */
+  /** Callback that runs when `state` changes. */
   readonly changed: () => void
   readonly report: Report
 }
 
-/** Each has one call under way; deploys come first. */
-const PARTITIONS_AT_ONCE = 8
+/**
+ * Number of partitions processed concurrently, with one call each. It is low so that deploys take
+ * priority.
+ */
+const PARTITION_CONCURRENCY = 8
 
-/** Gives the blobs of earlier releases their chunk references, and knows when all have them. */
+/**
+ * Writes chunk references for the blobs of earlier releases, and tracks whether all blobs have
+ * them.
+ */
 export class IndexBackfill {
   readonly #options: IndexBackfillOptions
   /** The partitions that this node has finished, with their unreferenced bytes. */
@@ -41,20 +48,24 @@ export class IndexBackfill {
     this.#options = options
   }
 
-  /** `unknown` until the control state has answered. */
+  /** The backfill state. It is `unknown` until the control state has been read. */
   get state(): 'unknown' | 'pending' | 'complete' {
     return this.#state
   }
 
-  /** The size of the blobs that were stored before blobs had references, once `complete`. */
+  /**
+   * Total size of the blobs that were stored before blob references existed. Valid once the state
+   * is `complete`.
+   */
   get unreferencedBytes(): number {
     return this.#unreferencedBytes
   }
 
-  /** Reads the state, and does the backfill if it is due. Call it regularly. */
+  /** Reads the state, and runs the backfill if it is due. Call it regularly. */
   async advance(signal: AbortSignal): Promise<void> {
     const { control, index, isCoordinator, changed } = this.#options
-    if (this.#state === 'complete' || (this.#state === 'pending' && !index.isEnabled)) return
+    if (this.#state === 'complete') return
+    if (this.#state === 'pending' && !index.isEnabled) return
     const found = await untilAborted(control.get(INDEXED_KEY), signal)
     if (!found?.ok) return
     const state = found.value === undefined ? 'pending' : 'complete'
@@ -69,8 +80,8 @@ export class IndexBackfill {
   }
 
   /**
-   * Gives all manifests of a partition the references that they lack. Resolves with the size of its
-   * unreferenced blobs, or undefined if it has to be tried again.
+   * Adds the missing chunk references for all manifests in a partition. Returns the size of the
+   * partition's unreferenced blobs, or undefined if the call must be retried.
    */
   async indexPartition(partition: PartitionId, signal: AbortSignal): Promise<number | undefined> {
     const blobs = await this.#chunkedBlobsIn(partition)
@@ -85,9 +96,9 @@ export class IndexBackfill {
 
   async #backfill(signal: AbortSignal): Promise<boolean> {
     const { control, partitions, report } = this.#options
-    const open = (await partitions()).filter((partition) => !this.#done.has(partition))
+    const remaining = (await partitions()).filter((partition) => !this.#done.has(partition))
     let hasFailed = false
-    await concurrently(open, PARTITIONS_AT_ONCE, async (partition) => {
+    await concurrently(remaining, PARTITION_CONCURRENCY, async (partition) => {
       if (hasFailed || signal.aborted) return
       const bytes = await this.indexPartition(partition, signal)
       if (bytes === undefined) hasFailed = true
@@ -106,7 +117,10 @@ export class IndexBackfill {
     return true
   }
 
-  /** From the partition's primary, so that no committed manifest is overlooked. */
+  /**
+   * Lists the partition's chunked blobs. Reads from the primary, so that no committed manifest is
+   * missed.
+   */
   async #chunkedBlobsIn(partition: PartitionId) {
     const blobs = new Map<Digest, { readonly sizeBytes: number; isReferenced: boolean }>()
     const query = { spaces: [MANIFEST_SPACE], isInverted: false, since: undefined }
@@ -116,7 +130,7 @@ export class IndexBackfill {
       if (!page.ok || page.value === undefined) return undefined
       for (const { partitionKey, sortKey, value } of page.value.entries) {
         const digest = partitionKey as Digest
-        // The first page sorts before the references.
+        // A blob's first page sorts before its references, so a chunked blob is already in `blobs`.
         const known = blobs.get(digest)
         if (sortKey === REFERENCES_KEY && known !== undefined) known.isReferenced = true
         if (sortKey !== pageKey(0)) continue
@@ -129,7 +143,10 @@ export class IndexBackfill {
   }
 }
 
-/** A node without a quorum would otherwise wait for the time-out before it stops. */
+/**
+ * Waits for `work`, or returns undefined on abort. This lets a node without a quorum stop without
+ * waiting for a timeout.
+ */
 function untilAborted<T>(work: Promise<T>, signal: AbortSignal): Promise<T | undefined> {
   if (signal.aborted) return Promise.resolve(undefined)
   const { promise, resolve, reject } = Promise.withResolvers<T | undefined>()

@@ -15,14 +15,14 @@ import { type ChunkEntry, entriesOf, isReadable, MANIFEST_SPACE } from '../manif
 export type ChunkCatalogOptions = {
   readonly map: BlobMap
   readonly placement: ChunkPlacement
-  /** Whether all blobs have their chunk references. */
+  /** Reports whether all blobs have their chunk references. */
   readonly isIndexed: () => boolean
 }
 
 /**
- * The chunks that this node must hold, by the partition that says so. That is the chunk's own, with
- * its references. Until all blobs have those it is the manifest's, which shows all chunks only to a
- * node that holds all partitions.
+ * Lists the chunks that this node must hold, by partition. Normally they come from the references
+ * in each chunk's own partition. Until all blobs have references they come from the manifests, and
+ * the list is then complete only on a node that holds all partitions.
  */
 export class ChunkCatalog {
   readonly #options: ChunkCatalogOptions
@@ -35,22 +35,24 @@ export class ChunkCatalog {
     return this.#options.isIndexed()
   }
 
-  /** The space whose entries name the chunks. */
+  /** The map space from which the chunks are listed. */
   get space(): string {
     return this.isIndexed ? REFERENCE_SPACE : MANIFEST_SPACE
   }
 
-  /** The partitions for which `chunksIn` may yield anything. */
+  /** Returns the partitions for which `chunksIn` may yield chunks. */
   partitions(): Promise<readonly PartitionId[]> {
     return this.#options.map.partitionsWith(this.space)
   }
 
-  /** Without those that are in the object store. */
+  /** Yields the partition's chunks that belong on disk, which excludes offloaded chunks. */
   async *chunksIn(partition: PartitionId): AsyncGenerator<ReferencedChunk> {
-    for await (const chunk of this.referencesIn(partition)) if (isOnDisks(chunk)) yield chunk
+    for await (const chunk of this.referencesIn(partition)) {
+      if (isOnDisks(chunk)) yield chunk
+    }
   }
 
-  /** All chunks, wherever they are kept. */
+  /** Yields all of the partition's chunks, including offloaded chunks. */
   async *referencesIn(partition: PartitionId): AsyncGenerator<ReferencedChunk> {
     const { map, placement } = this.#options
     if (!placement.follows(partition)) return
@@ -61,13 +63,16 @@ export class ChunkCatalog {
     }
   }
 
-  /** The chunks of this node that an entry of `space` names. */
+  /** Returns the chunks that this node must hold because of one entry in `space`. */
   chunksOf(stored: StoredEntry): readonly ChunkEntry[] {
     if (!this.isIndexed) return this.#ownChunksOf(stored.value)
     return isOffloadedValue(stored.value) ? [] : [decodeReference(stored).entry]
   }
 
-  /** Pages in a newer format are left to newer nodes. */
+  /**
+   * Returns the page's chunks that belong on this node. Skips a page in a newer format, which newer
+   * nodes handle.
+   */
   #ownChunksOf(page: Uint8Array): readonly ChunkEntry[] {
     const entries = isReadable(page) ? [...entriesOf(page)] : []
     return entries.filter(({ digest }) => this.#options.placement.follows(partitionOfChunk(digest)))

@@ -14,69 +14,80 @@ import { segmentLength } from '../replication/index.ts'
 import { RateLimit } from './rate-limit.driver.ts'
 
 /**
- * `nowhere`: all nodes that should have it were asked. `failed`: it may work later. `unneeded`: it
- * has been offloaded meanwhile.
+ * The result of a fetch.
+ *
+ * - `nowhere`: every node that should have the chunk responded, and no intact copy was found.
+ * - `failed`: a later attempt may succeed.
+ * - `unneeded`: the chunk has been offloaded meanwhile.
  */
 export type FetchOutcome = 'fetched' | 'nowhere' | 'failed' | 'unneeded'
 
-/** A chunk's bytes from the object store; undefined when that does not have it. */
+/** A chunk's bytes from the object store, or undefined if the store does not have the chunk. */
 export type Salvaged = Result<Uint8Array | 'unneeded' | undefined, unknown>
 
 type Salvage = (digest: Digest) => Promise<Salvaged>
 
 type ReadSegment = (into: Uint8Array, index: number) => Promise<FetchOutcome>
 
-/** Each has one segment in flight, or waits for its sync. */
+/**
+ * Maximum number of concurrent fetches. Each has one segment in flight, or is waiting for its sync.
+ */
 export const FETCHES_AT_ONCE = 8
 
-/** Fetches that reads have asked for. If there is no room, the next read asks again. */
+/**
+ * Maximum number of queued fetches, which reads trigger. If the queue is full, the next read of the
+ * chunk triggers the fetch again.
+ */
 const FETCHES_WAITING_MAX = 1_024
 
-/** Leaves most of a fast disk and network to clients. */
+/** Fetch rate limit. It leaves most of a fast disk and network to clients. */
 const FETCH_BYTES_PER_SECOND = 200_000_000
 
 /**
- * Rebuilds chunks on this node. Each segment comes from whichever copy has it intact, so copies
- * that are all damaged, but in different places, still give a good one.
+ * Rebuilds chunks on this node. Each segment is taken from any copy in which it is intact, so a
+ * chunk can be rebuilt even if all copies are damaged in different places.
  */
 export class ChunkFetcher {
   readonly #chunks: ChunkStore
   readonly #replication: BlobReplication | undefined
   readonly #salvage: Salvage | undefined
-  readonly #turns = new Semaphore(FETCHES_AT_ONCE, FETCHES_WAITING_MAX)
+  readonly #semaphore = new Semaphore(FETCHES_AT_ONCE, FETCHES_WAITING_MAX)
   readonly #rate = new RateLimit(FETCH_BYTES_PER_SECOND)
   readonly #segments = new SegmentPool()
   readonly #fetching = new Map<Digest, Promise<FetchOutcome>>()
   #fetched = 0
   #isClosed = false
 
-  /** `replication` is absent on a single node, and `salvage` without an object store. */
+  /**
+   * Creates a fetcher. `replication` is absent on a single node, and `salvage` is absent without an
+   * object store.
+   */
   constructor(chunks: ChunkStore, replication: BlobReplication | undefined, salvage?: Salvage) {
     this.#salvage = salvage
     this.#chunks = chunks
     this.#replication = replication
   }
 
-  /** Chunks fetched since the start. */
+  /** Number of chunks fetched since startup. */
   get fetched(): number {
     return this.#fetched
   }
 
-  /** Joins a fetch of the same chunk that is under way. */
+  /** Fetches a chunk. Concurrent calls for the same chunk share one fetch. */
   fetch(entry: ChunkEntry): Promise<FetchOutcome> {
-    const underWay = this.#fetching.get(entry.digest)
-    if (underWay !== undefined) return underWay
-    const fetching = this.#turns
+    const inFlight = this.#fetching.get(entry.digest)
+    if (inFlight !== undefined) return inFlight
+    const fetching = this.#semaphore
       .take(() => this.#fetch(entry))
       .then((outcome) => outcome ?? 'failed')
-      // A disk that has failed stops the node by itself.
+      // A disk failure stops the node separately, so the error is not rethrown.
       .catch(() => 'failed' as const)
       .finally(() => this.#fetching.delete(entry.digest))
     this.#fetching.set(entry.digest, fetching)
     return fetching
   }
 
-  /** Whether the chunk, whose bytes these are, could be put on this node's disk. */
+  /** Writes the chunk to this node's disk from `bytes`, and reports whether that succeeded. */
   async store(entry: ChunkEntry, bytes: Uint8Array): Promise<boolean> {
     const outcome = await this.#write(entry, async (into, index) => {
       into.set(bytes.subarray(index * SEGMENT_BYTES, index * SEGMENT_BYTES + into.length))
@@ -85,7 +96,7 @@ export class ChunkFetcher {
     return outcome === 'fetched'
   }
 
-  /** Later fetches fail. */
+  /** Makes all fetches fail from now on, and waits for running fetches to finish. */
   async close(): Promise<void> {
     this.#isClosed = true
     await Promise.all(this.#fetching.values())
@@ -102,7 +113,8 @@ export class ChunkFetcher {
     const salvaged = await this.#salvage?.(entry.digest)
     if (salvaged?.ok === false) return 'failed'
     const bytes = salvaged?.value
-    if (bytes === undefined || bytes === 'unneeded') return bytes ?? 'nowhere'
+    if (bytes === undefined) return 'nowhere'
+    if (bytes === 'unneeded') return 'unneeded'
     return (await this.store(entry, bytes)) ? 'fetched' : 'failed'
   }
 
@@ -138,13 +150,14 @@ export class ChunkFetcher {
       await this.#rate.spend(segment.length)
     }
     if (hash.digest('hex') !== digest) return 'nowhere'
-    return (await stage.seal(digest)).ok && (await stage.publish()).ok ? 'fetched' : 'failed'
+    if (!(await stage.seal(digest)).ok) return 'failed'
+    return (await stage.publish()).ok ? 'fetched' : 'failed'
   }
 
   async #readSegment(entry: ChunkEntry, into: Uint8Array, index: number): Promise<FetchOutcome> {
     if (this.#chunks.isDamaged(entry.digest)) {
-      const own = await this.#chunks.read(entry.digest, into, index * SEGMENT_BYTES)
-      if (own.ok && isIntact(into, entry, index)) return 'fetched'
+      const local = await this.#chunks.read(entry.digest, into, index * SEGMENT_BYTES)
+      if (local.ok && isIntact(into, entry, index)) return 'fetched'
     }
     const read = await this.#replication?.read(entry, into, index, 'a chunk is missing')
     if (read?.ok) return 'fetched'

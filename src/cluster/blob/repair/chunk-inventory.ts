@@ -1,14 +1,14 @@
 import { backOffMs } from '../../../base/back-off.ts'
 import type { Digest } from '../../../base/ids.ts'
 
-/** What a pass over the chunks of a partition has found. */
+/** The result of counting a partition's chunks. */
 export type Tally = {
-  /** The size of all of them. */
+  /** Total size of the chunks. */
   bytes: number
-  /** The chunks that are missing or damaged on this node. */
+  /** Number of chunks that are missing or damaged on this node. */
   missing: number
   missingBytes: number
-  /** The missing chunks that no node has. */
+  /** Number of missing chunks that no node has. */
   lost: number
 }
 
@@ -16,54 +16,62 @@ export function emptyTally(): Tally {
   return { bytes: 0, missing: 0, missingBytes: 0, lost: 0 }
 }
 
-/** With more new chunks than this, the whole partition is counted instead. */
+/**
+ * Maximum number of new chunks that are tracked individually. Above it, the whole partition is
+ * recounted.
+ */
 const EXPECTED_MAX = 64
 
-/** The pause doubles between fetches that leave chunks missing. */
+/** Back-off between fetches that leave chunks missing. */
 const BACK_OFF = { firstMs: 1_000, maxMs: 300_000 }
 
-/** What this node knows of the chunks of one partition, and what it has to do about them. */
+/** The state of one partition's chunks on this node, and when they are next counted or fetched. */
 export class ChunkInventory {
   tally = emptyTally()
-  /** A count or a fetch is under way. */
+  /** True while a count or a fetch is in progress. */
   isBusy = false
-  /** New chunks that were not seen on the disk yet, with the time by which they should be. */
+  /** New chunks that have not been seen on disk yet, each with its arrival deadline. */
   readonly expected = new Map<Digest, number>()
   #invalidations = 1
-  #validAt = 0
+  /** The value of `#invalidations` when the last completed count began. */
+  #countedInvalidations = 0
   #isOutdated = false
-  #fetchAtMs = Number.POSITIVE_INFINITY
+  #nextFetchMs = Number.POSITIVE_INFINITY
   #failedFetches = 0
 
-  /** Chunks may be missing that the tally does not show. */
+  /** True if chunks may be missing that the tally does not show. */
   get isUnchecked(): boolean {
-    return this.#validAt < this.#invalidations
+    return this.#countedInvalidations < this.#invalidations
   }
 
   get needsCount(): boolean {
     return !this.isBusy && (this.isUnchecked || this.#isOutdated)
   }
 
-  /** The partition is unchecked, or lacks chunks that it has not tried to fetch. */
+  /**
+   * True if the partition is unchecked, or has missing chunks for which no fetch was attempted yet.
+   */
   get isCatchingUp(): boolean {
     return this.isUnchecked || (this.tally.missing > 0 && this.#failedFetches === 0)
   }
 
   needsFetch(nowMs: number): boolean {
-    return !this.isBusy && this.#fetchAtMs <= nowMs
+    return !this.isBusy && this.#nextFetchMs <= nowMs
   }
 
-  /** Chunks may be missing. */
+  /** Marks the partition as unchecked, because chunks may be missing. */
   invalidate(): void {
     this.#invalidations++
   }
 
-  /** The tally may be too high. */
+  /**
+   * Schedules a recount because the tally may be too high. The partition still counts as checked.
+   */
   outdate(): void {
     this.#isOutdated = true
   }
 
-  /** A new reference has come; its chunk should be here by `dueMs`. */
+  /** Records that the chunk of a new reference should arrive by `dueMs`. */
   expect(digest: Digest, sizeBytes: number, dueMs: number): void {
     if (this.expected.has(digest)) return
     this.tally.bytes += sizeBytes
@@ -71,37 +79,37 @@ export class ChunkInventory {
     else this.invalidate()
   }
 
-  /** Stops waiting for expected chunks: those that are not here count as missing. */
+  /** Stops waiting for the expected chunks, so that absent chunks count as missing. */
   stopExpecting(): void {
     if (this.expected.size > 0) this.invalidate()
     this.expected.clear()
   }
 
-  /** Call it before a count; the returned function takes its result. */
+  /** Starts a count, and returns the function that records its result. */
   beginCount(): (tally: Tally) => void {
     const invalidations = this.#invalidations
     this.#isOutdated = false
     return (tally) => {
       this.tally = tally
-      this.#validAt = invalidations
+      this.#countedInvalidations = invalidations
       this.#failedFetches = 0
-      this.#fetchAtMs = tally.missing > 0 ? 0 : Number.POSITIVE_INFINITY
+      this.#nextFetchMs = tally.missing > 0 ? 0 : Number.POSITIVE_INFINITY
     }
   }
 
-  /** `isDone`: no chunk is left to try again. */
+  /** Records the result of a fetch. `isDone` is true if no chunk needs a retry. */
   fetched(tally: Tally, isDone: boolean, nowMs: number): void {
     this.tally = tally
     this.#failedFetches = isDone ? 0 : this.#failedFetches + 1
-    this.#fetchAtMs = isDone
+    this.#nextFetchMs = isDone
       ? Number.POSITIVE_INFINITY
       : nowMs + backOffMs(BACK_OFF, this.#failedFetches)
   }
 
-  /** Ends the back-off, since another node has come back. */
+  /** Cancels the back-off. Called when another node has reconnected. */
   retryNow(): void {
     if (this.#failedFetches === 0) return
     this.#failedFetches = 1
-    this.#fetchAtMs = 0
+    this.#nextFetchMs = 0
   }
 }

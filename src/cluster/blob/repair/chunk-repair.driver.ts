@@ -1,5 +1,6 @@
 /**
- * Anti-entropy for chunks: finds those that this node lacks, and fetches them from other replicas.
+ * Anti-entropy for chunks: finds the chunks that are missing on this node, and fetches them from
+ * other replicas.
  */
 import { assert } from '../../../base/assert.ts'
 import { concurrently } from '../../../base/concurrently.ts'
@@ -30,13 +31,15 @@ export type PartitionChunks = {
   readonly bytes: number
   readonly missingBytes: number
   /**
-   * The node has the chunk of every reference that its replica has stored, unless no node has it.
+   * True if this node has every referenced chunk of the partition, except chunks that no node has.
    */
   readonly isComplete: boolean
 }
 
-/** With more partitions to count than this, it pays to find the empty ones first. */
-const FEW_PARTITIONS = 16
+/**
+ * If more partitions than this need a count, it is faster to filter out the empty partitions first.
+ */
+const FILTER_EMPTY_THRESHOLD = 16
 
 const DAMAGED =
   "a chunk on this node's disk is damaged; run aether verify to repair it or find the affected artifact"
@@ -44,9 +47,9 @@ const STILL_MISSING =
   'could not fetch chunks that are missing on this node; aether cluster status lists unreadable files'
 
 /**
- * Keeps this node's chunks complete. `count` finds what is missing: in all partitions after a
- * start, in those that the node gets, and where a new reference is not followed by its chunk.
- * `fetch` gets it from other nodes. They run side by side, so the numbers are known early.
+ * Keeps this node's chunks complete. `count` finds missing chunks in all partitions after startup,
+ * in newly assigned partitions, and wherever the chunk of a new reference does not arrive. `fetch`
+ * copies them from other nodes. The two run concurrently, so the counts are available early.
  */
 export class ChunkRepair {
   readonly #options: ChunkRepairOptions
@@ -91,13 +94,13 @@ export class ChunkRepair {
     return { bytes, missingBytes, isComplete: isChecked && missing <= lost }
   }
 
-  /** A read has found the chunk damaged or missing here. Repairs it in the background. */
+  /** Verifies and repairs, in the background, a chunk that a read found damaged or missing. */
   suspect(entry: ChunkEntry): void {
     const { digest } = entry
     const partition = partitionOfChunk(digest)
     const { chunks, placement } = this.#options
     if (this.#isClosed || this.#suspects.has(digest) || !placement.follows(partition)) return
-    // The chunk's repair has failed already, and is retried with a back-off.
+    // A repair of this chunk has already failed, and is being retried with a back-off.
     if (chunks.isDamaged(digest) && this.inventoryOf(partition).tally.missing > 0) return
     const repairing = this.verify(entry)
       .then(async (condition) => {
@@ -105,7 +108,7 @@ export class ChunkRepair {
         const outcome = await this.#options.fetcher.fetch(entry)
         if (outcome !== 'fetched') this.inventoryOf(partition).invalidate()
       })
-      // The read that found it has the error too.
+      // The read that found the damage reports the error.
       .catch(() => {})
       .finally(() => this.#suspects.delete(digest))
     this.#suspects.set(digest, repairing)
@@ -120,14 +123,14 @@ export class ChunkRepair {
     return condition
   }
 
-  /** Looks for the expected chunks, and counts the partitions that need it. */
+  /** Checks whether the expected chunks have arrived, and counts the partitions that need it. */
   async count(signal: AbortSignal): Promise<void> {
     for (const inventory of this.#inventories) {
       if (inventory.expected.size > 0) await this.#checkExpected(inventory)
     }
     let due = PARTITIONS.filter((partition) => this.inventoryOf(partition).needsCount)
-    if (due.length > FEW_PARTITIONS) due = await this.#withoutEmpty(due)
-    // One damaged record must not keep the other partitions unchecked.
+    if (due.length > FILTER_EMPTY_THRESHOLD) due = await this.#withoutEmpty(due)
+    // One damaged record must not prevent the other partitions from being checked.
     const failures: unknown[] = []
     for (const partition of due) {
       signal.throwIfAborted()
@@ -136,15 +139,15 @@ export class ChunkRepair {
     if (failures.length > 0) throw failures[0]
   }
 
-  /** Fetches what `count` has found missing. */
+  /** Fetches the chunks that `count` found missing. */
   async fetch(signal: AbortSignal): Promise<void> {
     const { fetcher, report } = this.#options
     const nowMs = performance.now()
     const due = PARTITIONS.filter((partition) => this.inventoryOf(partition).needsFetch(nowMs))
     if (due.length === 0) return
-    const before = fetcher.fetched
+    const fetchedBefore = fetcher.fetched
     await concurrently(due, FETCHES_AT_ONCE, (partition) => this.#fetchIn(partition, signal))
-    const fetched = fetcher.fetched - before
+    const fetched = fetcher.fetched - fetchedBefore
     if (fetched > 0) report('info', 'fetched chunks that were missing on this node', { fetched })
     const { missing, lost, isCatchingUp } = this.totals
     if (isCatchingUp) return
@@ -152,7 +155,7 @@ export class ChunkRepair {
     this.#reportedMissing = missing
   }
 
-  /** Resolves when the repairs that reads have asked for have ended. No call may follow. */
+  /** Waits for the repairs that `suspect` has started. No method may be called afterwards. */
   async close(): Promise<void> {
     this.#isClosed = true
     await Promise.all(this.#suspects.values())
@@ -160,19 +163,19 @@ export class ChunkRepair {
 
   async #checkExpected(inventory: ChunkInventory): Promise<void> {
     for (const [digest, dueMs] of [...inventory.expected]) {
-      const isHere = await this.#options.chunks.has(digest)
-      if (!isHere && performance.now() < dueMs) continue
+      const isPresent = await this.#options.chunks.has(digest)
+      if (!isPresent && performance.now() < dueMs) continue
       inventory.expected.delete(digest)
-      if (!isHere) inventory.invalidate()
+      if (!isPresent) inventory.invalidate()
     }
   }
 
   async #withoutEmpty(due: readonly PartitionId[]): Promise<PartitionId[]> {
-    const counts = due.map((partition) => this.inventoryOf(partition).beginCount())
+    const finishCounts = due.map((partition) => this.inventoryOf(partition).beginCount())
     const used = new Set(await this.#options.catalog.partitions())
     due.forEach((partition, at) => {
       if (used.has(partition)) this.inventoryOf(partition).outdate()
-      else counts[at]?.(emptyTally())
+      else finishCounts[at]?.(emptyTally())
     })
     return due.filter((partition) => used.has(partition))
   }
@@ -181,7 +184,7 @@ export class ChunkRepair {
     const { catalog, chunks } = this.#options
     const inventory = this.inventoryOf(partition)
     if (!inventory.needsCount) return
-    const counted = inventory.beginCount()
+    const finishCount = inventory.beginCount()
     const tally = emptyTally()
     inventory.isBusy = true
     try {
@@ -191,7 +194,7 @@ export class ChunkRepair {
         tally.missing++
         tally.missingBytes += entry.sizeBytes
       }
-      counted(tally)
+      finishCount(tally)
     } finally {
       inventory.isBusy = false
     }
@@ -228,7 +231,10 @@ export class ChunkRepair {
     }
   }
 
-  /** `unneeded`: no blob has the chunk, since its upload has not finished, or never will. */
+  /**
+   * Fetches a chunk. Returns `unneeded` if the fetch fails and no blob needs the chunk, because its
+   * upload is unfinished or has failed.
+   */
   async #restore(chunk: ReferencedChunk) {
     const { fetcher, index } = this.#options
     const outcome = await fetcher.fetch(chunk.entry)

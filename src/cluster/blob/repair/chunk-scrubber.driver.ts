@@ -16,11 +16,11 @@ export type ChunkScrubberOptions = {
 
 export type ScrubOptions = {
   readonly signal: AbortSignal
-  /** Awaited after each chunk, for pacing and progress. */
+  /** Callback that is awaited after each chunk, for pacing and progress. */
   readonly afterChunk: (sizeBytes: number) => Promise<void>
 }
 
-/** Reads and checks the chunks of a partition. Only once all blobs have their references. */
+/** Reads and verifies a partition's chunks. Use it only once all blobs have their references. */
 export class ChunkScrubber {
   readonly #options: ChunkScrubberOptions
 
@@ -29,27 +29,29 @@ export class ChunkScrubber {
   }
 
   /**
-   * Leaves what is damaged or missing to `ChunkRepair`. The primary also restores the references
-   * that the partition's manifests lack, and collects references without a manifest. Resolves with
-   * false if that needed a partition that did not answer.
+   * Verifies each chunk, and leaves damaged or missing chunks to `ChunkRepair`. The primary also
+   * restores the missing references of the partition's manifests, and removes references without a
+   * manifest. Returns false if restoring needed an unavailable partition.
    */
   async scrub(partition: PartitionId, { signal, afterChunk }: ScrubOptions): Promise<boolean> {
     const { catalog, placement, index, backfill, repair } = this.#options
     const isPrimary = placement.leads(partition)
     const inventory = repair.inventoryOf(partition)
-    let hasFaults = false
+    let hasBadChunks = false
     try {
       for await (const chunk of catalog.referencesIn(partition)) {
         signal.throwIfAborted()
+        // Called for its side effect: it removes orphaned references.
         if (isPrimary) await index.blobsNeeding(chunk)
         if (!isOnDisks(chunk)) continue
-        if ((await repair.verify(chunk.entry)) !== 'intact') hasFaults = true
+        if ((await repair.verify(chunk.entry)) !== 'intact') hasBadChunks = true
         await afterChunk(chunk.entry.sizeBytes)
       }
     } finally {
-      // An operator may have put back a file that was missing.
-      if (hasFaults || inventory.tally.missing > 0) inventory.invalidate()
+      // Also recount if chunks were missing before, since an operator may have put a file back.
+      if (hasBadChunks || inventory.tally.missing > 0) inventory.invalidate()
     }
-    return !isPrimary || (await backfill.indexPartition(partition, signal)) !== undefined
+    if (!isPrimary) return true
+    return (await backfill.indexPartition(partition, signal)) !== undefined
   }
 }

@@ -4,16 +4,21 @@ import { RateLimit } from './rate-limit.driver.ts'
 
 export type MoveThrottleOptions = {
   readonly placement: Pick<ChunkPlacement, 'self' | 'row'>
-  /** The members that are up, each with whether its clients use blobs now. */
+  /**
+   * Returns the members that are up, each mapped to whether its clients are currently using blobs.
+   */
   readonly busyMembers: () => ReadonlyMap<NodeId, boolean>
 }
 
-/** 90 GB an hour, and a small part of what a core hashes and a disk writes. */
+/**
+ * Move rate while builds run: 90 GB an hour, a small fraction of what one core can hash and a disk
+ * can write.
+ */
 export const BUSY_BYTES_PER_SECOND = 25_000_000
 
 /**
- * Slows planned moves down while builds run. Rebuilding a lost copy is never slowed: until it
- * ends, artifacts are at risk.
+ * Throttles planned moves while builds run. Rebuilding a lost copy is never throttled, because
+ * artifacts are at risk until it finishes.
  */
 export class MoveThrottle {
   readonly #options: MoveThrottleOptions
@@ -23,7 +28,7 @@ export class MoveThrottle {
     this.#options = options
   }
 
-  /** Resolves when this node may fetch so many bytes of the partition. */
+  /** Waits until this node may fetch `sizeBytes` of the partition. */
   async wait(partition: PartitionId, sizeBytes: number): Promise<void> {
     const { placement, busyMembers } = this.#options
     const { replicas = [], learners = [] } = placement.row(partition) ?? {}

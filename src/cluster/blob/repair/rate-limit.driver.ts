@@ -1,23 +1,23 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 
-/** Callers may run this far ahead, since shorter sleeps are imprecise. */
+/** Time by which callers may run ahead of the rate, since shorter sleeps are imprecise. */
 const BURST_MS = 50
 
-/** Limits the bytes per second of all who share it. */
+/** Limits the combined bytes per second of all callers. */
 export class RateLimit {
   readonly #bytesPerMs: number
-  /** When the bytes so far are paid for. */
-  #paidMs = 0
+  /** Time at which the bytes spent so far are within the rate. */
+  #availableAtMs = 0
 
   constructor(bytesPerSecond: number) {
     this.#bytesPerMs = bytesPerSecond / 1_000
   }
 
-  /** Resolves when the caller may go on after this many bytes. */
+  /** Accounts for `sizeBytes`, and waits until the caller may continue. */
   async spend(sizeBytes: number): Promise<void> {
     const nowMs = performance.now()
-    this.#paidMs = Math.max(this.#paidMs, nowMs) + sizeBytes / this.#bytesPerMs
-    const aheadMs = this.#paidMs - nowMs
+    this.#availableAtMs = Math.max(this.#availableAtMs, nowMs) + sizeBytes / this.#bytesPerMs
+    const aheadMs = this.#availableAtMs - nowMs
     if (aheadMs > BURST_MS) await sleep(aheadMs - BURST_MS)
   }
 }

@@ -8,17 +8,20 @@ import type { ChunkPeers } from '../replication/chunk-peers.driver.ts'
 import { HOLDS_MAX } from '../replication/index.ts'
 import type { ChunkCatalog } from './chunk-catalog.ts'
 
-/** A member as its heartbeats describe it. `complete`: it has all chunks that it should have. */
+/**
+ * A member's chunk state, from its heartbeats. `complete` means that it has all chunks that it
+ * should have.
+ */
 export type MemberChunks = {
   readonly state: 'complete' | 'incomplete' | 'down'
   readonly missing: number
 }
 
-/** The chunks that lack copies, in the partitions that one node leads. */
+/** Counts of the under-replicated chunks in the partitions that one node leads. */
 export type ReplicaCounts = {
-  /** How many such chunks have no copy, one copy, and so on, on the members that are up. */
+  /** Number of under-replicated chunks, indexed by how many copies exist on members that are up. */
   readonly byCopies: readonly number[]
-  /** For how many chunks each node has the only copy, or may have it and is down. */
+  /** Number of chunks per node for which the node has the only copy, or is down and may have it. */
   readonly lastCopies: ReadonlyMap<NodeId, number>
   /** The first `UNREADABLE_MAX` blobs with a chunk that has no copy. */
   readonly unreadable: ReadonlySet<Digest>
@@ -29,58 +32,68 @@ export type ReplicaCounterOptions = {
   readonly catalog: ChunkCatalog
   readonly placement: ChunkPlacement
   readonly index: ChunkIndex
-  /** Absent on a single node. */
+  /** Client for the chunks on other nodes. Absent on a single node. */
   readonly peers: ChunkPeers | undefined
   readonly members: () => ReadonlyMap<NodeId, MemberChunks>
   readonly report: Report
 }
 
-/** With more than these, an operator restores a backup instead of deploying files again. */
+/**
+ * Maximum number of listed unreadable blobs. With more, an operator restores a backup instead of
+ * redeploying files.
+ */
 export const UNREADABLE_MAX = 1_000
 
-/** The pause after a count is this many times its duration. */
-const REST = 10
+/** Pause after a count, as a multiple of the count's duration. */
+const COOLDOWN_FACTOR = 10
 
-/** The longest such pause once a member has gone, come back or caught up. */
-const REST_AFTER_CHANGE_MS = 5_000
+/** Maximum pause after a count once a member has gone down, returned or caught up. */
+const COOLDOWN_AFTER_CHANGE_MS = 5_000
 
-/** While no member's state changes, only deploys and deletes change the numbers. */
+/** Recount interval while no member changes. Only deploys and deletes affect the counts then. */
 const REFRESH_MS = 60_000
 
 const UNREADABLE = 'some files have no readable copy; aether cluster status lists them'
 
 /**
- * Counts the copies of chunks. Each primary does so for its partitions, so the sum over all nodes
- * counts each chunk once. Partitions whose replicas all report that they are complete cost nothing.
+ * Counts the copies of chunks. Each primary counts its own partitions, so the sum over all nodes
+ * includes each chunk once. Partitions whose replicas all report `complete` are skipped.
  */
 export class ReplicaCounter {
   readonly #options: ReplicaCounterOptions
-  /** The partitions in which chunks lacked copies, and when the count of each began. */
-  readonly #lacking = new Map<
+  /**
+   * The partitions with under-replicated chunks, each with its count and the count's start time.
+   */
+  readonly #underReplicated = new Map<
     PartitionId,
     { readonly counted: ReplicaCounts; readonly atMs: number }
   >()
-  #situation = ''
-  #states = ''
+  /** Fingerprint of the partition table and the members' reports at the last count. */
+  #inputsKey = ''
+  /** Fingerprint of the members' states at the last count. */
+  #statesKey = ''
   #endedMs = 0
-  #restMs = 0
+  #cooldownMs = 0
   #tableChanges = 0
 
   constructor(options: ReplicaCounterOptions) {
     this.#options = options
   }
 
-  /** A partition's count ends as soon as its replicas are complete, or another node leads it. */
+  /**
+   * The latest counts. A partition is dropped as soon as its replicas are complete, or another node
+   * leads it.
+   */
   get latest(): ReplicaCounts {
     this.#forgetSettled()
     return this.#sum()
   }
 
-  /** How old the oldest count in `latest` is; undefined when no chunk lacks a copy. */
+  /** Age of the oldest count in `latest`, or undefined if no chunk is under-replicated. */
   get ageMs(): number | undefined {
     this.#forgetSettled()
-    if (this.#lacking.size === 0) return undefined
-    const oldestMs = Math.min(...[...this.#lacking.values()].map(({ atMs }) => atMs))
+    if (this.#underReplicated.size === 0) return undefined
+    const oldestMs = Math.min(...[...this.#underReplicated.values()].map(({ atMs }) => atMs))
     return Math.round(performance.now() - oldestMs)
   }
 
@@ -88,63 +101,64 @@ export class ReplicaCounter {
     this.#tableChanges++
   }
 
-  /** Counts again if anything has changed. Call it regularly, once all chunks have references. */
+  /** Recounts if a count is due. Call it regularly, once all chunks have references. */
   async advance(signal: AbortSignal): Promise<void> {
-    const begunMs = performance.now()
+    const startMs = performance.now()
     const members = this.#options.members()
-    const states = JSON.stringify([...members].map(([id, { state }]) => [id, state]))
-    const situation = JSON.stringify([this.#tableChanges, ...members])
-    if (begunMs - this.#endedMs < this.#pauseMs(states, situation)) return
+    const statesKey = JSON.stringify([...members].map(([id, { state }]) => [id, state]))
+    const inputsKey = JSON.stringify([this.#tableChanges, ...members])
+    if (startMs - this.#endedMs < this.#pauseMs(statesKey, inputsKey)) return
     await this.#count(members, signal)
-    this.#states = states
-    this.#situation = situation
+    this.#statesKey = statesKey
+    this.#inputsKey = inputsKey
     this.#endedMs = performance.now()
-    this.#restMs = REST * (this.#endedMs - begunMs)
+    this.#cooldownMs = COOLDOWN_FACTOR * (this.#endedMs - startMs)
   }
 
-  /** Counts now, and asks every replica instead of trusting its last heartbeat. */
+  /** Counts immediately, and queries every replica instead of trusting its last heartbeat. */
   async recount(signal: AbortSignal): Promise<ReplicaCounts> {
     const members = new Map(this.#options.members())
     for (const [id, member] of members) {
       if (member.state === 'complete') members.set(id, { ...member, state: 'incomplete' })
     }
     const counted = await this.#count(members, signal)
-    // The count may include copies that were on their way.
-    this.#situation = ''
+    // Schedule another count, since this count may have seen copies that were still in transit as
+    // missing.
+    this.#inputsKey = ''
     return counted
   }
 
-  #pauseMs(states: string, situation: string): number {
-    if (states !== this.#states) return Math.min(this.#restMs, REST_AFTER_CHANGE_MS)
-    return situation === this.#situation ? Math.max(this.#restMs, REFRESH_MS) : this.#restMs
+  #pauseMs(statesKey: string, inputsKey: string): number {
+    if (statesKey !== this.#statesKey) return Math.min(this.#cooldownMs, COOLDOWN_AFTER_CHANGE_MS)
+    return inputsKey === this.#inputsKey ? Math.max(this.#cooldownMs, REFRESH_MS) : this.#cooldownMs
   }
 
   #forgetSettled(): void {
-    if (this.#lacking.size === 0) return
+    if (this.#underReplicated.size === 0) return
     const members = this.#options.members()
-    for (const partition of this.#lacking.keys()) {
-      if (!this.#isSuspect(partition, members)) this.#lacking.delete(partition)
+    for (const partition of this.#underReplicated.keys()) {
+      if (!this.#isSuspect(partition, members)) this.#underReplicated.delete(partition)
     }
   }
 
-  #isSuspect(partition: PartitionId, members: Count['members']): boolean {
+  #isSuspect(partition: PartitionId, members: CountContext['members']): boolean {
     const { placement } = this.#options
     const replicas = placement.leads(partition) ? (placement.row(partition)?.replicas ?? []) : []
     return replicas.some((id) => members.get(id)?.state !== 'complete')
   }
 
   #sum(): ReplicaCounts {
-    return sumOf([...this.#lacking.values()].map(({ counted }) => counted))
+    return sumOf([...this.#underReplicated.values()].map(({ counted }) => counted))
   }
 
-  async #count(members: Count['members'], signal: AbortSignal): Promise<ReplicaCounts> {
+  async #count(members: CountContext['members'], signal: AbortSignal): Promise<ReplicaCounts> {
     const { catalog, placement, report } = this.#options
-    const known = this.#sum().unreadable
+    const knownUnreadable = this.#sum().unreadable
     const isSuspect = (partition: PartitionId) => this.#isSuspect(partition, members)
     const used = PARTITIONS.some(isSuspect) ? await catalog.partitions() : []
     const suspects = new Set(used.filter(isSuspect))
-    for (const partition of this.#lacking.keys()) {
-      if (!suspects.has(partition)) this.#lacking.delete(partition)
+    for (const partition of this.#underReplicated.keys()) {
+      if (!suspects.has(partition)) this.#underReplicated.delete(partition)
     }
     const silent = new Set<NodeId>()
     const counts: ReplicaCounts[] = []
@@ -157,20 +171,22 @@ export class ReplicaCounter {
         await this.#countBatch(batch, { replicas, members, silent, counted })
       }
       counts.push(counted)
-      if (counted.byCopies.length > 0) this.#lacking.set(partition, { counted, atMs })
-      else this.#lacking.delete(partition)
+      if (counted.byCopies.length > 0) this.#underReplicated.set(partition, { counted, atMs })
+      else this.#underReplicated.delete(partition)
     }
     const sum = sumOf(counts)
-    const found = [...sum.unreadable].filter((blob) => !known.has(blob))
-    if (found.length > 0) report('warn', UNREADABLE, { sha256: found.slice(0, 10) })
+    const newlyUnreadable = [...sum.unreadable].filter((blob) => !knownUnreadable.has(blob))
+    if (newlyUnreadable.length > 0) {
+      report('warn', UNREADABLE, { sha256: newlyUnreadable.slice(0, 10) })
+    }
     return sum
   }
 
-  async #countBatch(batch: readonly ReferencedChunk[], count: Count): Promise<void> {
+  async #countBatch(batch: readonly ReferencedChunk[], count: CountContext): Promise<void> {
     const { replicas, members, counted } = count
     const digests = batch.map(({ entry }) => entry.digest)
     const held = await Promise.all(replicas.map((id) => this.#heldBy(id, count, digests)))
-    const unknown = replicas.filter((id, at) => held[at] === undefined && members.has(id))
+    const unreachable = replicas.filter((id, at) => held[at] === undefined && members.has(id))
     for (const [position, chunk] of batch.entries()) {
       const holders = replicas.filter((_, at) => held[at]?.[position])
       if (holders.length === replicas.length) continue
@@ -184,21 +200,26 @@ export class ReplicaCounter {
       while (counted.byCopies.length <= holders.length) counted.byCopies.push(0)
       counted.byCopies[holders.length] = (counted.byCopies[holders.length] ?? 0) + 1
       if (holders.length > 1) continue
-      for (const id of holders.length === 1 ? holders : unknown) {
+      const lastHolders = holders.length === 1 ? holders : unreachable
+      for (const id of lastHolders) {
         counted.lastCopies.set(id, (counted.lastCopies.get(id) ?? 0) + 1)
       }
     }
   }
 
-  /** Undefined for a node that is down, was removed or does not answer. */
+  /**
+   * Returns whether the node has each chunk, or undefined if the node is down, was removed or does
+   * not respond.
+   */
   async #heldBy(
     id: NodeId,
-    { members, silent }: Count,
+    { members, silent }: CountContext,
     digests: readonly Digest[],
   ): Promise<readonly boolean[] | undefined> {
     const { chunks, placement, peers } = this.#options
     const state = members.get(id)?.state ?? 'down'
-    if (state !== 'incomplete') return state === 'down' ? undefined : digests.map(() => true)
+    if (state === 'down') return undefined
+    if (state === 'complete') return digests.map(() => true)
     if (id === placement.self) return Promise.all(digests.map((digest) => chunks.has(digest)))
     const held = silent.has(id) ? undefined : await peers?.holds(id, digests)
     if (held === undefined) silent.add(id)
@@ -206,10 +227,10 @@ export class ReplicaCounter {
   }
 }
 
-type Count = {
+type CountContext = {
   readonly replicas: readonly NodeId[]
   readonly members: ReadonlyMap<NodeId, MemberChunks>
-  /** Members that have not answered. Asking again would cost a time-out for each partition. */
+  /** Members that did not respond. Querying them again would cost a timeout per partition. */
   readonly silent: Set<NodeId>
   readonly counted: ReturnType<typeof emptyReplicaCounts>
 }
@@ -241,7 +262,8 @@ function sumOf(counts: readonly ReplicaCounts[]): ReplicaCounts {
 async function* inBatches<T>(items: AsyncIterable<T>, size: number): AsyncGenerator<T[]> {
   let batch: T[] = []
   for await (const item of items) {
-    if (batch.push(item) < size) continue
+    batch.push(item)
+    if (batch.length < size) continue
     yield batch
     batch = []
   }

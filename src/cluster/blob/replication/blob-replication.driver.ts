@@ -14,14 +14,14 @@ export type BlobReplicationOptions = {
   readonly network: PeerNetwork
   readonly chunks: ChunkStore
   readonly placement: ChunkPlacement
-  /** How long an upload tries to reach enough replicas; `WAIT_MS` if absent. */
+  /** Time that an upload tries to reach enough replicas. Defaults to `WAIT_MS`. */
   readonly waitMs?: number | undefined
 }
 
-/** Lets copies that are nearly complete finish when the node stops. */
+/** Grace period at shutdown, in which nearly complete copies can finish. */
 const LINGER_MS = 2_000
 
-/** Long enough for a node that restarts, and shorter than clients wait. */
+/** Default wait for replicas. It covers a node restart, and is shorter than client timeouts. */
 const WAIT_MS = 5_000
 
 /** Sends the chunks of uploads to their replicas, and reads chunks from other nodes. */
@@ -29,10 +29,12 @@ export class BlobReplication {
   readonly peers: ChunkPeers
   readonly #options: BlobReplicationOptions
   readonly #lingering = new Set<Lingering>()
-  /** A node that has not answered lately, so it is asked last. */
-  #avoided: NodeId | undefined
+  /**
+   * The node that most recently failed to respond. It is tried after the other connected holders.
+   */
+  #lastUnresponsive: NodeId | undefined
 
-  /** Listens to `CHUNK_CHANNEL` from now on. */
+  /** Starts listening on `CHUNK_CHANNEL`. */
   constructor(options: BlobReplicationOptions) {
     const { network, chunks, placement } = options
     this.#options = options
@@ -41,15 +43,16 @@ export class BlobReplication {
     )
   }
 
-  /** Copies the chunks of one upload. */
+  /** Returns a new `ChunkCopies`, which replicates the chunks of one upload. */
   copies(): ChunkCopies {
     const { placement, waitMs = WAIT_MS } = this.#options
     return new ChunkCopies({ placement, peers: this.peers, waitMs, lingering: this.#lingering })
   }
 
   /**
-   * Fills `into` with an intact segment from another node. `reason` says what is wrong here. Nodes
-   * outside the chunk's row are asked last: they may have kept it through a move.
+   * Fills `into` with an intact segment from another node. `reason` describes the local problem,
+   * for the error message. Nodes outside the chunk's row are tried last, since they may still have
+   * the chunk after a move.
    */
   async read(
     entry: ChunkEntry,
@@ -59,41 +62,41 @@ export class BlobReplication {
   ): Promise<Result<void, Corrupt | Unavailable>> {
     const { placement } = this.#options
     const { holders, others } = placement.sourcesOf(entry.digest)
-    holders.sort((a, b) => this.#rank(a) - this.#rank(b))
-    let unreached = 0
+    holders.sort((a, b) => this.#readOrder(a) - this.#readOrder(b))
+    let unreachableCount = 0
     for (const from of [...holders, ...others]) {
       const outcome = await this.peers.read(from, entry.digest, into, segmentIndex * SEGMENT_BYTES)
       if (outcome === 'filled' && isIntact(into, entry, segmentIndex)) return ok(undefined)
       if (outcome !== 'unreached' || !holders.includes(from)) continue
-      unreached++
-      this.#avoided = from
+      unreachableCount++
+      this.#lastUnresponsive = from
     }
     const primary = placement.rowOf(entry.digest)?.primary
     if (primary === undefined || primary === LOST) {
       return err({ kind: 'unavailable', reason: `${reason}, and its partition has no replicas` })
     }
-    if (unreached === 0) return err({ kind: 'corrupt', reason })
+    if (unreachableCount === 0) return err({ kind: 'corrupt', reason })
     return err({
       kind: 'unavailable',
-      reason: `${reason}, and ${showCount(unreached, 'node is', 'nodes are')} not responding`,
+      reason: `${reason}, and ${showCount(unreachableCount, 'node is', 'nodes are')} not responding`,
     })
   }
 
   /**
-   * Ends everything under way, copies of uploads after `LINGER_MS`. Uploads and reads must have
-   * ended, and no call may follow.
+   * Stops all transfers, after giving the copies of finished uploads `LINGER_MS` to complete. All
+   * uploads and reads must have finished, and no method may be called afterwards.
    */
   async close(): Promise<void> {
-    const limit = setTimeout(() => {
+    const timer = setTimeout(() => {
       for (const { stop } of this.#lingering) stop()
     }, LINGER_MS)
     await Promise.all([...this.#lingering].map(({ ended }) => ended))
-    clearTimeout(limit)
+    clearTimeout(timer)
     await this.peers.close()
   }
 
-  #rank(id: NodeId): number {
+  #readOrder(id: NodeId): number {
     if (!this.peers.isConnected(id)) return 2
-    return id === this.#avoided ? 1 : 0
+    return id === this.#lastUnresponsive ? 1 : 0
   }
 }

@@ -10,7 +10,10 @@ import type { ChunkPeers, OutgoingChunk, SegmentRequest } from './chunk-peers.dr
 import { storeLength, writeStore } from './chunk-request.ts'
 import type { KeptChunk } from './outgoing-memory.ts'
 
-/** A sealed chunk, alone in its stage. The copies own all of it from now on. */
+/**
+ * A sealed chunk that is the only chunk in its stage. `ChunkCopies` takes ownership of the stage
+ * and the memory.
+ */
 export type SealedChunk = {
   readonly digest: Digest
   readonly sizeBytes: number
@@ -20,41 +23,42 @@ export type SealedChunk = {
 }
 
 /**
- * Copies the chunks of one upload to their replicas while later ones arrive, including this node
- * where it is a replica.
+ * Copies the chunks of one upload to their replicas while later chunks are still arriving. This
+ * node is included wherever it is a replica.
  */
 export class ChunkCopies {
   readonly #options: CopiesOptions
   readonly #copies: ChunkCopy[] = []
-  /** The first chunk that is not known to be on enough replicas. */
-  #firstOpen = 0
+  /** Index of the first chunk that is not known to be on a majority of its replicas. */
+  #firstPending = 0
 
   constructor(options: CopiesOptions) {
     this.#options = options
   }
 
   /**
-   * Begins to copy the chunk; waits while too many chunks are on too few replicas. Fails when one
-   * cannot reach enough.
+   * Starts copying the chunk, and waits while too many chunks are in flight. Fails if a chunk
+   * cannot reach a majority of its replicas.
    */
   async add(chunk: SealedChunk): Promise<Result<void, NoSpace | Unavailable>> {
     this.#copies.push(new ChunkCopy(chunk, this.#options))
-    return this.#wait(CHUNKS_UNDER_WAY_MAX)
+    return this.#waitForPending(CHUNKS_IN_FLIGHT_MAX)
   }
 
-  /** Resolves with ok when all chunks are durable on a majority of their replicas. */
+  /** Waits until all chunks are durable on a majority of their replicas. */
   durable(): Promise<Result<void, NoSpace | Unavailable>> {
-    return this.#wait(0)
+    return this.#waitForPending(0)
   }
 
   /**
-   * Call it once the chunks have their references, which were committed in these epochs. Resolves
-   * with ok when a majority of the replicas of that epoch or a later one has confirmed each chunk.
+   * Waits until a majority of each chunk's replicas confirms that it has the chunk. Call it after
+   * the references were committed in `epochs`; the replicas must be from that epoch or a later
+   * epoch.
    */
   async confirm(epochs: ReadonlyMap<Digest, number>): Promise<Result<void, NoSpace | Unavailable>> {
     let outcome: Result<void, NoSpace | Unavailable> = ok(undefined)
-    const atOnce = Math.min(this.#copies.length, CONFIRMS_AT_ONCE)
-    await concurrently(this.#copies, atOnce, async (copy) => {
+    const concurrency = Math.min(this.#copies.length, CONFIRM_CONCURRENCY)
+    await concurrently(this.#copies, concurrency, async (copy) => {
       const confirmed = outcome.ok ? await copy.confirm(epochs) : outcome
       if (!confirmed.ok) outcome = confirmed
     })
@@ -62,8 +66,9 @@ export class ChunkCopies {
   }
 
   /**
-   * Ends the stages; call it once. When it resolves, dropped chunks are gone from this node and no
-   * longer sent, while other nodes are still removing them; kept ones are still being copied.
+   * Ends the stages; call it once. When it resolves, dropped chunks have been removed from this
+   * node and are not being sent, but other nodes may still be removing them. Kept chunks continue
+   * to be copied in the background.
    */
   async end(outcome: StageOutcome): Promise<void> {
     const { lingering } = this.#options
@@ -82,13 +87,16 @@ export class ChunkCopies {
 
   #linger(work: Promise<unknown>, stop: () => void): void {
     const { lingering } = this.#options
-    // A disk that has failed stops the node by itself.
+    // A disk failure stops the node separately, so the error is ignored here.
     const ended = work.catch(() => {}).then(() => void lingering.delete(entry))
     const entry = { stop, ended }
     lingering.add(entry)
   }
 
-  /** Has the other nodes remove what they have stored. A node that does not answer keeps it. */
+  /**
+   * Requests that the other nodes remove the chunks they have stored. A node that does not respond
+   * keeps them.
+   */
   async #withdraw(): Promise<void> {
     const stored = Map.groupBy(
       this.#copies.flatMap((copy) => copy.stored),
@@ -106,11 +114,11 @@ export class ChunkCopies {
     for (const copy of this.#copies) copy.stop()
   }
 
-  async #wait(openMax: number): Promise<Result<void, NoSpace | Unavailable>> {
-    while (this.#copies.length - this.#firstOpen > openMax) {
-      const enough = await this.#copies[this.#firstOpen]?.enough
-      if (enough?.ok === false) return enough
-      this.#firstOpen++
+  async #waitForPending(pendingMax: number): Promise<Result<void, NoSpace | Unavailable>> {
+    while (this.#copies.length - this.#firstPending > pendingMax) {
+      const onMajority = await this.#copies[this.#firstPending]?.enough
+      if (onMajority?.ok === false) return onMajority
+      this.#firstPending++
     }
     return ok(undefined)
   }
@@ -119,48 +127,55 @@ export class ChunkCopies {
 export type CopiesOptions = {
   readonly peers: ChunkPeers
   readonly placement: ChunkPlacement
-  /** How long to try to reach enough replicas. */
+  /** Time allowed for reaching a majority of the replicas. */
   readonly waitMs: number
-  /** Answered uploads whose last copies are still being made. */
+  /** Finished uploads whose remaining copies are still being made in the background. */
   readonly lingering: Set<Lingering>
 }
 
 export type Lingering = { stop(): void; readonly ended: Promise<void> }
 
 /**
- * Chunks of one upload that are copied at a time. Each has at most one segment per peer waiting for
- * the network: two, or three when this node is no replica.
+ * Maximum number of one upload's chunks that are copied concurrently. Each chunk queues at most one
+ * segment per peer: two segments, or three if this node is not a replica.
  */
-const CHUNKS_UNDER_WAY_MAX = 4
+const CHUNKS_IN_FLIGHT_MAX = 4
 
-/** Each is one short request per replica. */
-const CONFIRMS_AT_ONCE = 16
+/** Number of chunks confirmed concurrently. Each takes one short request per replica. */
+const CONFIRM_CONCURRENCY = 16
 
-/** More of them mean that a replica is slow; it will fetch missing chunks later. */
+/**
+ * Maximum number of uploads that keep copying in the background. More indicate a slow replica,
+ * which fetches the missing chunks later.
+ */
 const LINGERING_MAX = 64
 
-/** A node that restarts is back within seconds. */
+/** Retry delay for a failed copy. It is short because a restarting node is back within seconds. */
 const RETRY_MS = 250
 
-/** A new table reaches all nodes within milliseconds. */
+/** Polling interval for a new partition table, which reaches all nodes within milliseconds. */
 const TABLE_POLL_MS = 20
 
 const NO_ROW = err({ kind: 'unavailable', reason: 'the partitions are not assigned yet' } as const)
 
-/** One attempt to have the chunk on a majority of a row. */
+/** One attempt to store the chunk on a majority of its replicas. */
 type Round = { readonly deadlineMs: number; hasMajority: boolean }
 
 class ChunkCopy {
-  /** On a majority of the replicas, this node included where it is one. */
+  /**
+   * Resolves with ok when the chunk is on a majority of its replicas, which may include this node.
+   */
   readonly enough: Promise<Result<void, NoSpace | Unavailable>>
   /** Successful transfers. */
   readonly stored: { readonly to: NodeId; readonly transfer: number }[] = []
   readonly #chunk: SealedChunk
   readonly #options: CopiesOptions
   readonly #stop = Promise.withResolvers<undefined>()
-  /** The latest attempt with each peer. Resolves with the transfer if the peer has the chunk. */
+  /**
+   * The latest attempt for each peer. It resolves with the transfer id if the peer has the chunk.
+   */
   readonly #attempts = new Map<NodeId, Promise<number | undefined>>()
-  /** Undefined unless this node is a replica. */
+  /** The local publish of the chunk. Undefined unless this node is a replica. */
   #published: Promise<Result<void, NoSpace>> | undefined
   #isStopped = false
 
@@ -170,17 +185,20 @@ class ChunkCopy {
     const row = options.placement.rowOf(chunk.digest)
     const others = row?.replicas.filter((id) => id !== options.placement.self) ?? []
     const round = this.#newRound()
-    const first = this.#outgoing(others.length)
+    const first = this.#newTransfer(others.length)
     for (const to of others) this.#attempts.set(to, this.#copyTo(to, first, round))
     this.enough = row === undefined ? Promise.resolve(NO_ROW) : this.#awaitMajority(row, round)
-    // The next await sees the failure; until then it must not count as unhandled.
+    // Prevent an unhandled rejection. The error is seen when the promise is awaited later.
     this.enough.catch(() => {})
   }
 
-  /** As `ChunkCopies.confirm`. Replicas that are new, or have lost the chunk, get it now. */
+  /**
+   * Confirms the chunk; see `ChunkCopies.confirm`. Replicas that are new or have lost the chunk
+   * receive it now.
+   */
   async confirm(epochs: ReadonlyMap<Digest, number>): Promise<Result<void, NoSpace | Unavailable>> {
     const round = this.#newRound()
-    const row = await this.#rowSince(epochs.get(this.#chunk.digest) ?? 0, round)
+    const row = await this.#awaitRowOfEpoch(epochs.get(this.#chunk.digest) ?? 0, round)
     if (row === undefined) return NO_ROW
     for (const to of new Set([...this.#attempts.keys(), ...row.replicas])) {
       if (to === this.#options.placement.self) continue
@@ -208,7 +226,7 @@ class ChunkCopy {
     return { deadlineMs: performance.now() + this.#options.waitMs, hasMajority: false }
   }
 
-  async #rowSince(epoch: number, { deadlineMs }: Round): Promise<ChunkRow | undefined> {
+  async #awaitRowOfEpoch(epoch: number, { deadlineMs }: Round): Promise<ChunkRow | undefined> {
     for (;;) {
       const row = this.#options.placement.rowOf(this.#chunk.digest)
       if (row !== undefined && row.epoch >= epoch) return row
@@ -224,18 +242,22 @@ class ChunkCopy {
     const isReplica = replicas.includes(this.#options.placement.self)
     if (isReplica) this.#published ??= this.#chunk.stage.publish()
     this.#published?.catch(() => {})
-    let missing = Math.floor(replicas.length / 2) + 1 - (isReplica ? 1 : 0)
+    const majority = Math.floor(replicas.length / 2) + 1
+    let missing = isReplica ? majority - 1 : majority
     const { promise, resolve } = Promise.withResolvers<void>()
     if (missing <= 0) resolve()
     const counted = replicas.map(async (id) => {
-      if ((await this.#attempts.get(id)) !== undefined && --missing === 0) resolve()
+      const transfer = await this.#attempts.get(id)
+      if (transfer === undefined) return
+      missing--
+      if (missing === 0) resolve()
     })
     await Promise.race([promise, Promise.all(counted)])
     const published = await this.#published
     if (published?.ok === false) return published
     round.hasMajority = missing <= 0
     if (round.hasMajority) return ok(undefined)
-    // The row has dropped a joining node that failed.
+    // Retry with the new row if it has dropped a joining node that failed.
     const row = this.#options.placement.rowOf(this.#chunk.digest)
     const hasShrunk = replicas.length === 2 && row?.replicas.length === 1
     if (hasShrunk && replicas.includes(row.primary)) return this.#awaitMajority(row, round)
@@ -243,11 +265,15 @@ class ChunkCopy {
     return err({ kind: 'unavailable', reason })
   }
 
-  /** `round` is undefined for a node that is no replica any more, and only has to unpin. */
+  /**
+   * Confirms the chunk on a peer, and sends it again if needed. `round` is undefined for a former
+   * replica, which only has to unpin the chunk.
+   */
   async #keepOn(to: NodeId, round: Round | undefined): Promise<number | undefined> {
     const kept = await this.#keep(to, await this.#attempts.get(to))
     if (kept !== undefined || round === undefined || round.hasMajority) return kept
-    return this.#keep(to, await this.#copyTo(to, this.#outgoing(1), round))
+    const transfer = await this.#copyTo(to, this.#newTransfer(1), round)
+    return this.#keep(to, transfer)
   }
 
   async #keep(to: NodeId, transfer: number | undefined): Promise<number | undefined> {
@@ -256,26 +282,32 @@ class ChunkCopy {
     return (await Promise.race([keeping, this.#stop.promise])) ? transfer : undefined
   }
 
-  /** `first` is the transfer that all peers share at first. A replica that fails fetches later. */
+  /**
+   * Sends the chunk to a peer, with retries. The first attempt uses the transfer `first`, which all
+   * peers share. A replica that cannot be reached fetches the chunk later.
+   */
   async #copyTo(to: NodeId, first: OutgoingChunk, round: Round): Promise<number | undefined> {
     const { peers } = this.#options
-    for (let chunk = first; ; chunk = this.#outgoing(1)) {
-      const patienceMs = Math.max(0, round.deadlineMs - performance.now())
-      const outcome = await peers.store(to, chunk, patienceMs)
+    for (let chunk = first; ; chunk = this.#newTransfer(1)) {
+      const queueTimeoutMs = Math.max(0, round.deadlineMs - performance.now())
+      const outcome = await peers.store(to, chunk, queueTimeoutMs)
       if (outcome === 'stored') {
         this.stored.push({ to, transfer: chunk.transfer })
         return chunk.transfer
       }
-      const isLate = performance.now() > round.deadlineMs
-      if (outcome === 'no-space' || round.hasMajority || this.#isStopped || isLate) return undefined
+      const isPastDeadline = performance.now() > round.deadlineMs
+      if (outcome === 'no-space' || round.hasMajority || this.#isStopped || isPastDeadline) {
+        return undefined
+      }
       await Promise.race([pause(RETRY_MS, undefined, { ref: false }), this.#stop.promise])
     }
   }
 
   /**
-   * A transfer for this many peers. Peers with nearly the same pace share the bytes that are read.
+   * Creates a transfer for the given number of peers. Peers that progress at a similar pace share
+   * the segments that are read.
    */
-  #outgoing(peers: number): OutgoingChunk {
+  #newTransfer(peers: number): OutgoingChunk {
     const { digest, sizeBytes, stage, kept } = this.#chunk
     const transfer = this.#options.peers.nextTransfer()
     const read = async (position: number): Promise<SegmentRequest> => {
@@ -285,26 +317,33 @@ class ChunkCopy {
       else kept.copy(segment, position)
       let waiting = peers
       const answered = () => {
-        if (--waiting === 0) giveBack(request.frame)
+        waiting--
+        if (waiting === 0) giveBack(request.frame)
       }
       return { ...request, answered }
     }
-    const latest: { readonly position: number; readonly request: Promise<SegmentRequest> }[] = []
+    const recentSegments: {
+      readonly position: number
+      readonly request: Promise<SegmentRequest>
+    }[] = []
     return {
       transfer,
       sizeBytes,
       stopped: { isSet: () => this.#isStopped, promise: this.#stop.promise },
       request(position) {
-        const known = latest.find((each) => each.position === position)
-        if (known !== undefined) return known.request
+        const cached = recentSegments.find((each) => each.position === position)
+        if (cached !== undefined) return cached.request
         const request = read(position)
-        latest.push({ position, request })
-        if (latest.length > SHARED_SEGMENTS_MAX) latest.shift()
+        recentSegments.push({ position, request })
+        if (recentSegments.length > SHARED_SEGMENTS_MAX) recentSegments.shift()
         return request
       },
     }
   }
 }
 
-/** Segments kept for the slower of two peers; for one further behind they are read again. */
+/**
+ * Number of recent segments kept for the slower of two peers. A peer that is further behind causes
+ * them to be read again.
+ */
 const SHARED_SEGMENTS_MAX = 2

@@ -1,4 +1,6 @@
-/** Stores chunks on other nodes, reads them from there, and serves the same requests here. */
+/**
+ * Stores chunks on other nodes, reads chunks from them, and serves the same requests for this node.
+ */
 import { randomInt } from 'node:crypto'
 import { setTimeout as pause } from 'node:timers/promises'
 import type { Digest, NodeId } from '../../../base/ids.ts'
@@ -30,12 +32,12 @@ export class ChunkPeers {
   readonly #chunks: ChunkStore
   readonly #isOwn: (digest: Digest) => boolean
   readonly #calls: Calls
-  readonly #stores = new TurnsByPeer(TRANSFERS_MAX, TRANSFERS_WAITING_MAX)
-  readonly #reads = new TurnsByPeer(READS_MAX, READS_WAITING_MAX)
-  #transferLast = randomInt(2 ** 40)
+  readonly #stores = new PerPeerLimiter(TRANSFERS_MAX, TRANSFERS_WAITING_MAX)
+  readonly #reads = new PerPeerLimiter(READS_MAX, READS_WAITING_MAX)
+  #lastTransfer = randomInt(2 ** 40)
   #isClosed = false
 
-  /** Listens to the channel of chunks from now on. `isOwn`: this node must hold the chunk. */
+  /** Starts listening on `CHUNK_CHANNEL`. `isOwn` reports whether this node must hold a chunk. */
   constructor(network: PeerNetwork, chunks: ChunkStore, isOwn: (digest: Digest) => boolean) {
     this.#isOwn = isOwn
     this.#network = network
@@ -58,51 +60,56 @@ export class ChunkPeers {
   }
 
   /**
-   * The name of a transfer. It begins at a random value, so that it repeats none from before a
-   * restart.
+   * Returns a new transfer id. Ids start at a random value, so they do not repeat after a restart.
    */
   nextTransfer(): number {
-    return ++this.#transferLast
+    return ++this.#lastTransfer
   }
 
-  /** A request for several peers, which the caller fills. */
+  /** Allocates a request that the caller fills, and that can be sent to several peers. */
   prepare(length: number): PreparedRequest {
     return this.#calls.prepare(length)
   }
 
   /**
-   * Sends a chunk segment by segment, unless its turn takes longer than `patienceMs`. Several peers
-   * may get the same transfer. Rejects when it cannot be read here.
+   * Sends a chunk segment by segment, unless it stays queued for longer than `queueTimeoutMs`.
+   * Several peers may receive the same transfer. Rejects if the chunk cannot be read locally.
    */
-  async store(to: NodeId, transfer: OutgoingChunk, patienceMs: number): Promise<StoreOutcome> {
+  async store(to: NodeId, transfer: OutgoingChunk, queueTimeoutMs: number): Promise<StoreOutcome> {
     const work = () => this.#store(to, transfer)
-    return (await this.#stores.take(to, work, patienceMs)) ?? 'not-stored'
+    return (await this.#stores.take(to, work, queueTimeoutMs)) ?? 'not-stored'
   }
 
   /**
-   * Has the peer remove the chunk of a transfer, even a complete one. False when it does not
-   * answer: then it drops an incomplete chunk later, and keeps a complete one.
+   * Requests that the peer remove a transfer's chunk, even if it is complete. Returns false if the
+   * peer does not respond; it then drops an incomplete chunk later, and keeps a complete chunk.
    */
   async abandon(to: NodeId, transfer: number): Promise<boolean> {
-    return (await this.#ask(to, encodeAbandon(transfer), () => this.#isClosed)).ok
+    return (await this.#send(to, encodeAbandon(transfer), () => this.#isClosed)).ok
   }
 
-  /** Has the peer unpin a chunk that has its reference; resolves with whether it has the chunk. */
+  /**
+   * Requests that the peer unpin a chunk whose reference is written, and reports whether the peer
+   * has the chunk.
+   */
   async keep(to: NodeId, transfer: number, digest: Digest): Promise<boolean> {
-    const answer = await this.#ask(to, encodeKeep(transfer, digest), () => this.#isClosed)
-    return answer.ok && answer.value === 'stored'
+    const response = await this.#send(to, encodeKeep(transfer, digest), () => this.#isClosed)
+    return response.ok && response.value === 'stored'
   }
 
-  /** Whether the peer holds each of at most `HOLDS_MAX` chunks; undefined without an answer. */
+  /**
+   * Returns whether the peer holds each of at most `HOLDS_MAX` chunks, or undefined if it does not
+   * respond.
+   */
   async holds(peer: NodeId, digests: readonly Digest[]): Promise<readonly boolean[] | undefined> {
-    const answer = await this.#calls.call(peer, encodeHolds(digests), {
-      timeoutMs: STORE_MS,
+    const response = await this.#calls.call(peer, encodeHolds(digests), {
+      timeoutMs: STORE_TIMEOUT_MS,
       decode: (bytes) => decodeHoldsAnswer(bytes, digests.length),
     })
-    return answer.ok ? answer.value : undefined
+    return response.ok ? response.value : undefined
   }
 
-  /** Fills `into` from `position` on of the peer's chunk; nothing is verified. */
+  /** Fills `into` from the peer's chunk, starting at `position`. The bytes are not verified. */
   async read(
     from: NodeId,
     digest: Digest,
@@ -110,20 +117,20 @@ export class ChunkPeers {
     position: number,
   ): Promise<'filled' | 'nothing' | 'unreached'> {
     const { length } = into
-    const ask = () =>
+    const sendRead = () =>
       this.#calls.call(from, encodeRead({ digest, position, length }), {
-        timeoutMs: READ_MS,
+        timeoutMs: READ_TIMEOUT_MS,
         decode: (bytes) => decodeReadAnswer(bytes, length),
       })
-    const answer = await this.#reads.take(from, ask, READ_MS)
-    if (!answer?.ok) return 'unreached'
-    if (answer.value === 'nothing') return 'nothing'
-    into.set(answer.value)
-    giveBackPayload(answer.value)
+    const response = await this.#reads.take(from, sendRead, READ_TIMEOUT_MS)
+    if (!response?.ok) return 'unreached'
+    if (response.value === 'nothing') return 'nothing'
+    into.set(response.value)
+    giveBackPayload(response.value)
     return 'filled'
   }
 
-  /** Ends everything under way in both directions. No call may follow. */
+  /** Stops all outgoing and incoming transfers. No method may be called afterwards. */
   async close(): Promise<void> {
     this.#isClosed = true
     this.#calls.close()
@@ -132,62 +139,62 @@ export class ChunkPeers {
 
   async #store(to: NodeId, chunk: OutgoingChunk): Promise<StoreOutcome> {
     if (chunk.stopped.isSet()) return 'not-stored'
-    // Subscribed once for the chunk: each waiter of `stopped` would stay in memory as long as it is
-    // pending.
+    // Race once per chunk, not per segment: every waiter on `stopped.promise` stays in memory while
+    // that promise is pending.
     const outcome = await Promise.race([this.#sendSegments(to, chunk), chunk.stopped.promise])
     if (outcome === undefined) void this.abandon(to, chunk.transfer)
     return outcome ?? 'not-stored'
   }
 
-  /** Undefined when the peer may still wait for more. */
+  /** Sends the chunk's segments. Returns undefined if the peer may still be waiting for more. */
   async #sendSegments(to: NodeId, chunk: OutgoingChunk): Promise<StoreOutcome | undefined> {
     const { sizeBytes, stopped } = chunk
     for (let position = 0; position < sizeBytes && !stopped.isSet(); position += SEGMENT_BYTES) {
       const request = await chunk.request(position)
       if (stopped.isSet()) break
-      const answer = await this.#ask(to, request, () => stopped.isSet())
-      if (!answer.ok) break
+      const response = await this.#send(to, request, () => stopped.isSet())
+      if (!response.ok) break
       request.answered?.()
-      if (answer.value === 'stored' || answer.value === 'no-space') return answer.value
-      if (answer.value !== 'taken') return 'not-stored'
+      if (response.value === 'stored' || response.value === 'no-space') return response.value
+      if (response.value !== 'taken') return 'not-stored'
     }
     return undefined
   }
 
   /**
-   * Waits for room in the send queue, for as long as an answer may take and the transfer is not
-   * stopped.
+   * Sends a request. While the send queue is full, retries for up to `STORE_TIMEOUT_MS`, or until
+   * the transfer is stopped.
    */
-  async #ask(
+  async #send(
     to: NodeId,
     request: Uint8Array | PreparedRequest,
     isStopped: () => boolean,
   ): Promise<Result<StoreAnswer, CallFailure>> {
-    const deadlineMs = performance.now() + STORE_MS
+    const deadlineMs = performance.now() + STORE_TIMEOUT_MS
     for (;;) {
-      const timeoutMs = STORE_MS
-      const answer = await this.#calls.call(to, request, { timeoutMs, decode: decodeStoreAnswer })
-      const mayWait = this.#network.isConnected(to) && performance.now() < deadlineMs
-      if (answer.ok || answer.error.kind !== 'not-sent' || !mayWait) return answer
-      await pause(ROOM_MS, undefined, { ref: false })
-      // A segment that is sent after the transfer was abandoned would begin it again.
-      if (isStopped()) return answer
+      const timeoutMs = STORE_TIMEOUT_MS
+      const response = await this.#calls.call(to, request, { timeoutMs, decode: decodeStoreAnswer })
+      const mayRetry = this.#network.isConnected(to) && performance.now() < deadlineMs
+      if (response.ok || response.error.kind !== 'not-sent' || !mayRetry) return response
+      await pause(QUEUE_FULL_RETRY_MS, undefined, { ref: false })
+      // A segment sent after the transfer was abandoned would restart the transfer.
+      if (isStopped()) return response
     }
   }
 
   async #serve(from: NodeId, request: ChunkRequest): Promise<Uint8Array> {
     switch (request.kind) {
       case 'store': {
-        const answer = this.#receiver.store(from, request)
+        const response = this.#receiver.store(from, request)
         giveBackPayload(request.bytes)
-        return encodeStoreAnswer(await answer)
+        return encodeStoreAnswer(await response)
       }
       case 'abandon':
         this.#receiver.abandon(from, request.transfer)
         return encodeStoreAnswer('unexpected')
       case 'keep': {
-        const isHere = await this.#receiver.keep(from, request.transfer, request.digest)
-        return encodeStoreAnswer(isHere ? 'stored' : 'unexpected')
+        const isPresent = await this.#receiver.keep(from, request.transfer, request.digest)
+        return encodeStoreAnswer(isPresent ? 'stored' : 'unexpected')
       }
       case 'holds': {
         // A copy that this node is about to remove must not count.
@@ -195,92 +202,112 @@ export class ChunkPeers {
         return Uint8Array.from(await Promise.all(held), Number)
       }
       case 'read': {
-        const { answer, bytes } = readAnswer(request.length)
+        const { answer: response, bytes } = readAnswer(request.length)
         const read = await this.#chunks.read(request.digest, bytes, request.position)
-        return read.ok ? answer : encodeNothing()
+        return read.ok ? response : encodeNothing()
       }
     }
   }
 }
 
-/** A chunk on its way to other nodes. */
+/** A chunk that is being sent to other nodes. */
 export type OutgoingChunk = {
   readonly transfer: number
   readonly sizeBytes: number
   /**
-   * The store request for the segment at `position`, which no longer changes. Not called after a
-   * stop.
+   * Returns the store request for the segment at `position`. The request is not modified
+   * afterwards. Not called after a stop.
    */
   request(position: number): Promise<SegmentRequest>
-  /** Set when the chunk is not to be sent any further. */
+  /** Signal that sending must stop. */
   readonly stopped: Stop
 }
 
-/** `answered` is called once for each peer that no longer needs its bytes. */
+/**
+ * A store request. `answered` is called once for each peer that has finished with the request's
+ * bytes.
+ */
 export type SegmentRequest = PreparedRequest & { readonly answered?: () => void }
 
-/** `promise` resolves when it is set. */
+/** A stop signal. `promise` resolves when the signal is set. */
 export type Stop = { isSet(): boolean; readonly promise: Promise<undefined> }
 
 export type StoreOutcome = 'stored' | 'no-space' | 'not-stored'
 
-/** Limits the concurrent work with each peer. */
-class TurnsByPeer {
-  readonly #turns = new Map<NodeId, Semaphore>()
-  readonly #turnsMax: number
+/** Limits the number of concurrent operations per peer. */
+class PerPeerLimiter {
+  readonly #semaphores = new Map<NodeId, Semaphore>()
+  readonly #concurrencyMax: number
   readonly #waitingMax: number
 
-  constructor(turnsMax: number, waitingMax: number) {
-    this.#turnsMax = turnsMax
+  constructor(concurrencyMax: number, waitingMax: number) {
+    this.#concurrencyMax = concurrencyMax
     this.#waitingMax = waitingMax
   }
 
-  /** Undefined when it was not done: too many wait already, or its turn has not come in time. */
-  async take<T>(peer: NodeId, work: () => Promise<T>, patienceMs: number): Promise<T | undefined> {
-    const turns = this.#turns.get(peer) ?? new Semaphore(this.#turnsMax, this.#waitingMax)
-    this.#turns.set(peer, turns)
+  /**
+   * Runs `work` when a slot is free. Returns undefined without running it if the queue is full, or
+   * if no slot is free within `queueTimeoutMs`.
+   */
+  async take<T>(
+    peer: NodeId,
+    work: () => Promise<T>,
+    queueTimeoutMs: number,
+  ): Promise<T | undefined> {
+    const semaphore =
+      this.#semaphores.get(peer) ?? new Semaphore(this.#concurrencyMax, this.#waitingMax)
+    this.#semaphores.set(peer, semaphore)
     const { promise, resolve } = Promise.withResolvers<void>()
-    const timer = setTimeout(resolve, patienceMs)
-    const begun = () => {
+    const timer = setTimeout(resolve, queueTimeoutMs)
+    const run = () => {
       clearTimeout(timer)
       return work()
     }
-    return turns.take(begun, promise).finally(() => clearTimeout(timer))
+    return semaphore.take(run, promise).finally(() => clearTimeout(timer))
   }
 }
 
 /**
- * Segments that are read from one peer at a time, 8 MiB. Clients come first, so these must not fill
- * the connection.
+ * Maximum number of concurrent segment reads from one peer (8 MiB). Client traffic has priority, so
+ * these reads must not saturate the connection.
  */
 const READS_MAX = 32
 
-/** More than a node serves at once. */
+/**
+ * Maximum number of queued reads per peer. It exceeds the number of downloads that a node serves
+ * concurrently.
+ */
 const READS_WAITING_MAX = 1_024
 
 /**
- * Requests of one peer that are unanswered, or answered and not sent: more than a peer asks. The
- * answers are 32 MiB at most.
+ * Maximum number of one peer's requests whose response has not been sent yet. It exceeds what a
+ * peer sends concurrently, and limits the responses to 32 MiB.
  */
 const SERVED_MAX = 128
 
 /**
- * Chunks on their way to one peer: each has one segment in flight, and its sync at the end takes a
- * while.
+ * Maximum number of concurrent transfers to one peer. Each has one segment in flight, and waits for
+ * a slow sync at the end.
  */
 const TRANSFERS_MAX = 16
 
 /**
- * Queued transfers wait on the disk and cost no memory. Enough for all uploads of a node, with a
- * few chunks of each.
+ * Maximum number of queued transfers per peer, enough for a few chunks from each of a node's
+ * uploads. Queued chunks wait on disk and cost no memory.
  */
 const TRANSFERS_WAITING_MAX = 1_024
 
-/** A disk may take seconds to sync under load. */
-const STORE_MS = 10_000
+/** Timeout of all requests except reads. A disk may take seconds to sync under load. */
+const STORE_TIMEOUT_MS = 10_000
 
-/** A client waits meanwhile, and another replica may answer at once. */
-const READ_MS = 3_000
+/**
+ * Timeout of a read. It is short because a client is waiting, and another replica may respond
+ * immediately.
+ */
+const READ_TIMEOUT_MS = 3_000
 
-/** The connection sends some hundred kilobytes meanwhile. */
-const ROOM_MS = 5
+/**
+ * Retry delay when the send queue is full. The connection sends a few hundred kilobytes in this
+ * time.
+ */
+const QUEUE_FULL_RETRY_MS = 5

@@ -11,108 +11,112 @@ import {
 import type { StoreAnswer, StoreRequest } from './chunk-request.ts'
 
 /**
- * Stores chunks for other nodes: staged while they arrive, published when their SHA-256 is right.
- * Unfinished chunks are dropped after some silence at the latest.
+ * Stores chunks that other nodes send. A chunk is staged while it arrives, and published if its
+ * SHA-256 matches. An incomplete chunk is dropped at the latest after `IDLE_TIMEOUT_MS` without
+ * data.
  *
- * A stored chunk is pinned, so that no sweep takes it while it has no reference. The pin ends when
- * the sender keeps or abandons the chunk, or is gone.
+ * A stored chunk is pinned, so that no sweep removes it before it has a reference. It is unpinned
+ * when the sender keeps or abandons it, or disconnects.
  */
 export class ChunkReceiver {
   readonly #chunks: ChunkStore
   readonly #segments = new SegmentPool()
   readonly #isConnected: (peer: NodeId) => boolean
   readonly #storedMax: number
-  readonly #arrivals = new Map<string, Arrival>()
-  /** The stored chunks that can be abandoned, the oldest first. */
+  readonly #incoming = new Map<string, IncomingChunk>()
+  /** The stored chunks that can still be abandoned, oldest first. */
   readonly #stored = new Map<string, StoredChunk>()
-  readonly #ending = new Set<Promise<void>>()
+  readonly #cleanups = new Set<Promise<void>>()
   #timer: NodeJS.Timeout | undefined
   #isClosed = false
 
-  /** `storedMax`: the number of newest stored chunks that can still be abandoned. */
+  /** Creates a receiver. Only the newest `storedMax` stored chunks can be abandoned. */
   constructor(chunks: ChunkStore, isConnected: (peer: NodeId) => boolean, storedMax = STORED_MAX) {
     this.#chunks = chunks
     this.#isConnected = isConnected
     this.#storedMax = storedMax
   }
 
-  /** Takes one segment, whose bytes it has copied when it returns. Rejects when the disk fails. */
+  /**
+   * Stores one segment. Its bytes are copied before the call returns. Rejects if the disk fails.
+   */
   async store(from: NodeId, segment: StoreRequest): Promise<StoreAnswer> {
     const name = `${segment.transfer} ${from}`
-    const arrival = this.#arrivals.get(name) ?? this.#begin(from, name, segment)
-    if (arrival === 'busy' || arrival === 'unexpected') return arrival
-    if (arrival.isBusy || segment.position !== arrival.receivedBytes || !isSame(arrival, segment)) {
-      this.#drop(name, arrival)
+    const incoming = this.#incoming.get(name) ?? this.#begin(from, name, segment)
+    if (incoming === 'busy' || incoming === 'unexpected') return incoming
+    const isNextSegment =
+      segment.position === incoming.receivedBytes && isSameChunk(incoming, segment)
+    if (incoming.isBusy || !isNextSegment) {
+      this.#drop(name, incoming)
       return 'unexpected'
     }
-    arrival.isBusy = true
-    arrival.heardMs = performance.now()
-    const taking = this.#take(arrival, segment.bytes)
-    arrival.work = taking.then(
+    incoming.isBusy = true
+    incoming.heardMs = performance.now()
+    const writing = this.#writeSegment(incoming, segment.bytes)
+    incoming.work = writing.then(
       () => {},
       () => {},
     )
     try {
-      const answer = await taking
-      arrival.isBusy = false
-      // The transfer was dropped meanwhile, with its sender's connection, so what was written is
-      // removed.
-      if (this.#arrivals.get(name) !== arrival) return 'unexpected'
-      if (answer === 'stored') this.#hold(name, arrival)
-      else if (answer !== 'taken') this.#drop(name, arrival)
-      return answer
-    } catch (fault) {
-      this.#drop(name, arrival)
-      throw fault
+      const response = await writing
+      incoming.isBusy = false
+      // The sender disconnected during the write, which dropped the transfer and its data.
+      if (this.#incoming.get(name) !== incoming) return 'unexpected'
+      if (response === 'stored') this.#pin(name, incoming)
+      else if (response !== 'taken') this.#drop(name, incoming)
+      return response
+    } catch (error) {
+      this.#drop(name, incoming)
+      throw error
     }
   }
 
   /**
-   * Drops the chunk, even if it is stored, unless another upload has brought it too or a reader has
-   * seen it.
+   * Drops a transfer's chunk even if it is complete, unless another upload has also stored it or a
+   * reader has seen it.
    */
   abandon(from: NodeId, transfer: number): void {
     const name = `${transfer} ${from}`
-    const arrival = this.#arrivals.get(name)
-    if (arrival !== undefined) this.#drop(name, arrival)
-    this.#release(name, 'dropped')
+    const incoming = this.#incoming.get(name)
+    if (incoming !== undefined) this.#drop(name, incoming)
+    this.#unpin(name, 'dropped')
   }
 
-  /** Unpins a chunk that has got its reference, and resolves with whether it is here. */
+  /** Unpins a chunk whose reference is written, and reports whether the chunk is on this node. */
   async keep(from: NodeId, transfer: number, digest: Digest): Promise<boolean> {
-    const isHere = !this.#isClosed && (await this.#chunks.has(digest))
-    this.#release(`${transfer} ${from}`, 'kept')
-    return isHere
+    const isPresent = !this.#isClosed && (await this.#chunks.has(digest))
+    this.#unpin(`${transfer} ${from}`, 'kept')
+    return isPresent
   }
 
   /**
-   * Ends the transfers of a sender. The periodic check alone would miss a sender that restarts
-   * between two checks, and keep its chunks pinned for `STORED_MS`.
+   * Cleans up the transfers of a disconnected sender. The periodic check alone would miss a sender
+   * that restarts between two checks, and would keep its chunks pinned for `PIN_TIMEOUT_MS`.
    */
   disconnected(peer: NodeId): void {
-    for (const [name, arrival] of [...this.#arrivals]) {
-      if (arrival.from === peer) this.#drop(name, arrival)
+    for (const [name, incoming] of [...this.#incoming]) {
+      if (incoming.from === peer) this.#drop(name, incoming)
     }
     for (const [name, { from }] of [...this.#stored]) {
-      if (from === peer) this.#release(name, 'unknown')
+      if (from === peer) this.#unpin(name, 'unknown')
     }
   }
 
-  /** Drops incomplete chunks. No call may follow. */
+  /** Drops incomplete chunks and unpins stored chunks. No method may be called afterwards. */
   async close(): Promise<void> {
     this.#isClosed = true
     clearInterval(this.#timer)
-    for (const [name, arrival] of [...this.#arrivals]) this.#drop(name, arrival)
-    for (const name of [...this.#stored.keys()]) this.#release(name, 'unknown')
-    await Promise.all(this.#ending)
+    for (const [name, incoming] of [...this.#incoming]) this.#drop(name, incoming)
+    for (const name of [...this.#stored.keys()]) this.#unpin(name, 'unknown')
+    await Promise.all(this.#cleanups)
   }
 
-  #begin(from: NodeId, name: string, segment: StoreRequest): Arrival | 'busy' | 'unexpected' {
+  #begin(from: NodeId, name: string, segment: StoreRequest): IncomingChunk | 'busy' | 'unexpected' {
     if (segment.position !== 0 || this.#stored.has(name)) return 'unexpected'
-    const open = [...this.#arrivals.values()].filter((arrival) => arrival.from === from)
-    if (this.#isClosed || open.length >= ARRIVALS_PER_PEER_MAX) return 'busy'
+    const open = [...this.#incoming.values()].filter((incoming) => incoming.from === from)
+    if (this.#isClosed || open.length >= INCOMING_PER_PEER_MAX) return 'busy'
     const { digest, sizeBytes } = segment
-    const arrival: Arrival = {
+    const incoming: IncomingChunk = {
       from,
       digest,
       sizeBytes,
@@ -123,33 +127,33 @@ export class ChunkReceiver {
       isBusy: false,
       heardMs: performance.now(),
     }
-    this.#arrivals.set(name, arrival)
-    this.#timer ??= setInterval(() => this.#check(), CHECK_MS).unref()
-    return arrival
+    this.#incoming.set(name, incoming)
+    this.#timer ??= setInterval(() => this.#expireStale(), CHECK_MS).unref()
+    return incoming
   }
 
-  async #take(arrival: Arrival, bytes: Uint8Array): Promise<StoreAnswer> {
+  async #writeSegment(incoming: IncomingChunk, bytes: Uint8Array): Promise<StoreAnswer> {
     const { length } = bytes
-    const appended = await this.#append(arrival, bytes)
+    const appended = await this.#append(incoming, bytes)
     if (!appended.ok) return appended.error.kind
-    arrival.receivedBytes += length
-    if (arrival.receivedBytes < arrival.sizeBytes) return 'taken'
-    if (arrival.hash.digest('hex') !== arrival.digest) return 'unexpected'
-    const sealed = await arrival.stage.seal(arrival.digest)
-    const published = sealed.ok ? await arrival.stage.publish() : sealed
+    incoming.receivedBytes += length
+    if (incoming.receivedBytes < incoming.sizeBytes) return 'taken'
+    if (incoming.hash.digest('hex') !== incoming.digest) return 'unexpected'
+    const sealed = await incoming.stage.seal(incoming.digest)
+    const published = sealed.ok ? await incoming.stage.publish() : sealed
     return published.ok ? 'stored' : published.error.kind
   }
 
   /**
-   * Writes from page-aligned memory: copying bytes there costs less than writing them as they
-   * arrived.
+   * Appends a segment through a page-aligned buffer. Copying to that buffer is cheaper than an
+   * unaligned write.
    */
-  async #append({ stage, hash }: Arrival, bytes: Uint8Array): Promise<Result<void, NoSpace>> {
+  async #append({ stage, hash }: IncomingChunk, bytes: Uint8Array): Promise<Result<void, NoSpace>> {
     const segment = this.#segments.take()
     try {
       segment.set(bytes)
       const appending = stage.append(segment.subarray(0, bytes.length))
-      // Hashed while it is written.
+      // Hash while the write is in progress.
       hash.update(bytes)
       return await appending
     } finally {
@@ -157,82 +161,86 @@ export class ChunkReceiver {
     }
   }
 
-  #drop(name: string, arrival: Arrival): void {
-    if (this.#arrivals.get(name) !== arrival) return
-    this.#arrivals.delete(name)
-    this.#end(arrival.work.then(() => arrival.stage.end('dropped')))
+  #drop(name: string, incoming: IncomingChunk): void {
+    if (this.#incoming.get(name) !== incoming) return
+    this.#incoming.delete(name)
+    this.#trackCleanup(incoming.work.then(() => incoming.stage.end('dropped')))
   }
 
-  #hold(name: string, { from, stage, heardMs }: Arrival): void {
-    this.#arrivals.delete(name)
-    this.#stored.set(name, { from, stage, heardMs })
+  #pin(name: string, { from, stage, heardMs: lastSegmentMs }: IncomingChunk): void {
+    this.#incoming.delete(name)
+    this.#stored.set(name, { from, stage, heardMs: lastSegmentMs })
     const [oldest] = this.#stored.keys()
-    if (oldest !== undefined && this.#stored.size > this.#storedMax)
-      this.#release(oldest, 'unknown')
+    if (oldest !== undefined && this.#stored.size > this.#storedMax) {
+      this.#unpin(oldest, 'unknown')
+    }
   }
 
-  #release(name: string, outcome: StageOutcome): void {
+  #unpin(name: string, outcome: StageOutcome): void {
     const stored = this.#stored.get(name)
     if (stored === undefined) return
     this.#stored.delete(name)
-    this.#end(stored.stage.end(outcome))
+    this.#trackCleanup(stored.stage.end(outcome))
   }
 
-  #end(ending: Promise<void>): void {
-    // A disk that has failed stops the node by itself.
-    const ended = ending.catch(() => {})
-    this.#ending.add(ended)
-    void ended.then(() => this.#ending.delete(ended))
+  #trackCleanup(cleanup: Promise<void>): void {
+    // A disk failure stops the node separately, so the error is ignored here.
+    const settled = cleanup.catch(() => {})
+    this.#cleanups.add(settled)
+    void settled.then(() => this.#cleanups.delete(settled))
   }
 
-  /** Ends chunks whose sender is silent or gone. */
-  #check(): void {
+  /** Drops or unpins the chunks whose sender has timed out or disconnected. */
+  #expireStale(): void {
     const nowMs = performance.now()
-    for (const [name, arrival] of [...this.#arrivals]) {
-      const isSilent = !arrival.isBusy && arrival.heardMs < nowMs - SILENT_MS
-      if (isSilent || !this.#isConnected(arrival.from)) this.#drop(name, arrival)
+    for (const [name, incoming] of [...this.#incoming]) {
+      const isIdle = !incoming.isBusy && incoming.heardMs < nowMs - IDLE_TIMEOUT_MS
+      if (isIdle || !this.#isConnected(incoming.from)) this.#drop(name, incoming)
     }
-    for (const [name, { from, heardMs }] of [...this.#stored]) {
-      const isOld = heardMs < nowMs - STORED_MS
-      if (isOld || !this.#isConnected(from)) this.#release(name, 'unknown')
+    for (const [name, { from, heardMs: lastSegmentMs }] of [...this.#stored]) {
+      const isOld = lastSegmentMs < nowMs - PIN_TIMEOUT_MS
+      if (isOld || !this.#isConnected(from)) this.#unpin(name, 'unknown')
     }
-    if (this.#arrivals.size + this.#stored.size > 0) return
+    if (this.#incoming.size + this.#stored.size > 0) return
     clearInterval(this.#timer)
     this.#timer = undefined
   }
 }
 
-/** More than a peer sends at once. */
-const ARRIVALS_PER_PEER_MAX = 64
+/** Maximum number of incoming transfers per peer. It exceeds what a peer sends concurrently. */
+const INCOMING_PER_PEER_MAX = 64
 
-/** A sender pauses only for its disk. This is longer than it waits for an answer. */
-const SILENT_MS = 15_000
+/**
+ * Idle timeout of a transfer. A sender pauses only for its disk, and its own response timeout is
+ * shorter.
+ */
+const IDLE_TIMEOUT_MS = 15_000
 const CHECK_MS = 1_000
 
 /**
- * 32 GiB of uploads that may still fail, more than the largest artifacts; about a kilobyte of
- * memory each.
+ * Maximum number of pinned chunks, at about a kilobyte of memory each. They cover 32 GiB of uploads
+ * that may still fail, more than the largest artifacts.
  */
 const STORED_MAX = 8_192
 
-/** Longer than all but the slowest uploads. */
-const STORED_MS = 3_600_000
+/** Maximum time that a stored chunk stays pinned. Only the slowest uploads take longer. */
+const PIN_TIMEOUT_MS = 3_600_000
 
-type StoredChunk = Pick<Arrival, 'from' | 'stage' | 'heardMs'>
+type StoredChunk = Pick<IncomingChunk, 'from' | 'stage' | 'heardMs'>
 
-type Arrival = {
+type IncomingChunk = {
   readonly from: NodeId
   readonly digest: Digest
   readonly sizeBytes: number
   readonly stage: ChunkStage
   readonly hash: ReturnType<typeof createHash>
-  /** The segment being written. */
+  /** The write of the current segment. Never rejects. */
   work: Promise<void>
   receivedBytes: number
   isBusy: boolean
   heardMs: number
 }
 
-function isSame(arrival: Arrival, { digest, sizeBytes }: StoreRequest): boolean {
-  return arrival.digest === digest && arrival.sizeBytes === sizeBytes
+function isSameChunk(incoming: IncomingChunk, { digest, sizeBytes }: StoreRequest): boolean {
+  return incoming.digest === digest && incoming.sizeBytes === sizeBytes
 }

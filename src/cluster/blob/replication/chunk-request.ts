@@ -1,5 +1,5 @@
 /**
- * The requests and answers about chunks on `CHUNK_CHANNEL`.
+ * The wire format of the requests and responses on `CHUNK_CHANNEL`.
  *
  *     store    1  transfer (6)  size of the chunk (4)  position (4)  SHA-256 (32)  the segment
  *     abandon  2  transfer (6)
@@ -7,10 +7,10 @@
  *     keep     4  transfer (6)  SHA-256 (32)
  *     holds    5  SHA-256 (32 each)
  *
- * The answer to a read is 0 and the bytes, or 1 when there are none. That to `holds` is a byte for
- * each chunk, 1 or 0. That to the others is one byte, its place in `STORE_ANSWERS`. A chunk is
- * stored segment by segment, each after the answer to the one before. The last two requests need
- * the feature `chunk-references`.
+ * The response to `read` is 0 followed by the bytes, or 1 if they are missing. The response to
+ * `holds` is one byte per chunk, 1 or 0. All other responses are one byte, an index into
+ * `STORE_RESPONSES`. Each segment of a chunk is sent after the response to the previous segment.
+ * `keep` and `holds` require the feature `chunk-references`.
  */
 import { encodeBinary } from '../../../base/binary.ts'
 import { bytesOfHex, concat, hex, viewOf } from '../../../base/bytes.ts'
@@ -19,18 +19,26 @@ import { CHUNK_BYTES, SEGMENT_BYTES } from '../../../storage/index.ts'
 
 export type ChunkRequest = StoreRequest | AbandonRequest | ReadRequest | KeepRequest | HoldsRequest
 
-/** The chunk of this transfer has its reference now. The answer is `stored` if it is there. */
+/**
+ * Notice that the transfer's chunk has its reference. The response is `stored` if the node has the
+ * chunk.
+ */
 type KeepRequest = { readonly kind: 'keep'; readonly transfer: number; readonly digest: Digest }
 
-/** Which of these chunks the node must hold, and has without known damage. */
+/**
+ * Query for which of these chunks belong on the node, and are stored there without known damage.
+ */
 type HoldsRequest = { readonly kind: 'holds'; readonly digests: readonly Digest[] }
 
-/** Looking for so many files takes some milliseconds. */
+/**
+ * Maximum number of chunks in a `holds` request. Looking up this many files takes a few
+ * milliseconds.
+ */
 export const HOLDS_MAX = 512
 
 /**
- * A segment of a chunk. `transfer` is the sender's name for this attempt to store it, and never
- * used again.
+ * Request to store one segment of a chunk. `transfer` is the sender's id for this attempt, and is
+ * never reused.
  */
 export type StoreRequest = {
   readonly kind: 'store'
@@ -41,7 +49,7 @@ export type StoreRequest = {
   readonly bytes: Uint8Array
 }
 
-/** The transfer was abandoned, or the chunk's upload has failed. */
+/** Notice that the transfer was abandoned, or that the chunk's upload has failed. */
 export type AbandonRequest = { readonly kind: 'abandon'; readonly transfer: number }
 
 export type ReadRequest = {
@@ -52,27 +60,29 @@ export type ReadRequest = {
 }
 
 /**
- * - `taken`: the next segment may come.
- * - `stored`: it was the last one, and the chunk is durable.
- * - `busy`: too many chunks arrive at once.
- * - `no-space`: the disk is full.
- * - `unexpected`: not the next segment, or the chunk does not match its digest.
+ * The response to a store request.
  *
- * After all but the first the transfer has ended.
+ * - `taken`: the segment was written, and the next segment may be sent.
+ * - `stored`: it was the last segment, and the chunk is durable.
+ * - `busy`: too many chunks are arriving concurrently.
+ * - `no-space`: the disk is full.
+ * - `unexpected`: the segment is out of order, or the chunk does not match its digest.
+ *
+ * Every response except `taken` ends the transfer.
  */
-export type StoreAnswer = (typeof STORE_ANSWERS)[number]
+export type StoreAnswer = (typeof STORE_RESPONSES)[number]
 
-/** The place in this list is what goes over the wire. */
-const STORE_ANSWERS = ['taken', 'stored', 'busy', 'no-space', 'unexpected'] as const
+/** The store responses. The index is the wire encoding, so the order must not change. */
+const STORE_RESPONSES = ['taken', 'stored', 'busy', 'no-space', 'unexpected'] as const
 
-/** How long the request is that stores the segment at `position`. */
+/** Returns the length of the store request for the segment at `position`. */
 export function storeLength(sizeBytes: number, position: number): number {
   return STORE_HEAD_BYTES + segmentLength(sizeBytes, position)
 }
 
 /**
- * Writes it into `request` without the bytes of the segment, and returns a view for the caller to
- * fill with them.
+ * Writes the header of a store request into `request`, and returns a view that the caller fills
+ * with the segment.
  */
 export function writeStore(
   request: Uint8Array,
@@ -108,12 +118,15 @@ export function encodeHolds(digests: readonly Digest[]): Uint8Array {
   return concat([Uint8Array.of(HOLDS), ...digests.map(bytesOfHex)])
 }
 
-/** Undefined when it is no answer about `count` chunks. */
-export function decodeHoldsAnswer(answer: Uint8Array, count: number): boolean[] | undefined {
-  return answer.length === count ? Array.from(answer, (byte) => byte === 1) : undefined
+/** Decodes a `holds` response. Returns undefined unless it covers exactly `count` chunks. */
+export function decodeHoldsAnswer(response: Uint8Array, count: number): boolean[] | undefined {
+  return response.length === count ? Array.from(response, (byte) => byte === 1) : undefined
 }
 
-/** Undefined when it is none. The bytes of a segment are a view. */
+/**
+ * Decodes a request, or returns undefined if it is malformed. A segment's bytes are a view into
+ * `request`.
+ */
 export function decodeRequest(request: Uint8Array): ChunkRequest | undefined {
   const view = viewOf(request)
   switch (request[0]) {
@@ -126,8 +139,8 @@ export function decodeRequest(request: Uint8Array): ChunkRequest | undefined {
     case READ: {
       if (request.length !== READ_BYTES) return undefined
       const [length, position] = [view.getUint32(1), view.getUint32(5)]
-      if (length === 0 || length > SEGMENT_BYTES || position + length > CHUNK_BYTES)
-        return undefined
+      const isInRange = length > 0 && length <= SEGMENT_BYTES && position + length <= CHUNK_BYTES
+      if (!isInRange) return undefined
       return { kind: 'read', digest: hex(request.subarray(9)) as Digest, position, length }
     }
     case KEEP: {
@@ -145,38 +158,38 @@ export function decodeRequest(request: Uint8Array): ChunkRequest | undefined {
   }
 }
 
-export function encodeStoreAnswer(answer: StoreAnswer): Uint8Array {
-  return Uint8Array.of(STORE_ANSWERS.indexOf(answer))
+export function encodeStoreAnswer(response: StoreAnswer): Uint8Array {
+  return Uint8Array.of(STORE_RESPONSES.indexOf(response))
 }
 
 export function decodeStoreAnswer(bytes: Uint8Array): StoreAnswer | undefined {
-  return bytes.length === 1 ? STORE_ANSWERS[bytes[0] as number] : undefined
+  return bytes.length === 1 ? STORE_RESPONSES[bytes[0] as number] : undefined
 }
 
-/** An answer to a read with room for `length` bytes, which the caller fills. */
+/** Allocates a read response for `length` bytes. The caller fills the view `bytes`. */
 export function readAnswer(length: number): { answer: Uint8Array; bytes: Uint8Array } {
-  const answer = new Uint8Array(1 + length)
-  return { answer, bytes: answer.subarray(1) }
+  const response = new Uint8Array(1 + length)
+  return { answer: response, bytes: response.subarray(1) }
 }
 
-/** The answer to a read of missing bytes. */
+/** Encodes the read response of a node that does not have the requested bytes. */
 export function encodeNothing(): Uint8Array {
   return Uint8Array.of(NOTHING)
 }
 
 /**
- * A view of the `length` bytes that were asked for, or 'nothing' when the other node has none;
- * undefined when it is no answer.
+ * Decodes a read response into a view of the `length` requested bytes. Returns 'nothing' if the
+ * peer does not have them, and undefined if the response is malformed.
  */
 export function decodeReadAnswer(
-  answer: Uint8Array,
+  response: Uint8Array,
   length: number,
 ): Uint8Array | 'nothing' | undefined {
-  if (answer[0] === NOTHING && answer.length === 1) return 'nothing'
-  return answer[0] === BYTES && answer.length === 1 + length ? answer.subarray(1) : undefined
+  if (response[0] === NOTHING && response.length === 1) return 'nothing'
+  return response[0] === BYTES && response.length === 1 + length ? response.subarray(1) : undefined
 }
 
-/** How many bytes the segment at `position` of a chunk has. */
+/** Returns the length of the chunk's segment at `position`. */
 export function segmentLength(sizeBytes: number, position: number): number {
   return Math.min(SEGMENT_BYTES, sizeBytes - position)
 }
@@ -203,11 +216,11 @@ function decodeStore(request: Uint8Array, view: DataView): StoreRequest | undefi
   if (request.length <= STORE_HEAD_BYTES) return undefined
   const [sizeBytes, position] = [view.getUint32(7), view.getUint32(11)]
   const bytes = request.subarray(STORE_HEAD_BYTES)
-  const isSound =
+  const isValid =
     sizeBytes <= CHUNK_BYTES &&
     position % SEGMENT_BYTES === 0 &&
     bytes.length === segmentLength(sizeBytes, position)
-  if (!isSound) return undefined
+  if (!isValid) return undefined
   const digest = hex(request.subarray(15, STORE_HEAD_BYTES)) as Digest
   return { kind: 'store', transfer: uint48(view, 1), digest, sizeBytes, position, bytes }
 }

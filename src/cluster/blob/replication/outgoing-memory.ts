@@ -2,66 +2,67 @@ import { assert } from '../../../base/assert.ts'
 import { CHUNK_BYTES, type SegmentPool } from '../../../storage/index.ts'
 
 /**
- * Keeps the chunks of uploads in memory until other nodes have them, as far as there is room.
- * Reading them back from the disk would cost a sixth of an upload's processor time.
+ * Keeps uploaded chunks in memory until other nodes have them, up to a limit. Reading them back
+ * from disk would cost a sixth of an upload's CPU time.
  */
 export class OutgoingMemory {
   readonly #pool: SegmentPool
   #keptBytes = 0
 
-  /** Filled memory comes from `pool`. */
+  /** Creates an empty budget. Released buffers are returned to `pool`. */
   constructor(pool: SegmentPool) {
     this.#pool = pool
   }
 
-  /** A place for a chunk of at most `sizeBytes`, or undefined when there is no room. */
+  /**
+   * Reserves memory for a chunk of at most `sizeBytes`. Returns undefined if that would exceed the
+   * limit.
+   */
   reserve(sizeBytes = CHUNK_BYTES): KeptChunk | undefined {
     const bytes = Math.min(sizeBytes, CHUNK_BYTES)
     if (this.#keptBytes + bytes > KEPT_BYTES_MAX) return undefined
     this.#keptBytes += bytes
-    return new KeptChunk((filled) => {
+    return new KeptChunk((buffers) => {
       this.#keptBytes -= bytes
-      for (const memory of filled) this.#pool.give(memory)
+      for (const memory of buffers) this.#pool.give(memory)
     })
   }
 }
 
-/** The bytes of one chunk, in the memory into which they were received. */
+/** The bytes of one chunk, in the buffers that received them. */
 export class KeptChunk {
-  readonly #filled: Uint8Array[] = []
-  readonly #release: (filled: readonly Uint8Array[]) => void
+  readonly #buffers: Uint8Array[] = []
+  readonly #release: (buffers: readonly Uint8Array[]) => void
 
-  constructor(release: (filled: readonly Uint8Array[]) => void) {
+  constructor(release: (buffers: readonly Uint8Array[]) => void) {
     this.#release = release
   }
 
-  /**
-   * Adds the next bytes; the chunk owns the memory from now on. All buffers but the last are full.
-   */
+  /** Appends a buffer and takes ownership of it. Every buffer except the last must be full. */
   add(memory: Uint8Array): void {
-    this.#filled.push(memory)
+    this.#buffers.push(memory)
   }
 
-  /** Fills `into`, a segment or less, from `position` on. */
+  /** Fills `into`, which is at most one segment long, starting at `position`. */
   copy(into: Uint8Array, position: number): void {
-    const size = this.#filled[0]?.length ?? 0
-    const memory = this.#filled[Math.floor(position / size)]
-    const start = position % size
+    const bufferBytes = this.#buffers[0]?.length ?? 0
+    const memory = this.#buffers[Math.floor(position / bufferBytes)]
+    const start = position % bufferBytes
     assert(
-      memory !== undefined && start + into.length <= size,
+      memory !== undefined && start + into.length <= bufferBytes,
       'the segment does not lie within a single buffer',
     )
     into.set(memory.subarray(start, start + into.length))
   }
 
-  /** Call it once, when the chunk is no longer read. */
+  /** Releases the buffers. Call it once, after the last read. */
   release(): void {
-    this.#release(this.#filled)
+    this.#release(this.#buffers)
   }
 }
 
 /**
- * For the chunks of all uploads together: the jars of a busy moment. Larger files then find no
- * room, which costs them little.
+ * Memory limit for all uploads together, enough for the jars of a busy period. Larger files do not
+ * fit, which slows them only slightly.
  */
 const KEPT_BYTES_MAX = 64 * 1_024 * 1_024
