@@ -1,6 +1,7 @@
 /**
- * What a node knew when it last had a quorum, kept for a start without one: when that was, and up
- * to which write each of its replicas was committed. Replicas know the latter only in memory.
+ * Persists the time of this node's last quorum and the committed version of each of its replicas,
+ * so that the node can serve reads after starting without a quorum. The replicas keep their
+ * committed versions only in memory.
  */
 
 import { text, utf8 } from '../base/bytes.ts'
@@ -19,7 +20,7 @@ export class LastQuorum {
   readonly #options: LastQuorumOptions
   readonly #file: SnapshotFile
   readonly #committed: Map<PartitionId, Version>
-  /** The time of the last quorum by the wall clock; 0 if this node never had a quorum. */
+  /** Wall-clock time of the last quorum; 0 if this node never had a quorum. */
   #quorumMs: number
   #savedQuorumMs: number
   #hasUnsavedWrites = false
@@ -30,17 +31,19 @@ export class LastQuorum {
     const path = `${options.directory}/last-quorum`
     const admit = (sizeBytes: number) => space.admit(sizeBytes, 'records')
     const open = () => SnapshotFile.open({ disk: localDisk, path, failStop, admit })
-    // A file that cannot be read is no reason not to start: the next quorum makes a new one.
+    // An unreadable file must not prevent the start. It is written again with the next quorum.
     const { file, content } = await open().catch(() => localDisk.unlink(path).then(open))
-    const saved = content === undefined ? NOTHING : (JSON.parse(text(content)) as Saved)
+    const saved = content === undefined ? EMPTY_STATE : (JSON.parse(text(content)) as SavedState)
     return new LastQuorum(options, file, saved)
   }
 
   /** Use `open`. */
-  private constructor(options: LastQuorumOptions, file: SnapshotFile, saved: Saved) {
+  private constructor(options: LastQuorumOptions, file: SnapshotFile, saved: SavedState) {
     this.#options = options
     this.#file = file
-    this.#committed = new Map(saved.committed.map(([at, epoch, seq]) => [at, { epoch, seq }]))
+    this.#committed = new Map(
+      saved.committed.map(([partitionId, epoch, seq]) => [partitionId, { epoch, seq }]),
+    )
     this.#quorumMs = saved.quorumMs
     this.#savedQuorumMs = saved.quorumMs
   }
@@ -56,8 +59,8 @@ export class LastQuorum {
   }
 
   /**
-   * Lets `peek` of the map return what was committed then, for as long as that is less than a day
-   * ago. False if it is longer ago already.
+   * Lets the map's `peek` return entries that were committed at the last quorum, until that quorum
+   * is a day old. Returns false if it is already older.
    */
   async useForReads(): Promise<boolean> {
     if (!this.#isRecent()) return false
@@ -65,8 +68,10 @@ export class LastQuorum {
     map.assumeCommitted((partition) =>
       this.#isRecent() ? this.#committed.get(partition) : undefined,
     )
-    // `peek` finds nothing in a replica that is not open. One that is damaged stays closed.
-    await Promise.allSettled([...this.#committed.keys()].map((at) => map.replicas.replica(at)))
+    // Open the replicas, because `peek` ignores closed replicas. Damaged replicas stay closed.
+    await Promise.allSettled(
+      [...this.#committed.keys()].map((partitionId) => map.replicas.replica(partitionId)),
+    )
     return true
   }
 
@@ -76,12 +81,15 @@ export class LastQuorum {
     await this.#saveIfChanged(1)
   }
 
-  /** A time far in the future means that one of the two readings of the clock was wrong. */
+  /**
+   * Reports whether the last quorum is recent. A time far in the future does not count, because the
+   * clock was wrong either then or now.
+   */
   #isRecent(): boolean {
     return Math.abs(Date.now() - this.#quorumMs) < RECENT_MS
   }
 
-  /** Without new writes it saves only a time that is `outdatedMs` later than the saved one. */
+  /** Saves if there are new writes, or if the saved quorum time is off by `outdatedMs` or more. */
   async #saveIfChanged(outdatedMs: number): Promise<JobResult> {
     this.#observe()
     const isTimeOutdated = Math.abs(this.#quorumMs - this.#savedQuorumMs) >= outdatedMs
@@ -102,13 +110,17 @@ export class LastQuorum {
   }
 
   async #save(): Promise<JobResult> {
-    const saved: Saved = {
+    const saved: SavedState = {
       quorumMs: this.#quorumMs,
-      committed: [...this.#committed].map(([at, { epoch, seq }]) => [at, epoch, seq]),
+      committed: [...this.#committed].map(([partitionId, { epoch, seq }]) => [
+        partitionId,
+        epoch,
+        seq,
+      ]),
     }
     this.#savedQuorumMs = saved.quorumMs
     this.#hasUnsavedWrites = false
-    // A disk that fails stops the node through `FailStop`.
+    // The error can be ignored: `FailStop` stops the node when the disk fails.
     const outcome = await this.#file.save(utf8(JSON.stringify(saved))).catch(() => undefined)
     if (outcome?.ok === false) this.#hasUnsavedWrites = true
     return outcome?.ok ? undefined : err({ reason: 'the disk is full or has failed' })
@@ -121,22 +133,25 @@ export type LastQuorumOptions = {
   readonly storage: Pick<Storage, 'failStop' | 'space'>
   readonly map: ReplicatedMap
   readonly jobs: Jobs
-  /** Whether this node has a quorum now, and has caught up since its start. */
+  /** Reports whether this node currently has a quorum and has caught up since it started. */
   readonly isCurrent: () => boolean
 }
 
-type Saved = {
+type SavedState = {
   readonly quorumMs: number
   readonly committed: readonly (readonly [partition: PartitionId, epoch: number, seq: number])[]
 }
 
-const NOTHING: Saved = { quorumMs: 0, committed: [] }
+const EMPTY_STATE: SavedState = { quorumMs: 0, committed: [] }
 
-/** What was deployed within this time before a power cut is not served without a quorum. */
+/** Save interval. Files deployed within this time before a power cut need a quorum to be served. */
 const INTERVAL_MS = 2_000
 
-/** Little beside `RECENT_MS`. */
+/** Save interval while there are no writes. Negligible compared to `RECENT_MS`. */
 const IDLE_SAVE_MS = 300_000
 
-/** The others may have deleted or blocked releases since: a node that was off for longer waits. */
+/**
+ * Maximum age of the saved state. A node that was off for longer waits for a quorum, because the
+ * other nodes may have deleted or blocked releases in the meantime.
+ */
 const RECENT_MS = 86_400_000

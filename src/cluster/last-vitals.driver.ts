@@ -1,7 +1,7 @@
 import type { ClusterMember } from './membership/member.driver.ts'
 import type { Vitals } from './wire/index.ts'
 
-/** The last published vitals, so that a part can be updated before all are measured again. */
+/** The last published vitals, kept so that single fields can be updated between measurements. */
 export class LastVitals {
   readonly #member: ClusterMember
   #last: Vitals | undefined

@@ -14,27 +14,28 @@ export type LocalDataParts = {
   readonly vitals: { readonly last: Vitals | undefined }
 }
 
-/** This node's records, chunks and disk, as moves need to know them. */
+/** Returns the view of this node's records, chunks and disk that partition moves need. */
 export function localDataOf({ self, member, map, blobs, vitals }: LocalDataParts): LocalData {
   const { replicas } = map
   const { network, roles } = member
-  /** Opens the replica for the next time if it is not open. */
-  const opened = (partition: PartitionId) => {
+  /** Returns the replica if it is open. Otherwise starts opening it and returns undefined. */
+  const replicaIfOpen = (partition: PartitionId) => {
     const replica = replicas.replica(partition)
     if (!(replica instanceof Promise)) return replica
-    // A replica that cannot be opened is never ready; those who need its data report why.
+    // A replica that fails to open is never ready. Callers that need its data report the error.
     replica.catch(() => {})
     return undefined
   }
   return {
     chunks: (partition) => blobs.partitionChunks(partition),
-    hasRecords: (partition) => opened(partition)?.hasReachedEpoch === true,
+    hasRecords: (partition) => replicaIfOpen(partition)?.hasReachedEpoch === true,
     isEventualPending(partition) {
       const row = roles.partitions.row(partition)
       const eventual = (PARTITION_COUNT + partition) as PartitionId
       if (row?.primary !== self || !replicas.isUsed(eventual)) return false
-      const waitsFor = (id: NodeId) => row.target?.includes(id) === true && network.isConnected(id)
-      return opened(eventual)?.unacknowledged()?.some(waitsFor) ?? true
+      const isConnectedTarget = (id: NodeId) =>
+        row.target?.includes(id) === true && network.isConnected(id)
+      return replicaIfOpen(eventual)?.unacknowledged()?.some(isConnectedTarget) ?? true
     },
     disk() {
       const { last } = vitals

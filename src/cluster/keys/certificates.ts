@@ -1,8 +1,8 @@
 import type { Result } from '../../base/result.ts'
 import type { TransportTls } from '../wire/index.ts'
 
-/** A node's own certificates. Connections that are open go on with the ones that they began with. */
+/** A node's TLS certificates. Open connections keep the certificates that they started with. */
 export type NodeCertificates = TransportTls & {
-  /** Reads the files again. Unusable ones are refused, and change nothing. */
+  /** Reloads the certificate files. Unusable files are rejected and change nothing. */
   reload(): Result<'renewed' | 'unchanged', { readonly reason: string }>
 }

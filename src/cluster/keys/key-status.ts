@@ -1,32 +1,37 @@
-/** How far the members are with the encryption key and the cluster's secret, by their vitals. */
+/**
+ * Rollout status of the encryption key and the cluster secret, derived from the members' vitals.
+ */
 import type { NodeId } from '../../base/ids.ts'
 import type { MemberHealth } from '../membership/index.ts'
 
 export type KeyStatus = { readonly encryption: EncryptionStatus; readonly secret: SecretStatus }
 
-/** A member, and a clause that follows its name: `is down`. */
-type Awaited = { readonly node: NodeId; readonly reason: string }
+/** A member that delays the rollout. `reason` is a clause that follows its name: `is down`. */
+type PendingMember = { readonly node: NodeId; readonly reason: string }
 
 type EncryptionStatus = {
-  /** The key in use; undefined while values are stored in the clear. */
+  /** Id of the key in use; undefined while values are stored unencrypted. */
   readonly keyId: string | undefined
-  /** The key that some members have been given instead. It is used once all have it. */
+  /** Id of a new key that some members have. It takes effect once all members have it. */
   readonly nextKeyId: string | undefined
-  /** Members that lack the next key or, without one, whose disks may still have older values. */
-  readonly waitingFor: readonly Awaited[]
+  /**
+   * Members that are missing the next key. If there is no next key, members whose disks may still
+   * hold values from before the current key.
+   */
+  readonly waitingFor: readonly PendingMember[]
   readonly withPreviousKey: readonly NodeId[]
 }
 
 type SecretStatus = {
-  /** While the secret changes: the members that are not known to have the new one. */
-  readonly waitingFor: readonly Awaited[]
+  /** During a secret rotation, the members that are not known to have the new secret. */
+  readonly waitingFor: readonly PendingMember[]
   readonly withPreviousSecret: readonly NodeId[]
 }
 
 type Member = Pick<MemberHealth, 'id' | 'state' | 'vitals'>
 type Keys = NonNullable<NonNullable<Member['vitals']>['keys']>
 
-/** `keyId` is the key that the control state names. */
+/** Returns the rollout status. `keyId` is the encryption key id in the control state. */
 export function keyStatus(members: readonly Member[], keyId: string | undefined): KeyStatus {
   return { encryption: encryptionStatus(members, keyId), secret: secretStatus(members) }
 }
@@ -35,31 +40,37 @@ function encryptionStatus(members: readonly Member[], keyId: string | undefined)
   const nextKeyId = members
     .filter(({ state }) => state !== 'down')
     .map(({ vitals }) => vitals?.keys?.encryptionKey)
-    .find((given) => given !== undefined && given !== keyId)
+    .find((memberKeyId) => memberKeyId !== undefined && memberKeyId !== keyId)
   const withPreviousKey = idsWith(members, (keys) => keys.hasPreviousEncryptionKey)
-  const lacksNext = ({ encryptionKey }: Keys) => {
+  const missingKeyReason = ({ encryptionKey }: Keys) => {
     if (encryptionKey === nextKeyId) return undefined
     return encryptionKey === undefined ? 'has no key' : `has the key ${encryptionKey}`
   }
-  const hasOlderValues = ({ keyOnDisk }: Keys) =>
+  const olderValuesReason = ({ keyOnDisk }: Keys) =>
     keyOnDisk === keyId ? undefined : 'is still re-encrypting its consensus log'
   const isOff = keyId === undefined && nextKeyId === undefined
-  const waitingFor = isOff ? [] : awaited(members, nextKeyId ? lacksNext : hasOlderValues)
+  const reasonOf = nextKeyId ? missingKeyReason : olderValuesReason
+  const waitingFor = isOff ? [] : pendingMembers(members, reasonOf)
   return { keyId, nextKeyId, waitingFor, withPreviousKey }
 }
 
 function secretStatus(members: readonly Member[]): SecretStatus {
   const withPreviousSecret = idsWith(members, (keys) => keys.hasPreviousSecret)
-  const next = members.find(({ id }) => id === withPreviousSecret[0])?.vitals?.keys?.secret
-  const hasOther = ({ secret }: Keys) => (secret === next ? undefined : 'has a different secret')
-  return { waitingFor: next === undefined ? [] : awaited(members, hasOther), withPreviousSecret }
+  const nextSecret = members.find(({ id }) => id === withPreviousSecret[0])?.vitals?.keys?.secret
+  const otherSecretReason = ({ secret }: Keys) =>
+    secret === nextSecret ? undefined : 'has a different secret'
+  const waitingFor = nextSecret === undefined ? [] : pendingMembers(members, otherSecretReason)
+  return { waitingFor, withPreviousSecret }
 }
 
-/** A member that is not up may return with other settings, so its last vitals do not count. */
-function awaited(
+/**
+ * Returns the members that delay the rollout. A member that is not up may return with different
+ * settings, so its last vitals are ignored.
+ */
+function pendingMembers(
   members: readonly Member[],
   reasonOf: (keys: Keys) => string | undefined,
-): Awaited[] {
+): PendingMember[] {
   return members.flatMap(({ id: node, state, vitals }) => {
     if (state !== 'up') return { node, reason: `is ${state}` }
     if (vitals === undefined) return { node, reason: 'has not reported yet' }

@@ -1,10 +1,12 @@
 /**
- * Switches encryption at rest on, and changes its key. Both are the same steps:
+ * Enables encryption at rest and rotates its key. Both take the same steps:
  *
- * 1. Every node names its key in its vitals.
- * 2. When all members are up and name the same, one of them proposes `encrypt` commands with
- *    the stored values under that key. All nodes apply the same bytes, so snapshots stay equal.
- * 3. When no other value is left, every node takes a snapshot and drops its log up to there.
+ * 1. Every node reports its key id in its vitals.
+ * 2. When all members are up and report the same key, one member proposes `encrypt` commands with
+ *    the stored values encrypted under that key. All nodes apply the same bytes, so their snapshots
+ *    stay identical.
+ * 3. When all values are encrypted with the key, every node takes a snapshot and drops its log up
+ *    to that point.
  */
 import type { NodeId } from '../../base/ids.ts'
 import type { Job, JobResult, Jobs } from '../../base/jobs.ts'
@@ -35,22 +37,25 @@ export type NodeKeysOptions = {
   readonly report: Report
 }
 
-/** A run with nothing to do compares a few texts. */
+/** Interval of the encryption job. It can be short: an idle run only compares a few strings. */
 const INTERVAL_MS = 500
 
-/** As often as the certificates for clients, which are often the same files. */
+/** Same reload interval as for the client-facing certificates, which are often the same files. */
 const RELOAD_INTERVAL_MS = 5_000
 
-/** The values of one command, in UTF-16 units: it fits a record of the log many times. */
+/** Size limit of the values in one command, in UTF-16 units. Far below the log's record limit. */
 const COMMAND_UNITS_MAX = 512 * 1_024
 
-/** The keys of this node, and its part in encrypting the control state. */
+/** Allowance for the size of each value in a command, beyond its key and stored text. */
+const VALUE_OVERHEAD_UNITS = 100
+
+/** This node's keys and certificates, and the jobs that re-encrypt and reload them. */
 export class NodeKeys {
   readonly #options: NodeKeysOptions
   readonly #job: Job
   readonly #reloadJob: Job
   readonly #secretId: string | undefined
-  /** The state of encryption for which this node's disk was last found to have nothing older. */
+  /** Encryption state for which this node's disk was last verified to hold no older values. */
   #purged: Encryption | undefined
 
   constructor(options: NodeKeysOptions) {
@@ -99,7 +104,7 @@ export class NodeKeys {
   }
 
   async #run(): Promise<Result<unknown, Unavailable | OutcomeUnknown> | undefined> {
-    this.#purge()
+    this.#purgeLog()
     const keyId = this.#keyToEncryptWith()
     if (keyId === undefined) return undefined
     const { member, keyring } = this.#options
@@ -112,7 +117,7 @@ export class NodeKeys {
         revision,
         value: keyring.encrypt(keyId, key, keyring.decrypt(key, value)),
       })
-      units += key.length + value.length + 100
+      units += key.length + value.length + VALUE_OVERHEAD_UNITS
       if (units >= COMMAND_UNITS_MAX) break
     }
     this.#job.wake()
@@ -132,26 +137,30 @@ export class NodeKeys {
     return reloaded
   }
 
-  /** Undefined unless there is work, and this node is the one that does it. */
+  /**
+   * Returns the id of the key to encrypt with, or undefined if there is nothing to do or another
+   * node is responsible.
+   */
   #keyToEncryptWith(): string | undefined {
     const { self, member } = this.#options
     const { consensus, roles } = member
     const { nextKeyId, waitingFor } = this.status().encryption
     const { encryption } = consensus.machine
-    const unfinished = encryption?.completeSlot === undefined ? encryption?.keyId : undefined
-    const keyId = unfinished ?? (waitingFor.length === 0 ? nextKeyId : undefined)
+    const unfinishedKeyId = encryption?.completeSlot === undefined ? encryption?.keyId : undefined
+    const agreedKeyId = waitingFor.length === 0 ? nextKeyId : undefined
+    const keyId = unfinishedKeyId ?? agreedKeyId
     if (keyId === undefined || !consensus.control.isKnownByAll('encryption')) return undefined
-    const isFirst = roles.liveness.health().find(({ state }) => state === 'up')?.id === self
-    return isFirst && member.unavailableReason() === undefined ? keyId : undefined
+    const isResponsible = roles.liveness.health().find(({ state }) => state === 'up')?.id === self
+    return isResponsible && member.unavailableReason() === undefined ? keyId : undefined
   }
 
-  #purge(): void {
+  #purgeLog(): void {
     const { member, report } = this.#options
     const { consensus } = member
     const { encryption } = consensus.machine
     if (encryption?.completeSlot === undefined) return
     const wasPurged = this.#purged === encryption
-    // Checked in every run, since a decision may reach the log after it was applied.
+    // Checked on every run, because a decision may be written to the log after it was applied.
     const isPurged = consensus.purge(encryption.completeSlot)
     this.#purged = isPurged ? encryption : undefined
     if (isPurged && !wasPurged) {

@@ -2,22 +2,27 @@ import { type BoundedMap, boundedMap } from '../../base/bounded-map.ts'
 import type { Versioned } from '../../base/port.ts'
 import type { Result } from '../../base/result.ts'
 
-/** `answer` is the result of `MapSpace.get`, made once. */
+/** A cached entry. `answer` is the result of `MapSpace.get`, allocated once and reused. */
 export type CachedEntry = {
   readonly entry: Versioned
   readonly answer: Promise<Result<Versioned, never>>
 }
 
-/** Records are smaller than this, and most file bodies are larger. */
+/** Size limit for the record cache. Records are smaller, and most file bodies are larger. */
 export const RECORD_BYTES_MAX = 1_024
 
-/** A small share is enough, because frequently downloaded bodies move to the blob cache. */
+/**
+ * Share of the capacity for large values. It can be small, because frequently downloaded bodies
+ * move to the blob cache.
+ */
 const LARGE_VALUE_SHARE = 1 / 8
 
-/** Measured: 250 on the heap for the objects of a cached entry, and as much for its buffer. */
+/** Measured overhead per entry: about 250 bytes for its heap objects and 250 for its buffer. */
 const ENTRY_OVERHEAD_BYTES = 512
 
-/** A request checks the same missing entries several times, so remembering a few is enough. */
+/**
+ * Limit of remembered misses. A few suffice for one request's repeated lookups of the same keys.
+ */
 const MISSING_MAX = 1_024
 
 /** Recently used map entries, by `entryName`. A large value never evicts a record. */

@@ -2,12 +2,12 @@ import { AetherError } from '../../base/fault.ts'
 import type { Version } from '../../base/port.ts'
 import { transientBytes } from '../../base/transient.ts'
 
-/** The engine's value for an entry's key. Without a value it is a tombstone, until it is purged. */
+/** A map entry as stored in the engine. An entry without a value is a tombstone. */
 export type Entry = { readonly version: Version; readonly value: Uint8Array | undefined }
 
 /**
- * Layout: format, live (1) or deleted (0), epoch in 4 bytes, seq in 6, the value's bytes. In
- * `transientBytes`.
+ * Encodes an entry into `transientBytes`. Layout: format, live (1) or deleted (0), epoch (4 bytes),
+ * seq (6 bytes), value.
  */
 export function encodeEntry({ version, value }: Entry): Uint8Array {
   const bytes = transientBytes(HEADER_BYTES + (value?.length ?? 0))
@@ -21,7 +21,7 @@ export function encodeEntry({ version, value }: Entry): Uint8Array {
   return bytes
 }
 
-/** The value is a view of `bytes`. */
+/** Decodes an entry. The returned value is a view of `bytes`, not a copy. */
 export function decodeEntry(bytes: Uint8Array): Entry {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
   assertFormat(view.getUint8(0), FORMAT)
@@ -34,7 +34,7 @@ export function isTombstone(bytes: Uint8Array): boolean {
   return bytes.length === HEADER_BYTES && decodeEntry(bytes).value === undefined
 }
 
-/** Refuses data of a newer Aether instead of guessing. */
+/** Throws `data-format-newer` unless the data has the format that this version supports. */
 export function assertFormat(found: number, known: number): void {
   if (found === known) return
   throw new AetherError(

@@ -1,4 +1,4 @@
-/** The calls with which a backup reads whole partitions at their primaries. Feature `backup`. */
+/** Calls that a backup uses to read whole partitions from their primaries. Feature `backup`. */
 import type { PartitionId } from '../../base/ids.ts'
 import { KEY_BYTES_MAX, VALUE_BYTES_MAX, type Version } from '../../base/port.ts'
 import { blob, type Field, flag, list, maybe, plain, record, whole, word } from '../wire/index.ts'
@@ -10,18 +10,18 @@ export type ExportCall =
   | { readonly kind: 'export'; readonly partition: PartitionId; readonly query: ExportQuery }
 
 export type ExportQuery = {
-  /** The spaces to read; with `isInverted`, the spaces to leave out. */
+  /** Spaces to read, or to exclude if `isInverted` is set. */
   readonly spaces: readonly string[]
   readonly isInverted: boolean
-  /** The cursor of an earlier export, if only the changes since then are wanted. */
+  /** Cursor of an earlier export, to request only the changes since then. */
   readonly since: string | undefined
-  /** The `next` of the previous page; undefined for the first one. */
+  /** The `next` of the previous page; undefined for the first page. */
   readonly after: string | undefined
-  /** An update may name deleted entries. Feature `export-deletions`. */
+  /** Whether an incremental export may list deleted entries. Feature `export-deletions`. */
   readonly listsDeleted?: boolean | undefined
 }
 
-/** An entry of the map with its whole key. */
+/** A map entry with its full key. */
 export type MapEntry = {
   readonly space: string
   readonly isEventual: boolean
@@ -33,18 +33,18 @@ export type MapEntry = {
 
 export type EntryKey = Pick<MapEntry, 'space' | 'partitionKey' | 'sortKey'>
 
-/** All pages of one export show the same committed state of the partition. */
+/** One page of an export. All pages of an export show the same committed partition state. */
 export type ExportPage = {
-  /** Names that state: a partition with the same cursor has the same entries. */
+  /** Identifier of the exported state. A partition with the same cursor has the same entries. */
   readonly cursor: string
-  /** The entries are those written after `since`. Otherwise they are all. */
+  /** True if `entries` has only the entries written after `since`; false for a full export. */
   readonly isUpdate: boolean
   readonly entries: readonly MapEntry[]
-  /** Undefined on the last page. */
+  /** Position of the next page; undefined on the last page. */
   readonly next: string | undefined
-  /** Entries that are left out, since no replica has a good copy. Feature `export-damage`. */
+  /** Entries omitted because no replica has an intact copy. Feature `export-damage`. */
   readonly damaged?: readonly EntryKey[] | undefined
-  /** The entries that were deleted after `since`, in an update with `listsDeleted`. */
+  /** Entries deleted after `since`. Present only in an incremental export with `listsDeleted`. */
   readonly deleted?: readonly EntryKey[] | undefined
 }
 
@@ -53,7 +53,7 @@ export const CURSOR_EMPTY = ''
 
 export const CURSOR_UNITS_MAX = 64
 
-/** The name of a snapshot, and an engine key in hex. */
+/** Length limit of `next`, which consists of a snapshot id and an engine key in hex. */
 export const NEXT_UNITS_MAX = 512 + 4 * KEY_BYTES_MAX
 
 export const PARTITION: Field<PartitionId> = plain(
@@ -75,12 +75,12 @@ const QUERY = {
 }
 
 const plainQuery = record<Omit<ExportQuery, 'listsDeleted'>>(QUERY)
-const deletedQuery = record<ExportQuery>({ ...QUERY, listsDeleted: maybe(flag, undefined) })
+const queryWithDeleted = record<ExportQuery>({ ...QUERY, listsDeleted: maybe(flag, undefined) })
 
-/** Only a query for deleted entries has a fifth part, which older nodes reject. */
+/** Query codec. Older nodes reject a fifth field, so it is sent only with `listsDeleted`. */
 export const EXPORT_QUERY: Field<ExportQuery> = {
-  pack: (query) => (query.listsDeleted ? deletedQuery : plainQuery).pack(query),
-  unpack: (packed) => (partsOf(packed) > 4 ? deletedQuery : plainQuery).unpack(packed),
+  pack: (query) => (query.listsDeleted ? queryWithDeleted : plainQuery).pack(query),
+  unpack: (packed) => (fieldCount(packed) > 4 ? queryWithDeleted : plainQuery).unpack(packed),
 }
 
 const entry = record<MapEntry>({
@@ -96,22 +96,25 @@ const PAGE = { cursor: CURSOR, isUpdate: flag, entries: list(entry), next }
 
 const keys = maybe(list(record<EntryKey>({ space, partitionKey: key, sortKey: key })), undefined)
 
-const wholePage = record<Omit<ExportPage, 'damaged' | 'deleted'>>(PAGE)
-const damagedPage = record<Omit<ExportPage, 'deleted'>>({ ...PAGE, damaged: keys })
-const deletedPage = record<ExportPage>({ ...PAGE, damaged: keys, deleted: keys })
+const plainPage = record<Omit<ExportPage, 'damaged' | 'deleted'>>(PAGE)
+const pageWithDamaged = record<Omit<ExportPage, 'deleted'>>({ ...PAGE, damaged: keys })
+const pageWithDeleted = record<ExportPage>({ ...PAGE, damaged: keys, deleted: keys })
 
-/** Only a page with damage or deletions has further parts, which older nodes reject. */
+/**
+ * Page codec. Older nodes reject the `damaged` and `deleted` fields, so they are sent only when the
+ * page has damage or deletions.
+ */
 export const EXPORT_PAGE: Field<ExportPage> = {
   pack(page) {
-    if (page.deleted !== undefined) return deletedPage.pack(page)
-    return (page.damaged === undefined ? wholePage : damagedPage).pack(page)
+    if (page.deleted !== undefined) return pageWithDeleted.pack(page)
+    return (page.damaged === undefined ? plainPage : pageWithDamaged).pack(page)
   },
   unpack(packed) {
-    if (partsOf(packed) > 5) return deletedPage.unpack(packed)
-    return (partsOf(packed) > 4 ? damagedPage : wholePage).unpack(packed)
+    if (fieldCount(packed) > 5) return pageWithDeleted.unpack(packed)
+    return (fieldCount(packed) > 4 ? pageWithDamaged : plainPage).unpack(packed)
   },
 }
 
-function partsOf(packed: unknown): number {
+function fieldCount(packed: unknown): number {
   return Array.isArray(packed) ? packed.length : 0
 }

@@ -6,39 +6,39 @@ import type { PartitionRow } from '../partition/index.ts'
 import type { PeerNetwork } from '../wire/index.ts'
 
 export type ReplicaHostOptions = {
-  /** Owned by the caller, who closes it after the host. */
+  /** The storage engine. The caller owns it, and closes it after the host. */
   readonly engine: Engine
-  /** Kept up to date by the host, which is its only user. */
+  /** The high-water marks. The host is their only user, and keeps them up to date. */
   readonly highWater: HighWater
   readonly self: NodeId
-  /** Absent on a single node, which leads everything. */
+  /** Absent on a single node, which is the primary of every partition. */
   readonly cluster?: HostCluster
-  /** Without them background work is shown nowhere, and replicas are compared only on request. */
+  /** If absent, background work is not reported, and replicas are compared only on request. */
   readonly jobs?: Jobs
   /** Called each time that damaged data of a partition is requested. */
   readonly damaged?: (partition: PartitionId, reason: string) => void
   /** Called when records of a partition have been repaired from other replicas. */
   readonly repaired?: (partition: PartitionId, count: number) => void
-  /** 100 ms if absent, for which the bounds of a replica are made. */
+  /** Tick interval. Defaults to 100 ms, which the replica bounds assume. */
   readonly tickMs?: number
-  /** The most bytes that may wait for the disk; 64 MiB if absent. */
+  /** Maximum size of the writes queued for the disk. Defaults to 64 MiB. */
   readonly waitingBytesMax?: number
 }
 
 export type HostCluster = {
   readonly directory: {
-    /** Undefined while there is no table. */
+    /** Returns the partition's row, or undefined while there is no partition table. */
     row(partition: PartitionId): PartitionRow | undefined
-    /** Calls `listener` now if there is a table, and whenever it changes. */
+    /** Calls `listener` immediately if there is a table, and whenever the table changes. */
     follow(listener: () => void): void
   }
   readonly network: PeerNetwork
   readonly isKnownByAll: (feature: Feature) => boolean
-  /** As in `ReplicaOptions`. */
+  /** See `ReplicaOptions.isFirstDisk`. */
   readonly isFirstDisk: boolean
   /**
-   * Reports whether this node's replica of a partition is known to be behind. Called for every row
-   * with this node, before `follow` returns.
+   * Records whether this node's replica of a partition is known to be behind. Called for every row
+   * that includes this node, before `follow` returns.
    */
   setBehind(partition: PartitionId, isBehind: boolean): void
 }

@@ -3,7 +3,7 @@ import { entryPrefix } from './key.ts'
 import { partitionOf } from './partitioning.ts'
 import type { Consistency } from './quorum.ts'
 
-/** The location of a partition key's entries: `keys` is the prefix of their engine keys. */
+/** The location of a partition key's entries. `keys` is the common prefix of their engine keys. */
 export type KeyLocation = {
   readonly space: string
   readonly partitionKey: string

@@ -1,14 +1,14 @@
 /**
- * The keys in the engine. The first byte is the kind, the next two are the partition, so that a
- * partition's entries and records are two ranges that can be scanned, moved and deleted whole.
+ * Layout of the engine keys. The first byte is the kind and the next two are the partition, so a
+ * partition's entries and its records each form one range that can be scanned, moved and deleted.
  *
  *     entry   01 partition sized(space) sized(partitionKey) sortKey    → entry.ts
  *             02                                                       → record-upgrade.ts
  *             03 and 04                                                → promise.ts
  *     record  05 partition slot                                        → record.ts
  *
- * Every part but the last has a known size or carries it, so no two keys encode alike; the sort key
- * is last and bare, so that entries lie in the order of its UTF-8 bytes.
+ * Every part except the last has a fixed size or a length prefix, so the encoding is unambiguous.
+ * The sort key comes last and has no length prefix, so entries are ordered by its UTF-8 bytes.
  */
 import { assert } from '../../base/assert.ts'
 import { BinaryReader, encodeBinary, encodeTransient } from '../../base/binary.ts'
@@ -20,10 +20,10 @@ export const ENTRY = 0x01
 /** The first byte of a record's key. */
 export const RECORD = 0x05
 
-/** The kind and the partition. */
+/** Length of the kind and the partition at the start of a key. */
 const KEY_HEAD_BYTES = 3
 
-/** What the keys of all entries of one partition key begin with. */
+/** Returns the key prefix of all entries of a partition key. */
 export function entryPrefix(
   partition: PartitionId,
   space: string,
@@ -34,52 +34,53 @@ export function entryPrefix(
   )
 }
 
-/** What the keys of all entries of a space in one partition begin with. */
+/** Returns the key prefix of all entries of a space in one partition. */
 export function spacePrefix(partition: PartitionId, space: string): Uint8Array {
   return encodeBinary((writer) => writer.uint8(ENTRY).uint16(partition).sizedText(space))
 }
 
-/** What the keys of all entries of a partition begin with. */
+/** Returns the key prefix of all entries of a partition. */
 export function partitionPrefix(partition: PartitionId): Uint8Array {
   return encodeBinary((writer) => writer.uint8(ENTRY).uint16(partition))
 }
 
-/** Engine keys from `start` up to and without `end`. */
+/** A range of engine keys, from `start` (inclusive) to `end` (exclusive). */
 export type KeyRange = { readonly start: Uint8Array; readonly end: Uint8Array }
 
-/** The keys of all entries of a partition. */
+/** Returns the key range of all entries of a partition. */
 export function partitionRange(partition: PartitionId): KeyRange {
   const start = partitionPrefix(partition)
   return { start, end: prefixEnd(start) }
 }
 
-/** Whether the key is that of an entry or a record of the partition. */
+/** Reports whether the key belongs to an entry or a record of the partition. */
 export function isKeyOf(partition: PartitionId, key: Uint8Array): boolean {
   const [kind, high, low] = key
-  return (kind === ENTRY || kind === RECORD) && high === partition >> 8 && low === (partition & 255)
+  if (kind !== ENTRY && kind !== RECORD) return false
+  return high === partition >> 8 && low === (partition & 255)
 }
 
-/** The engine key of an entry, `prefix` being its `entryPrefix`. In `transientBytes`. */
+/** Returns an entry's engine key, in `transientBytes`. `prefix` is its `entryPrefix`. */
 export function entryKey(prefix: Uint8Array, sortKey: string): Uint8Array {
   return encodeTransient((writer) => writer.bytes(prefix).text(sortKey))
 }
 
-/** The sort key within an engine key that begins with the `entryPrefix` `prefix`. */
+/** Extracts the sort key from an engine key. `prefix` is the key's `entryPrefix`. */
 export function sortKeyOf(prefix: Uint8Array, key: Uint8Array): string {
   return text(key.subarray(prefix.length))
 }
 
-/** An entry's engine key without its kind and partition. */
+/** Returns an entry's engine key without its kind and partition. */
 export function keySuffix(key: Uint8Array): Uint8Array {
   return key.subarray(KEY_HEAD_BYTES)
 }
 
-/** The inverse of `keySuffix`. */
+/** Rebuilds an entry's engine key from its `keySuffix`. */
 export function keyInPartition(partition: PartitionId, suffix: Uint8Array): Uint8Array {
   return concat([partitionPrefix(partition), suffix])
 }
 
-/** The parts of an entry's engine key. */
+/** Splits an entry's engine key into its parts. */
 export function parseEntryKey(key: Uint8Array): {
   readonly space: string
   readonly partitionKey: string
@@ -91,7 +92,7 @@ export function parseEntryKey(key: Uint8Array): {
   return { space, partitionKey, sortKey: text(reader.rest()) }
 }
 
-/** The same; undefined for the key of a record, and for a key that is damaged. */
+/** Like `parseEntryKey`, but returns undefined for a record key or a damaged key. */
 export function tryParseEntryKey(key: Uint8Array): ReturnType<typeof parseEntryKey> | undefined {
   try {
     return key[0] === ENTRY ? parseEntryKey(key) : undefined
@@ -101,16 +102,16 @@ export function tryParseEntryKey(key: Uint8Array): ReturnType<typeof parseEntryK
 }
 
 /**
- * A unique name of an entry, for tables in memory. Space names have no slash and the length ends at
- * the next one, so the parts cannot run into each other.
+ * Returns a unique string for an entry, for use as a key of in-memory maps. It is unambiguous,
+ * because space names contain no slash and the partition key's length is included.
  */
 export function entryName(space: string, partitionKey: string, sortKey: string): string {
   return `${space}/${partitionKey.length}/${partitionKey}${sortKey}`
 }
 
 /**
- * The engine key of the record of a write. A partition keeps the latest `retained` records: each
- * overwrites the one that is `retained` writes older. In `transientBytes`.
+ * Returns the engine key of a write's record, in `transientBytes`. A partition keeps its latest
+ * `retained` records: each record overwrites the record that is `retained` writes older.
  */
 export function recordKey(partition: PartitionId, seq: number, retained: number): Uint8Array {
   return encodeTransient((writer) =>
@@ -121,12 +122,12 @@ export function recordKey(partition: PartitionId, seq: number, retained: number)
   )
 }
 
-/** What the keys of all records of a partition begin with. */
+/** Returns the key prefix of all records of a partition. */
 export function recordPrefix(partition: PartitionId): Uint8Array {
   return encodeBinary((writer) => writer.uint8(RECORD).uint16(partition))
 }
 
-/** The least key greater than all that begin with `prefix`. */
+/** Returns the smallest key that is greater than all keys with this prefix. */
 export function prefixEnd(prefix: Uint8Array): Uint8Array {
   const last = prefix.findLastIndex((byte) => byte !== 0xff)
   assert(last !== -1, 'a key prefix of only 0xff bytes has no upper bound')
@@ -135,7 +136,7 @@ export function prefixEnd(prefix: Uint8Array): Uint8Array {
   return end
 }
 
-/** The least key greater than `key`. */
+/** Returns the smallest key that is greater than `key`. */
 export function keyAfter(key: Uint8Array): Uint8Array {
   return concat([key, Uint8Array.of(0)])
 }

@@ -9,68 +9,68 @@ import {
 } from '../../base/port.ts'
 import type { MapWrite } from './replica/index.ts'
 
-/** Request ids are kept with every retained record; a UUID with some room. */
+/** Size limit of a request id, which is stored in every retained record. Fits a prefixed UUID. */
 export const REQUEST_ID_BYTES_MAX = 128
 
-/** Exceeding the limits of a key is a bug of the caller. */
+/** Throws if the key is invalid or too long, which is a bug in the caller. */
 export function assertKey(key: string): void {
-  const fault = keyFault(key)
-  assert(fault === undefined, fault ?? '')
+  const violation = keyViolation(key)
+  assert(violation === undefined, violation ?? '')
 }
 
-/** The same of `MapSpace.write`. */
+/** Throws if the write violates the limits of `MapSpace.write`, which is a bug in the caller. */
 export function assertWrite(write: MapWrite): void {
-  const fault = writeFault(write)
-  assert(fault === undefined, fault ?? '')
+  const violation = writeFault(write)
+  assert(violation === undefined, violation ?? '')
 }
 
-/** A key that the store can hold. */
+/** Reports whether the map can store this key. */
 export function isKey(key: string): boolean {
-  return keyFault(key) === undefined
+  return keyViolation(key) === undefined
 }
 
-/** Whether a space may have this name. */
+/** Reports whether `name` is a valid space name. */
 export function isSpaceName(name: string): boolean {
   return /^[a-z0-9-]{1,64}$/.test(name)
 }
 
-/** The limit of `MapSpace.write` that the write exceeds, if any. */
+/** Returns a description of the `MapSpace.write` limit that the write violates, if any. */
 export function writeFault(write: Omit<MapWrite, 'space'>): string | undefined {
   const { partitionKey, operations, requestId } = write
   if (!requestId.isWellFormed() || requestId === '') return 'the write has no valid request id'
-  if (!isWithin(requestId, REQUEST_ID_BYTES_MAX))
+  if (!fitsInBytes(requestId, REQUEST_ID_BYTES_MAX))
     return `the request id exceeds ${REQUEST_ID_BYTES_MAX} bytes`
   if (operations.length === 0) return 'the write has no operations'
   if (operations.length > OPERATIONS_MAX)
     return `the write has more than ${OPERATIONS_MAX} operations`
   const changed = operations.filter(({ kind }) => kind !== 'check').map(({ sortKey }) => sortKey)
   if (new Set(changed).size < changed.length) return 'the write changes the same entry twice'
-  return keyFault(partitionKey) ?? operationFault(operations)
+  return keyViolation(partitionKey) ?? operationViolation(operations)
 }
 
-function operationFault(operations: readonly MapOperation[]): string | undefined {
+function operationViolation(operations: readonly MapOperation[]): string | undefined {
   let valueBytes = 0
   for (const operation of operations) {
-    const fault = keyFault(operation.sortKey)
-    if (fault !== undefined) return fault
+    const violation = keyViolation(operation.sortKey)
+    if (violation !== undefined) return violation
     const size = operation.kind === 'put' ? operation.value.length : 0
     if (size > VALUE_BYTES_MAX) return `the value exceeds ${VALUE_BYTES_MAX} bytes`
     valueBytes += size
   }
   const keys = operations.map(({ sortKey }) => sortKey).join('')
-  if (isWithin(keys, WRITE_BYTES_MAX - valueBytes)) return undefined
+  if (fitsInBytes(keys, WRITE_BYTES_MAX - valueBytes)) return undefined
   return `the write exceeds ${WRITE_BYTES_MAX} bytes`
 }
 
 /**
- * Text that is not well-formed UTF-16 has no bytes of its own in UTF-8, so that two such keys could
- * become one.
+ * Returns the reason why the key is invalid, if any. Unpaired surrogates are rejected because they
+ * have no UTF-8 encoding, so two different keys could collide.
  */
-function keyFault(key: string): string | undefined {
+function keyViolation(key: string): string | undefined {
   if (!key.isWellFormed()) return 'the key contains an unpaired surrogate'
-  return isWithin(key, KEY_BYTES_MAX) ? undefined : `the key exceeds ${KEY_BYTES_MAX} bytes`
+  return fitsInBytes(key, KEY_BYTES_MAX) ? undefined : `the key exceeds ${KEY_BYTES_MAX} bytes`
 }
 
-function isWithin(text: string, bytesMax: number): boolean {
+function fitsInBytes(text: string, bytesMax: number): boolean {
   return text.length * 3 <= bytesMax || utf8(text).length <= bytesMax
 }

@@ -1,8 +1,8 @@
 /**
- * The part of the map on this node: reads and writes at its primaries, and lookups in its replicas.
+ * This node's part of the map: reads and writes on its primaries, and lookups in its replicas.
  *
- * Cached entries are committed and equal to those in the engine: every change of the engine removes
- * them from the cache.
+ * Cached entries are committed and identical to the engine's entries, because every change to an
+ * entry evicts it from the cache.
  */
 import { compareBytes } from '../../base/bytes.ts'
 import { isDamage } from '../../base/fault.ts'
@@ -29,9 +29,9 @@ import type { MapWrite, NotServing, Replica } from './replica/index.ts'
 import type { TombstonePurger } from './tombstone-purger.driver.ts'
 
 export class LocalMap {
-  /** A write of the partition that was committed before this start, if `peek` may go by it. */
+  /** Returns a version that was committed before this start. `peek` trusts entries up to it. */
   committedEarlier: ((partition: PartitionId) => Version | undefined) | undefined
-  /** The replicas in which `peek` must find nothing; undefined on a single node. */
+  /** The stale replicas, which `peek` must ignore; undefined on a single node. */
   staleness: Staleness | undefined
   readonly #parts: LocalMapParts
 
@@ -40,30 +40,31 @@ export class LocalMap {
   }
 
   /**
-   * Repairs a damaged entry from other replicas first; rejects with `data-damaged` if it cannot.
+   * Reads an entry. A damaged entry is first repaired from other replicas. Rejects with
+   * `data-damaged` if the repair fails.
    */
   async get(location: KeyLocation, sortKey: string): LocalAnswer<'get'> {
     try {
       return await this.#get(location, sortKey)
-    } catch (fault) {
-      if (!isDamage(fault)) throw fault
+    } catch (error) {
+      if (!isDamage(error)) throw error
       await this.#repairEntry(location, sortKey)
       return this.#get(location, sortKey)
     }
   }
 
-  /** Whether a single node already knows that `get` would find no entry with this name. */
+  /** Reports whether the entry is cached as missing. Only a single node caches misses. */
   isMissing(name: string): boolean {
     return this.#parts.cache.isMissing(name) && this.#parts.host.refusal() === undefined
   }
 
-  /** Treats damage as `get` does. */
+  /** Reads a page of entries. Damaged entries are handled as in `get`. */
   async scan(location: KeyLocation, wanted: ScanRange): LocalAnswer<'scan'> {
     try {
       return await this.#scan(location, wanted)
-    } catch (fault) {
+    } catch (error) {
       const range = scanRange(location.keys, wanted.prefix, wanted.after)
-      if (!isDamage(fault) || range === undefined) throw fault
+      if (!isDamage(error) || range === undefined) throw error
       await this.#parts.repair.repairRange(location.partition, { start: range.gte, end: range.lt })
       return this.#scan(location, wanted)
     }
@@ -84,9 +85,9 @@ export class LocalMap {
   ): LocalAnswer<'scan'> {
     const replica = await this.#parts.host.replica(location.partition)
     const range = scanRange(location.keys, prefix, after)
-    // One more than wanted shows whether a page follows. Tombstones and keys take room too; then
-    // the range is read again with room for more of these, and not continued, because a page shows
-    // one state.
+    // Read one extra entry to find out whether another page follows. Tombstones and keys count
+    // against the limits too. If they cut the scan short, it is repeated from the start with higher
+    // limits instead of continued, because a page must show a single state.
     let limit = wanted + 1
     let bytesMax = 2 * SCAN_BYTES_MAX
     for (;;) {
@@ -96,7 +97,7 @@ export class LocalMap {
       const found = bounded === undefined ? [] : await this.#parts.engine.scan(bounded)
       const outcome = await confirmed
       if (!outcome.ok) return outcome
-      const entries = found.flatMap((entry) => living(location.keys, entry))
+      const entries = found.flatMap((entry) => liveEntryOf(location.keys, entry))
       const valueBytes = entries.reduce((sum, { value }) => sum + value.length, 0)
       const isFull = entries.length > wanted || valueBytes > SCAN_BYTES_MAX
       if (isFull || bounded === undefined || !isCut(bounded, found)) {
@@ -131,15 +132,15 @@ export class LocalMap {
     for (const { kind, sortKey } of write.operations) {
       if (kind === 'delete') purger.add(location.partition, [entryKey(location.keys, sortKey)])
     }
-    // Otherwise it was a repeated write, or another one has replaced it already or is about to.
-    const isLast =
+    // Do not cache a retried write, or a write that a later write has replaced or will replace.
+    const isLatest =
       !isSameVersion(previous, version) &&
       isSameVersion(replica.orderedVersionOf(location.space, location.partitionKey), version)
-    if (isLast) this.#keepWritten(location, write, version)
+    if (isLatest) this.#cacheWritten(location, write, version)
     return ok({ version, previous })
   }
 
-  /** Performs a call of another node at a primary here. */
+  /** Executes another node's call on a local primary. */
   perform(location: KeyLocation, call: Exclude<MapCall, ExportCall>): LocalAnswer<MapCall['kind']> {
     switch (call.kind) {
       case 'get':
@@ -153,21 +154,23 @@ export class LocalMap {
     }
   }
 
-  /** The latest write of the partition that this node knows to be committed. */
+  /** Returns the partition's latest version that this node knows to be committed. */
   committed({ partition }: KeyLocation): Version {
     return this.#parts.host.opened(partition)?.committed ?? VERSION_NONE
   }
 
-  /** As `MapSpace.writtenBetween`. */
+  /** Implements `MapSpace.writtenBetween`. */
   writtenBetween(location: KeyLocation, from: Version, to: Version): readonly string[] | undefined {
     const { space, partitionKey } = location
-    const sortKeys = this.#open(location)?.writtenBetween(space, partitionKey, from, to)
+    const sortKeys = this.#replicaIfOpen(location)?.writtenBetween(space, partitionKey, from, to)
     return sortKeys && [...new Set(sortKeys)]
   }
 
-  /** As `MapSpace.peek`. Opens the replica if necessary; until then the answer is undefined. */
+  /**
+   * Implements `MapSpace.peek`. If the replica is closed, starts opening it and returns undefined.
+   */
   peek(location: KeyLocation, sortKey: string): Versioned | undefined {
-    const replica = this.#open(location)
+    const replica = this.#replicaIfOpen(location)
     const entry = replica && this.#lookUpIntact(location, sortKey, replica)
     if (entry === undefined || replica?.isCommitted(entry.version)) return entry
     const earlier = this.committedEarlier?.(location.partition) ?? VERSION_NONE
@@ -175,28 +178,31 @@ export class LocalMap {
   }
 
   /**
-   * Call it with an entry that the primary has returned. If the local replica has the same one, it
-   * is known to be committed from now on, and that object is returned.
+   * Takes an entry that the primary has returned. If the local replica has the same version, caches
+   * the local entry as committed and returns it. Otherwise returns `entry`.
    */
   learn(location: KeyLocation, sortKey: string, entry: Versioned): Versioned {
-    const replica = this.#open(location)
-    const own = replica && this.#lookUpIntact(location, sortKey, replica)
-    if (own === undefined || !isSameVersion(own.version, entry.version)) return entry
+    const replica = this.#replicaIfOpen(location)
+    const localEntry = replica && this.#lookUpIntact(location, sortKey, replica)
+    if (localEntry === undefined || !isSameVersion(localEntry.version, entry.version)) return entry
     const name = locatedEntryName(location, sortKey)
-    if (!replica?.isPending(name)) this.#keep(name, own)
-    return own
+    if (!replica?.isPending(name)) this.#cacheEntry(name, localEntry)
+    return localEntry
   }
 
-  /** The replica of the partition if it is open; otherwise starts to open it. */
-  #open({ partition }: KeyLocation): Replica | undefined {
+  /** Returns the replica if it is open. Otherwise starts opening it and returns undefined. */
+  #replicaIfOpen({ partition }: KeyLocation): Replica | undefined {
     const replica = this.#parts.host.replica(partition)
     if (!(replica instanceof Promise)) return replica
-    // Errors are reported to calls that need a definite answer.
+    // Calls that wait for the replica report the error.
     replica.catch(() => {})
     return undefined
   }
 
-  /** On a single node everything on the disk is committed. */
+  /**
+   * Confirms that the engine's current state may be returned to a client. On a single node,
+   * everything on disk is committed.
+   */
   #confirm(
     location: KeyLocation,
     replica: Replica,
@@ -211,12 +217,12 @@ export class LocalMap {
     return host.read(partition, replica, sortKey === undefined ? read : { ...read, sortKey })
   }
 
-  /** Undefined too for a damaged entry, whose repair begins. */
+  /** Like `#lookUp`, but for a damaged entry it starts a repair and returns undefined. */
   #lookUpIntact(location: KeyLocation, sortKey: string, replica: Replica): Versioned | undefined {
     try {
       return this.#lookUp(location, sortKey, replica)
-    } catch (fault) {
-      if (!isDamage(fault)) throw fault
+    } catch (error) {
+      if (!isDamage(error)) throw error
       void this.#repairEntry(location, sortKey)
       return undefined
     }
@@ -227,7 +233,7 @@ export class LocalMap {
     return this.#parts.repair.repairRange(partition, { start, end: keyAfter(start) })
   }
 
-  /** The engine's current entry, committed or not. */
+  /** Returns the engine's current entry, whether or not it is committed. */
   #lookUp(location: KeyLocation, sortKey: string, replica: Replica): Versioned | undefined {
     const { engine, cache, isAlone } = this.#parts
     const name = locatedEntryName(location, sortKey)
@@ -241,28 +247,28 @@ export class LocalMap {
     const { version, value } = decodeEntry(bytes)
     if (value === undefined) return undefined
     const entry = { value, version }
-    const isSettled = !replica.isPending(name) && replica.isCommitted(version)
-    if (isSettled) this.#keep(name, entry)
+    const isCacheable = !replica.isPending(name) && replica.isCommitted(version)
+    if (isCacheable) this.#cacheEntry(name, entry)
     return entry
   }
 
-  /** Caches a written entry, unless it is large: writers mostly read it soon. */
-  #keepWritten(location: KeyLocation, write: MapWrite, version: Version): void {
+  /** Caches the small values of a write, because writers usually read them back soon. */
+  #cacheWritten(location: KeyLocation, write: MapWrite, version: Version): void {
     for (const operation of write.operations) {
       if (operation.kind !== 'put' || operation.value.length > RECORD_BYTES_MAX) continue
-      // A copy, since the value may be a piece of a message.
+      // Copy the value, because it may be a view of a larger message buffer.
       const entry = { value: new Uint8Array(operation.value), version }
-      this.#keep(locatedEntryName(location, operation.sortKey), entry)
+      this.#cacheEntry(locatedEntryName(location, operation.sortKey), entry)
     }
   }
 
-  #keep(name: string, entry: Versioned): void {
+  #cacheEntry(name: string, entry: Versioned): void {
     const answer = Promise.resolve(ok(entry))
     this.#parts.cache.set(name, { entry, answer })
   }
 }
 
-/** As in `StaleReplicas`. */
+/** The part of `StaleReplicas` that the map uses. */
 export type Staleness = { readonly hasAny: boolean; isStale(partition: PartitionId): boolean }
 
 export type LocalMapParts = {
@@ -271,7 +277,7 @@ export type LocalMapParts = {
   readonly cache: EntryCache
   readonly purger: TombstonePurger
   readonly repair: RecordRepair
-  /** There are no other nodes. */
+  /** Whether this is a single node. */
   readonly isAlone: boolean
 }
 
@@ -285,7 +291,7 @@ function locatedEntryName({ space, partitionKey }: KeyLocation, sortKey: string)
   return entryName(space, partitionKey, sortKey)
 }
 
-/** Undefined for an empty range. */
+/** Returns the engine key range of a scan, or undefined if the range is empty. */
 function scanRange(
   keys: Uint8Array,
   prefix: string,
@@ -300,19 +306,19 @@ function scanRange(
 
 type PageEntry = Page['entries'][number]
 
-function living(keys: Uint8Array, { key, value: bytes }: EngineEntry): [] | [PageEntry] {
+function liveEntryOf(keys: Uint8Array, { key, value: bytes }: EngineEntry): [] | [PageEntry] {
   const { version, value } = decodeEntry(bytes)
   return value === undefined ? [] : [{ sortKey: sortKeyOf(keys, key), value, version }]
 }
 
-/** As many of the entries as a page may hold, at least one if there is any. */
+/** Builds a page from as many entries as fit. The first entry is always included. */
 function pageOf(entries: readonly PageEntry[], wanted: number, version: Version): Page {
   let sizeBytes = 0
-  const isBeyond = ({ value }: PageEntry, index: number) => {
+  const exceedsPage = ({ value }: PageEntry, index: number) => {
     sizeBytes += value.length
     return index >= wanted || (index > 0 && sizeBytes > SCAN_BYTES_MAX)
   }
-  const end = entries.findIndex(isBeyond)
+  const end = entries.findIndex(exceedsPage)
   if (end < 0) return { entries, next: undefined, version }
   return { entries: entries.slice(0, end), next: entries[end - 1]?.sortKey, version }
 }

@@ -1,6 +1,6 @@
 /**
- * Encodes the calls to primaries on other nodes and their answers, and checks them strictly. Writes
- * are in `write-call.ts`, everything else is msgpack lists.
+ * Encodes and strictly validates calls to primaries on other nodes, and their responses. Writes use
+ * the format of `write-call.ts`. Everything else is a msgpack list.
  */
 import { Packr } from 'msgpackr'
 import type { PartitionId } from '../../base/ids.ts'
@@ -69,7 +69,7 @@ export type ScanRange = {
   readonly limit: number
 }
 
-/** The answer to each kind of call. */
+/** The response type for each kind of call. */
 export type MapAnswers = {
   readonly get: Versioned | undefined
   readonly scan: Page
@@ -80,10 +80,10 @@ export type MapAnswers = {
   readonly export: ExportPage | undefined
 }
 
-/** Why a primary refuses a call. */
+/** The errors with which a primary can reject a call. */
 export type MapRefusal = Conflict | NoSpace | Unavailable | OutcomeUnknown | NotServing | Forgotten
 
-/** The bytes are the caller's. */
+/** Encodes a call. The caller owns the returned bytes. */
 export function encodeCall(call: MapCall): Uint8Array {
   if (call.kind === 'write') return encodeWriteCall(call)
   const field = CALLS[call.kind] as Field<MapCall>
@@ -91,39 +91,37 @@ export function encodeCall(call: MapCall): Uint8Array {
 }
 
 /**
- * The inverse; undefined for bytes that are no call, and for calls beyond the limits of the port.
- * Values written are views.
+ * Decodes a call. Returns undefined if it is malformed or exceeds the limits of `MapSpace`. The
+ * values of a write are views of `bytes`.
  */
 export function decodeCall(bytes: Uint8Array): MapCall | undefined {
   return tryDecode(() => {
     if (isWriteBytes(bytes)) return checkedWrite(decodeWriteCall(bytes))
-    const packed: unknown = packr.unpack(bytes)
-    const [kind, parts] = Array.isArray(packed) && packed.length === 2 ? packed : []
+    const [kind, parts] = unpackPair(bytes)
     if (!isKind(kind)) throw new MalformedError('unknown call type')
     return { kind, ...CALLS[kind].unpack(parts) } as MapCall
   })
 }
 
-/** The bytes are the caller's. */
+/** Encodes a response. The caller owns the returned bytes. */
 export function encodeAnswer<K extends MapCall['kind']>(
   kind: K,
-  answer: Result<MapAnswers[K], MapRefusal>,
+  response: Result<MapAnswers[K], MapRefusal>,
 ): Uint8Array {
-  if (answer.ok) return ANSWERS[kind].encode(answer.value)
-  const field = REFUSALS[answer.error.kind] as Field<MapRefusal>
-  return packr.pack([answer.error.kind, field.pack(answer.error)])
+  if (response.ok) return RESPONSES[kind].encode(response.value)
+  const field = REFUSALS[response.error.kind] as Field<MapRefusal>
+  return packr.pack([response.error.kind, field.pack(response.error)])
 }
 
-/** The inverse; undefined for bytes that are no answer to a call of this kind. */
+/** Decodes the response to a call of this kind, or returns undefined if it is malformed. */
 export function decodeAnswer<K extends MapCall['kind']>(
   kind: K,
   bytes: Uint8Array,
 ): Result<MapAnswers[K], MapRefusal> | undefined {
   return tryDecode(() => {
-    const made = ANSWERS[kind].decode(bytes)
-    if (made !== undefined) return made
-    const packed: unknown = packr.unpack(bytes)
-    const [outcome, parts] = Array.isArray(packed) && packed.length === 2 ? packed : []
+    const success = RESPONSES[kind].decode(bytes)
+    if (success !== undefined) return success
+    const [outcome, parts] = unpackPair(bytes)
     if (!isRefusal(outcome)) throw new MalformedError('unknown response type')
     return err({ kind: outcome, ...REFUSALS[outcome].unpack(parts) } as MapRefusal)
   })
@@ -131,12 +129,12 @@ export function decodeAnswer<K extends MapCall['kind']>(
 
 const packr = new Packr({ useRecords: false })
 
-/** Reasons are sentences of this program. */
+/** Length limit of an error reason. Reasons are short sentences that Aether writes itself. */
 const REASON_UNITS_MAX = 1_024
 
 const key = checked(word<string>(0, KEY_BYTES_MAX), isKey)
 const view = blob(VALUE_BYTES_MAX)
-/** Copied, since an entry may be cached for long and must not keep its frame in memory. */
+/** Copies the value, because a long-lived cache entry must not keep its whole frame in memory. */
 const value: Field<Uint8Array> = {
   pack: view.pack,
   unpack: (packed) => new Uint8Array(view.unpack(packed)),
@@ -152,67 +150,69 @@ const target = {
 
 type ListKind = Exclude<MapCall['kind'], 'write'>
 
-type Parts<K extends ListKind> = Omit<Extract<MapCall, { kind: K }>, 'kind'>
+type FieldsOf<K extends ListKind> = Omit<Extract<MapCall, { kind: K }>, 'kind'>
 
-const CALLS: { readonly [K in ListKind]: Field<Parts<K>> } = {
-  get: record<Parts<'get'>>({ ...target, sortKey: key }, isPlaced),
-  scan: record<Parts<'scan'>>(
+const CALLS: { readonly [K in ListKind]: Field<FieldsOf<K>> } = {
+  get: record<FieldsOf<'get'>>({ ...target, sortKey: key }, matchesPartition),
+  scan: record<FieldsOf<'scan'>>(
     { ...target, prefix: key, after: maybe(key, undefined), limit: whole(1) },
-    (scan) => isPlaced(scan) && scan.limit <= SCAN_LIMIT_MAX,
+    (scan) => matchesPartition(scan) && scan.limit <= SCAN_LIMIT_MAX,
   ),
-  version: record<Parts<'version'>>(target, isPlaced),
-  cursor: record<Parts<'cursor'>>({ partition: PARTITION }),
-  'partition-version': record<Parts<'partition-version'>>({ partition: PARTITION }),
-  export: record<Parts<'export'>>({ partition: PARTITION, query: EXPORT_QUERY }),
+  version: record<FieldsOf<'version'>>(target, matchesPartition),
+  cursor: record<FieldsOf<'cursor'>>({ partition: PARTITION }),
+  'partition-version': record<FieldsOf<'partition-version'>>({ partition: PARTITION }),
+  export: record<FieldsOf<'export'>>({ partition: PARTITION, query: EXPORT_QUERY }),
 }
 
 const entry = record<Page['entries'][number]>({ sortKey: key, value, version })
 
-const ANSWERS: { readonly [K in MapCall['kind']]: AnswerCodec<MapAnswers[K]> } = {
-  get: answers(maybe(versioned, undefined)),
-  scan: answers(record<Page>({ entries: list(entry), next: maybe(key, undefined), version })),
-  version: answers(version),
-  cursor: answers(CURSOR),
-  'partition-version': answers(version),
-  export: answers(maybe(EXPORT_PAGE, undefined)),
+const RESPONSES: { readonly [K in MapCall['kind']]: ResponseCodec<MapAnswers[K]> } = {
+  get: responseCodec(maybe(versioned, undefined)),
+  scan: responseCodec(record<Page>({ entries: list(entry), next: maybe(key, undefined), version })),
+  version: responseCodec(version),
+  cursor: responseCodec(CURSOR),
+  'partition-version': responseCodec(version),
+  export: responseCodec(maybe(EXPORT_PAGE, undefined)),
   write: {
     encode: encodeWritten,
     decode: (bytes) => (isWriteBytes(bytes) ? ok(decodeWritten(bytes)) : undefined),
   },
 }
 
-/** The successful answer of a primary; `decode` returns undefined for any other. */
-type AnswerCodec<T> = {
+/** Codec for a primary's successful response. `decode` returns undefined for other responses. */
+type ResponseCodec<T> = {
   encode(value: T): Uint8Array
   decode(bytes: Uint8Array): Result<T, never> | undefined
 }
 
-function answers<T>(field: Field<T>): AnswerCodec<T> {
+function responseCodec<T>(field: Field<T>): ResponseCodec<T> {
   return {
     encode: (value) => packr.pack(['ok', field.pack(value)]),
     decode(bytes) {
-      const packed: unknown = packr.unpack(bytes)
-      const [outcome, parts] = Array.isArray(packed) && packed.length === 2 ? packed : []
+      const [outcome, parts] = unpackPair(bytes)
       return outcome === 'ok' ? ok(field.unpack(parts)) : undefined
     },
   }
 }
 
-const nothing = record<object>({})
+const noFields = record<object>({})
 const reason = record<{ reason: string }>({ reason: word(0, REASON_UNITS_MAX) })
 
 const REFUSALS: { readonly [K in MapRefusal['kind']]: Field<object> } = {
   conflict: record<Omit<Conflict, 'kind'>>({ key, current: maybe(version, undefined) }),
-  'no-space': nothing,
+  'no-space': noFields,
   unavailable: reason,
   'outcome-unknown': reason,
-  'not-primary': nothing,
-  'taking-over': nothing,
+  'not-primary': noFields,
+  'taking-over': noFields,
   forgotten: record<Omit<Forgotten, 'kind'>>({ committed: version }),
 }
 
-/** Nodes that disagree on the partition of a key must not write to each other. */
-function isPlaced({ partition, space, partitionKey }: Target): boolean {
+/**
+ * Reports whether the key hashes to the given partition. Nodes that disagree on a key's partition
+ * must not write to each other.
+ */
+function matchesPartition({ partition, space, partitionKey }: Target): boolean {
   return partition === partitionOf(space, partitionKey, consistencyOf(partition))
 }
 
@@ -228,11 +228,18 @@ function checked<T>(field: Field<T>, isValid: (value: T) => boolean): Field<T> {
   }
 }
 
-/** As `checked`, of a write. */
+/** Returns the write if it is valid, and throws otherwise. */
 function checkedWrite(write: WriteCall): WriteCall {
-  const isValid = isSpaceName(write.space) && isPlaced(write) && writeFault(write) === undefined
+  const isValid =
+    isSpaceName(write.space) && matchesPartition(write) && writeFault(write) === undefined
   if (!isValid) throw new MalformedError('the map write request is invalid or too large')
   return write
+}
+
+/** Unpacks a msgpack list of a tag and its fields. Returns an empty list for any other value. */
+function unpackPair(bytes: Uint8Array): readonly unknown[] {
+  const packed: unknown = packr.unpack(bytes)
+  return Array.isArray(packed) && packed.length === 2 ? packed : []
 }
 
 function isKind(kind: unknown): kind is ListKind {

@@ -1,19 +1,19 @@
 /**
- * Brings each call of the map to the primary of its partition: here, or on another node.
+ * Routes each map call to the primary of its partition, on this node or another.
  *
- * 1. While a partition has no reachable primary, a call waits for another table or a moment and is
- *    repeated, until its time is up. So a failover looks like a slow answer.
- * 2. A write is repeated with its request id and the version that it was first sent with, so it
- *    takes effect once at most, even if an attempt arrives late. Its outcome is unknown when an
- *    attempt may have succeeded and no later one can tell: when the time is up, or when the
- *    retained records no longer reach back far enough.
- * 3. A call under way is repeated at once when its partition gets another primary.
- * 4. A node that is not the primary says so; then the other replicas are asked in turn. The table
- *    here may be outdated, for instance while this node's disk has no room for the log.
- * 5. A success counts also when it comes after its call was repeated. Otherwise an overloaded
- *    primary would do all its work for nothing.
- * 6. A call gets more time once a replica of its partition reports a slow sync, since its answer
- *    is then late and not lost.
+ * 1. While a partition has no reachable primary, a call waits for a new table or a short pause and
+ *    is retried until its deadline. A failover therefore looks like a slow response.
+ * 2. A write is retried with its request id and its original `since` version, so it takes effect at
+ *    most once, even if an attempt arrives late. Its outcome is unknown if an attempt may have
+ *    succeeded and no later attempt can find out, because the deadline has passed or the retained
+ *    records do not reach back far enough.
+ * 3. A call in flight is retried immediately when its partition gets a new primary.
+ * 4. If a node responds that it is not the primary, the other replicas are tried in turn. The local
+ *    table may be outdated, for example while this node's disk has no room for the log.
+ * 5. A successful response is accepted even if the call has been retried since. Otherwise all the
+ *    work of an overloaded primary would be wasted.
+ * 6. A call's deadline is extended once a replica of its partition reports a slow sync, because the
+ *    response is then late rather than lost.
  */
 import type { NodeId, PartitionId } from '../../base/ids.ts'
 import type {
@@ -49,56 +49,59 @@ export class MapRouter {
   readonly #options: MapRouterOptions
   readonly #calls: PrimaryCalls
   readonly #openCalls = new Set<OpenCall>()
-  /** The last version of each partition that a primary has reported. */
-  readonly #known = new Map<PartitionId, Version>()
+  /** The last version that a primary has reported for each partition. */
+  readonly #reportedVersions = new Map<PartitionId, Version>()
   #sharedPause: SharedPause | undefined
-  #waiting = 0
+  #waitingCount = 0
   #isClosed = false
 
-  /** Answers the calls of other nodes from now on. */
+  /** Starts serving the calls of other nodes. */
   constructor(options: MapRouterOptions) {
     this.#options = options
     const { network, relaysTo, directory } = options.cluster
     const serve = (request: Uint8Array) => this.#serve(request)
     this.#calls = new PrimaryCalls({ network, relaysTo, serve })
-    directory.follow(() => this.#changed())
+    directory.follow(() => this.#tableChanged())
   }
 
   /**
-   * `here` makes the call at this node's replica. For reads, which are refused only with
-   * `unavailable`.
+   * Routes a read, which can only fail with `unavailable`. `callLocally` executes the call on this
+   * node's replica.
    */
   async route<K extends MapCall['kind']>(
     location: Destination,
     call: Extract<MapCall, { kind: K }>,
-    here: () => LocalAnswer<K>,
+    callLocally: () => LocalAnswer<K>,
   ): Promise<Result<MapAnswers[K], RoutedRefusal>> {
-    return settled(await this.#route(location, call, here, this.#newDeadline()))
+    return settled(await this.#route(location, call, callLocally, this.#newDeadline()))
   }
 
-  /** As `MapSpace.write`. */
+  /** Routes a write. See `MapSpace.write`. */
   async write(location: KeyLocation, write: MapWrite): Promise<Result<Written, RoutedRefusal>> {
     const { local } = this.#options
     const { partition } = location
     const deadline = this.#newDeadline()
     for (;;) {
-      const since = laterOf(this.#known.get(partition) ?? VERSION_NONE, local.committed(location))
+      const since = laterOf(
+        this.#reportedVersions.get(partition) ?? VERSION_NONE,
+        local.committed(location),
+      )
       const call = { ...write, kind: 'write', partition, since } as const
-      const here = () => local.write(location, call)
-      const outcome = await this.#route(location, call, here, deadline)
+      const callLocally = () => local.write(location, call)
+      const outcome = await this.#route(location, call, callLocally, deadline)
       if (outcome.ok) {
-        this.#known.set(partition, outcome.value.version)
+        this.#reportedVersions.set(partition, outcome.value.version)
         return outcome
       }
       const { error } = outcome
       if (error.kind !== 'forgotten') return err(error)
-      // No attempt can have succeeded yet: start over with a later `since`, to which the retained
-      // records reach back.
-      this.#known.set(partition, error.committed)
+      // No attempt can have succeeded yet, so start over with a later `since` that the retained
+      // records still cover.
+      this.#reportedVersions.set(partition, error.committed)
     }
   }
 
-  /** Ends the calls under way. No call may follow. */
+  /** Fails the calls in flight. The router must not be used afterwards. */
   close(): void {
     this.#isClosed = true
     this.#calls.close()
@@ -107,13 +110,14 @@ export class MapRouter {
 
   #serve(request: Uint8Array): Promise<Uint8Array> | undefined {
     const call = decodeCall(request)
-    return call && this.#answer(call)
+    return call && this.#respond(call)
   }
 
   /**
-   * Never forwarded: the asking node has the same table, an older or a newer one, and asks again.
+   * Executes another node's call. Calls are never forwarded: the caller's table may be older or
+   * newer than the local table, and the caller retries.
    */
-  async #answer(call: MapCall): Promise<Uint8Array> {
+  async #respond(call: MapCall): Promise<Uint8Array> {
     const { exporter } = this.#options
     if (call.kind === 'cursor') return encodeAnswer('cursor', await exporter.cursor(call.partition))
     if (call.kind === 'partition-version') {
@@ -131,40 +135,42 @@ export class MapRouter {
   async #route<K extends MapCall['kind']>(
     location: Destination,
     call: Extract<MapCall, { kind: K }>,
-    here: () => LocalAnswer<K>,
+    callLocally: () => LocalAnswer<K>,
     deadline: Deadline,
   ): Promise<Result<MapAnswers[K], RoutedRefusal | Forgotten>> {
-    let refusal: Unavailable | OutcomeUnknown = NO_TIME
+    let refusal: Unavailable | OutcomeUnknown = TIMED_OUT
     let request: Uint8Array | undefined
-    let asked: PartitionRow | undefined
+    let previousRow: PartitionRow | undefined
     let misses = 0
     let late: LateSuccess<K> | undefined
     for (;;) {
-      const leftMs = deadline.atMs - performance.now()
-      if (leftMs <= 0 || this.#isClosed) return err(refusal)
+      const remainingMs = deadline.atMs - performance.now()
+      if (remainingMs <= 0 || this.#isClosed) return err(refusal)
       const row = this.#row(location)
       if (row?.primary === LOST) return DATA_LOST
-      if (row !== asked) misses = 0
-      asked = row
-      const to = row && leaderOf(row, misses)
+      if (row !== previousRow) misses = 0
+      previousRow = row
+      const to = row && nodeToTry(row, misses)
       let outcome: Result<MapAnswers[K], MapRefusal>
-      if (row === undefined || to === undefined) outcome = NO_ROW
-      else if (to === this.#options.self) outcome = await here()
-      else {
+      if (row === undefined || to === undefined) {
+        outcome = NO_ROW
+      } else if (to === this.#options.self) {
+        outcome = await callLocally()
+      } else {
         request ??= encodeCall(call)
         late ??= Promise.withResolvers()
-        const attempt = { location, row, to, leftMs, late }
-        outcome = await Promise.race([late.promise, this.#ask(attempt, call.kind, request)])
+        const attempt = { location, row, to, remainingMs, late }
+        outcome = await Promise.race([late.promise, this.#callRemote(attempt, call.kind, request)])
       }
       if (outcome.ok) return outcome
       const { error } = outcome
       if (error.kind === 'not-primary' || to !== row?.primary) misses++
       const isUnknown = refusal.kind === 'outcome-unknown'
-      // The refusal is about this attempt; an earlier one may have succeeded.
+      // The error applies only to this attempt. An earlier attempt may have succeeded.
       if (isFinal(error)) return err(isUnknown ? refusal : error)
       if (call.kind === 'write' && error.kind === 'outcome-unknown') refusal = error
       else if (!isUnknown) refusal = { kind: 'unavailable', reason: reasonOf(error) }
-      if (this.#waiting >= WAITING_MAX) return err(refusal)
+      if (this.#waitingCount >= WAITING_MAX) return err(refusal)
       if (row !== undefined) this.#extendForSlowDisk(deadline, row)
       await this.#pause()
     }
@@ -180,8 +186,8 @@ export class MapRouter {
     deadline.isExtended = true
   }
 
-  #ask<K extends MapCall['kind']>(
-    { location, row, to, leftMs, late }: Attempt<K>,
+  #callRemote<K extends MapCall['kind']>(
+    { location, row, to, remainingMs, late }: Attempt<K>,
     kind: K,
     request: Uint8Array,
   ): Promise<Result<MapAnswers[K], MapRefusal>> {
@@ -191,11 +197,15 @@ export class MapRouter {
     this.#openCalls.add(openCall)
     const decode = (bytes: Uint8Array) => decodeAnswer(kind, bytes)
     const timer = setTimeout(() => giveUp(`${to} is not responding`), ATTEMPT_MS)
-    void this.#calls.call(to, request, { timeoutMs: leftMs, decode }).then((called) => {
-      if (called.ok && called.value.ok) late.resolve(called.value)
-      if (called.ok) resolve(called.value)
-      else if (called.error.kind === 'no-answer') giveUp(called.error.reason)
-      else resolve(err({ kind: 'unavailable', reason: called.error.reason }))
+    void this.#calls.call(to, request, { timeoutMs: remainingMs, decode }).then((called) => {
+      if (called.ok) {
+        if (called.value.ok) late.resolve(called.value)
+        resolve(called.value)
+      } else if (called.error.kind === 'no-answer') {
+        giveUp(called.error.reason)
+      } else {
+        resolve(err({ kind: 'unavailable', reason: called.error.reason }))
+      }
     })
     return promise.finally(() => {
       clearTimeout(timer)
@@ -207,7 +217,7 @@ export class MapRouter {
     return this.#options.cluster.directory.row(rowNumberOf(partition))
   }
 
-  #changed(): void {
+  #tableChanged(): void {
     for (const { location, row, giveUp } of this.#openCalls) {
       if (this.#row(location)?.primary !== row.primary)
         giveUp('another node has become the primary')
@@ -215,16 +225,16 @@ export class MapRouter {
     this.#wake()
   }
 
-  /** Waits until the table changes, or for a moment. All waiting calls share it. */
+  /** Waits until the table changes, at most `PAUSE_MS`. All waiting calls share one timer. */
   async #pause(): Promise<void> {
     if (this.#isClosed) return
     if (this.#sharedPause === undefined) {
       const { promise, resolve } = Promise.withResolvers<void>()
       this.#sharedPause = { promise, resolve, timer: setTimeout(() => this.#wake(), PAUSE_MS) }
     }
-    this.#waiting++
+    this.#waitingCount++
     await this.#sharedPause.promise
-    this.#waiting--
+    this.#waitingCount--
   }
 
   #wake(): void {
@@ -242,37 +252,37 @@ export type MapRouterOptions = {
   readonly waitMs: number
 }
 
-/** What the map sees of the other nodes. */
+/** The map's view of the other nodes. */
 export type MapCluster = HostCluster & {
   readonly relaysTo: RelaysTo
-  /** Whether one of these members reports a slow sync. */
+  /** Reports whether any of these members has reported a slow sync. */
   readonly hasSlowSync: (members: readonly NodeId[]) => boolean
 }
 
 export type RoutedRefusal = Conflict | NoSpace | Unavailable | OutcomeUnknown
 
 /**
- * The last attempt of a call begins within this time: a failover takes less, and clients wait that
+ * Time within which a call's last attempt begins. A failover takes less, and clients wait this
  * long.
  */
 export const WAIT_MS = 5_000
 
 /**
- * Added for a slow disk, whose partitions have other primaries after 10 to 15 seconds. The sum stays
- * below the 30 seconds that Gradle waits for an answer.
+ * Deadline extension for a slow disk, whose partitions get new primaries after 10 to 15 seconds.
+ * The total stays below Gradle's response timeout of 30 seconds.
  */
 const SLOW_DISK_MS = 20_000
 
 /**
- * Time after which a lost answer is requested again. Most answers take milliseconds, and a
- * repetition costs as much as a call.
+ * Time after which a call without a response is retried. Most responses take milliseconds, and a
+ * retry costs as much as the original call.
  */
 const ATTEMPT_MS = 2_000
 
-/** Between attempts without a change of the table. */
+/** Delay between attempts while the table does not change. */
 const PAUSE_MS = 50
 
-/** Calls that wait for a primary, some kilobytes each; one more is refused at once. */
+/** Maximum number of calls waiting for a primary, a few KB each. Further calls fail immediately. */
 const WAITING_MAX = 4_096
 
 type Destination = Pick<KeyLocation, 'partition'>
@@ -281,7 +291,7 @@ type Deadline = { atMs: number; isExtended: boolean }
 
 type OpenCall = {
   readonly location: Destination
-  /** The row at the time of the call. */
+  /** The partition's row when the call was sent. */
   readonly row: PartitionRow
   giveUp(reason: string): void
 }
@@ -290,8 +300,8 @@ type LateSuccess<K extends MapCall['kind']> = PromiseWithResolvers<Result<MapAns
 
 type Attempt<K extends MapCall['kind']> = Pick<OpenCall, 'location' | 'row'> & {
   readonly to: NodeId
-  readonly leftMs: number
-  /** Shared by all attempts of the call. */
+  readonly remainingMs: number
+  /** Resolved by the first successful response to any attempt of the call. */
   readonly late: LateSuccess<K>
 }
 
@@ -301,7 +311,7 @@ type SharedPause = {
   readonly timer: NodeJS.Timeout
 }
 
-const NO_TIME: Unavailable = { kind: 'unavailable', reason: 'no node responded in time' }
+const TIMED_OUT: Unavailable = { kind: 'unavailable', reason: 'no node responded in time' }
 
 const NO_ROW = err({
   kind: 'unavailable',
@@ -314,14 +324,14 @@ const DATA_LOST = err({
     'the requested data was lost: the cluster was recovered without a complete replica of its partition; see aether cluster status',
 } as const)
 
-/** The primary, or after `misses` failed attempts one of the other replicas in turn. */
-function leaderOf({ primary, replicas }: PartitionRow, misses: number): NodeId | undefined {
+/** Returns the node to try: the primary, or after `misses` failed attempts each replica in turn. */
+function nodeToTry({ primary, replicas }: PartitionRow, misses: number): NodeId | undefined {
   if (misses === 0) return primary
   const all = [primary, ...replicas.filter((id) => id !== primary)]
   return all[misses % all.length]
 }
 
-/** The outcome of a call that is not repeated. */
+/** Converts the result of a call that will not be retried. Routing errors become `unavailable`. */
 export function settled<T>(outcome: Result<T, MapRefusal>): Result<T, RoutedRefusal> {
   if (outcome.ok) return outcome
   const { error } = outcome
@@ -335,7 +345,7 @@ export function settled<T>(outcome: Result<T, MapRefusal>): Result<T, RoutedRefu
   }
 }
 
-/** Repeating the call would not help. */
+/** Reports whether retrying the call cannot help. */
 function isFinal(refusal: MapRefusal): refusal is Conflict | NoSpace | Forgotten {
   const { kind } = refusal
   return kind === 'conflict' || kind === 'no-space' || kind === 'forgotten'

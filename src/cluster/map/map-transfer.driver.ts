@@ -8,10 +8,10 @@ import { type RoutedRefusal, settled } from './map-router.driver.ts'
 import type { PartitionExport } from './partition-export.driver.ts'
 import { Space, type SpaceParts } from './space.driver.ts'
 
-/** The entries exceed the limits of one write to the map. */
+/** Error for entries that exceed the limits of a single map write. */
 export type InvalidEntries = { readonly kind: 'invalid'; readonly reason: string }
 
-/** Reads whole partitions and writes entries of any space, wherever the primaries are. */
+/** Reads whole partitions and writes entries of any space, routing each call to its primary. */
 export class MapTransfer {
   readonly #parts: SpaceParts & { readonly exporter: PartitionExport }
 
@@ -19,35 +19,35 @@ export class MapTransfer {
     this.#parts = parts
   }
 
-  /** As `PartitionExport.cursor`. */
+  /** Calls `PartitionExport.cursor` on the partition's primary. */
   async cursor(partition: PartitionId): Promise<Result<string, RoutedRefusal>> {
     const { router, exporter } = this.#parts
-    const here = () => exporter.cursor(partition)
-    if (router === undefined) return settled(await here())
-    return router.route<'cursor'>({ partition }, { kind: 'cursor', partition }, here)
+    const callLocally = () => exporter.cursor(partition)
+    if (router === undefined) return settled(await callLocally())
+    return router.route<'cursor'>({ partition }, { kind: 'cursor', partition }, callLocally)
   }
 
-  /** As `PartitionExport.version`. Feature `partition-version`. */
+  /** Calls `PartitionExport.version` on the partition's primary. Feature `partition-version`. */
   async version(partition: PartitionId): Promise<Result<Version, RoutedRefusal>> {
     const { router, exporter } = this.#parts
-    const here = () => exporter.version(partition)
-    if (router === undefined) return settled(await here())
+    const callLocally = () => exporter.version(partition)
+    if (router === undefined) return settled(await callLocally())
     const kind = 'partition-version'
-    return router.route<typeof kind>({ partition }, { kind, partition }, here)
+    return router.route<typeof kind>({ partition }, { kind, partition }, callLocally)
   }
 
-  /** As `PartitionExport.page`. */
+  /** Calls `PartitionExport.page` on the partition's primary. */
   async page(
     partition: PartitionId,
     query: ExportQuery,
   ): Promise<Result<ExportPage | undefined, RoutedRefusal>> {
     const { router, exporter } = this.#parts
-    const here = () => exporter.page(partition, query)
-    if (router === undefined) return settled(await here())
-    return router.route<'export'>({ partition }, { kind: 'export', partition, query }, here)
+    const callLocally = () => exporter.page(partition, query)
+    if (router === undefined) return settled(await callLocally())
+    return router.route<'export'>({ partition }, { kind: 'export', partition, query }, callLocally)
   }
 
-  /** Puts entries of one partition key in one write. They get a new version. */
+  /** Stores entries of one partition key in a single write. They get a new version. */
   async write(entries: readonly MapEntry[]): Promise<Result<void, RoutedRefusal | InvalidEntries>> {
     const [first] = entries
     if (first === undefined) return ok(undefined)
@@ -62,7 +62,7 @@ export class MapTransfer {
       ? writeFault({ partitionKey, operations, requestId })
       : 'invalid space name'
     if (reason !== undefined) return err({ kind: 'invalid', reason })
-    // Not `map.space`, which would fix the space's consistency before its owner has named it.
+    // Avoid `map.space`: it would fix the space's consistency before the space's owner has set it.
     const target = new Space(space, isEventual ? 'eventual' : 'strong', this.#parts)
     const written = await target.write(partitionKey, operations, { requestId })
     return written.ok ? ok(undefined) : written

@@ -19,7 +19,7 @@ import { entriesIn, partitionsWith, type StoredEntry } from './stored-values.ts'
 import { TombstonePurger } from './tombstone-purger.driver.ts'
 
 /**
- * The map over this node's engine. Rejects with an AetherError when the engine has lost durable
+ * Opens the map on this node's engine. Rejects with an AetherError if the engine has lost durable
  * writes (`data-damaged`) or was written by a newer Aether (`data-format-newer`).
  */
 export async function openReplicatedMap(options: ReplicatedMapOptions): Promise<ReplicatedMap> {
@@ -59,11 +59,9 @@ export async function openReplicatedMap(options: ReplicatedMapOptions): Promise<
   return new ReplicatedMap({ host, engine, local, cache, router, exporter, purger, repair })
 }
 
-/** The whole map, wherever the primaries are. */
+/** The cluster-wide map. Calls are routed to the primary of their partition. */
 export class ReplicatedMap implements DistributedMap {
-  /**
-   * Resolves with the error when the engine has failed; the node has to stop. Pending otherwise.
-   */
+  /** Resolves with the error if the engine fails. The node must then stop. */
   readonly failed: Promise<unknown>
   /** Reads and writes whole partitions, for backups. */
   readonly transfer: MapTransfer
@@ -82,21 +80,23 @@ export class ReplicatedMap implements DistributedMap {
 
   space(name: string, { consistency = 'strong' }: SpaceOptions = {}): MapSpace {
     assert(isSpaceName(name), `invalid space name: ${name}`)
-    const made = this.#spaces.get(name) ?? new Space(name, consistency, this.#parts)
+    const opened = this.#spaces.get(name) ?? new Space(name, consistency, this.#parts)
     assert(
-      made.consistency === consistency,
+      opened.consistency === consistency,
       `cannot open the map namespace ${name} with ${consistency} consistency: the namespace is already open with a different consistency`,
     )
-    this.#spaces.set(name, made)
-    return made
+    this.#spaces.set(name, opened)
+    return opened
   }
 
-  /** From now on `peek` also returns entries up to the write that `committedIn` names. */
+  /**
+   * Makes `peek` also return entries up to the version that `committedIn` gives for a partition.
+   */
   assumeCommitted(committedIn: (partition: PartitionId) => Version | undefined): void {
     this.#parts.local.committedEarlier = committedIn
   }
 
-  /** From now on `peek` finds nothing in stale replicas. */
+  /** Makes `peek` ignore stale replicas. */
   useStaleness(staleness: Staleness): void {
     this.#parts.local.staleness = staleness
   }
@@ -107,20 +107,22 @@ export class ReplicatedMap implements DistributedMap {
   }
 
   /**
-   * This node's entries of a space in one partition. Not one state under writes. Rejects with
-   * `data-damaged` when the engine has lost some of them.
+   * Yields this node's entries of a space in one partition. Concurrent writes may or may not be
+   * included. Rejects with `data-damaged` if the engine has lost entries.
    */
   async *entriesHere(space: string, partition: PartitionId): AsyncGenerator<StoredEntry> {
     await this.#parts.host.replica(partition)
     yield* entriesIn(this.#parts.engine, partition, space)
   }
 
-  /** The partitions in which this node may have entries of the space. */
+  /** Returns the partitions in which this node may have entries of the space. */
   partitionsWith(space: string): Promise<readonly PartitionId[]> {
     return partitionsWith(this.#parts.engine, space)
   }
 
-  /** Waits for the writes under way; the engine stays open. No call may follow. */
+  /**
+   * Waits for the writes in progress, and leaves the engine open. Do not use the map afterwards.
+   */
   async close(): Promise<void> {
     this.#parts.router?.close()
     this.#parts.exporter.close()
@@ -140,11 +142,11 @@ export type MapParts = SpaceParts & {
 
 export type ReplicatedMapOptions = ReplicaHostOptions & {
   readonly cluster?: MapCluster
-  /** Memory for decoded entries; 16 MiB if absent. With 0 every read goes to the engine. */
+  /** Cache size for decoded entries. Defaults to 16 MiB. With 0, every read goes to the engine. */
   readonly cacheBytes?: number
-  /** How long a call waits for a primary; `WAIT_MS` if absent. */
+  /** Time that a call waits for a primary. Defaults to `WAIT_MS`. */
   readonly waitMs?: number
 }
 
-/** For tools that open the map outside of a node, and so have no cache budget. */
+/** Default cache size, for tools that open the map outside a node and have no cache budget. */
 const CACHE_BYTES = 16 * 1_024 * 1_024

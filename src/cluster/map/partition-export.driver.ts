@@ -1,12 +1,13 @@
 /**
- * Reads whole partitions at their primary, for backups.
+ * Reads whole partitions on their primary, for backups.
  *
- * A partition's cursor is the hash of its last write record that changed an entry. The record has
- * a unique request id, so a cursor matches no other cluster's data. While the retained records
- * reach back to a cursor, they also name the entries written or deleted since.
+ * A partition's cursor is the hash of its last write record that changed an entry. The record has a
+ * unique request id, so a cursor never matches another cluster's data. As long as the retained
+ * records reach back to a cursor, they also list the entries written or deleted since.
  *
- * A replica can lack entries until a repair, which leaves no write record. So in a cluster a cursor
- * holds only for the process that gave it, and until that repairs the partition.
+ * A replica can be missing entries until it is repaired, and a repair leaves no write record. In a
+ * cluster, a cursor is therefore valid only for the process that issued it, and only until that
+ * process repairs the partition.
  */
 
 import { randomUUID } from 'node:crypto'
@@ -48,18 +49,18 @@ export type PartitionExportParts = {
   readonly host: ReplicaHost
   readonly engine: Engine
   readonly repair: RecordRepair
-  /** There are no other nodes, so everything on the disk is committed. */
+  /** Whether this is a single node, where everything on disk is committed. */
   readonly isAlone: boolean
 }
 
-/** A page is cut after this many entries or bytes: some milliseconds of reading. */
+/** Page limits in entries and bytes. A full page takes a few milliseconds to read. */
 const PAGE_ENTRIES = 1_000
 const PAGE_BYTES = 1_024 * 1_024
 
-/** A backup reads a few partitions at a time; this leaves room for several backups. */
+/** Maximum number of open snapshots. Enough for several backups, which each use a few at a time. */
 const SNAPSHOTS_MAX = 64
 
-/** An open snapshot keeps deleted values on the disk, so one whose reader has gone is released. */
+/** Idle time after which a snapshot is released. An open snapshot keeps deleted values on disk. */
 const SNAPSHOT_IDLE_MS = 60_000
 
 type ExportResult<T> = Promise<Result<T, MapRefusal>>
@@ -76,15 +77,15 @@ type OpenExport = {
 
 export class PartitionExport {
   readonly #parts: PartitionExportParts
-  readonly #open = new Map<string, OpenExport>()
-  readonly #boot = randomUUID()
+  readonly #openExports = new Map<string, OpenExport>()
+  readonly #bootId = randomUUID()
   #isClosed = false
 
   constructor(parts: PartitionExportParts) {
     this.#parts = parts
   }
 
-  /** The cursor of the partition's committed state. */
+  /** Returns the cursor of the partition's committed state. */
   async cursor(partition: PartitionId): ExportResult<string> {
     const { host, engine } = this.#parts
     if (host.opened(partition) === undefined && isUnused(engine, partition)) return ok(CURSOR_EMPTY)
@@ -97,20 +98,21 @@ export class PartitionExport {
   }
 
   /**
-   * Undefined when the export has to be started again: it is no longer open here, its snapshot has
-   * expired, or it has met damage that is repaired now. Rejects with `data-damaged` when not even
-   * the keys can be read.
+   * Returns a page of the export, or undefined if the export must be restarted: it is not open on
+   * this node, its snapshot has expired, or it hit damage that has just been repaired. Rejects with
+   * `data-damaged` if even the keys are unreadable.
    */
   async page(partition: PartitionId, query: ExportQuery): ExportResult<ExportPage | undefined> {
-    const isRepaired = () => this.#parts.repair.repairRange(partition, partitionRange(partition))
+    const tryRepair = () => this.#parts.repair.repairRange(partition, partitionRange(partition))
     try {
       const page = await this.#page(partition, query)
-      if (!page.ok || page.value?.damaged === undefined || !(await isRepaired())) return page
+      if (!page.ok || page.value?.damaged === undefined) return page
+      if (!(await tryRepair())) return page
       this.#release(page.value.next?.split('.')[0] ?? '')
       return ok(undefined)
-    } catch (fault) {
-      if (isDamage(fault) && (await isRepaired())) return ok(undefined)
-      throw fault
+    } catch (error) {
+      if (isDamage(error) && (await tryRepair())) return ok(undefined)
+      throw error
     }
   }
 
@@ -120,7 +122,7 @@ export class PartitionExport {
       const last = concat([partitionPrefix(partition), Buffer.from(suffix, 'hex')])
       return ok(await this.#scan(id, partition, query, keyAfter(last)))
     }
-    if (this.#open.size >= SNAPSHOTS_MAX) {
+    if (this.#openExports.size >= SNAPSHOTS_MAX) {
       return err({ kind: 'unavailable', reason: 'too many backups are reading from this node' })
     }
     const id = randomUUID()
@@ -130,7 +132,7 @@ export class PartitionExport {
       if (changes !== undefined) return { cursor, isUpdate: true, ...changes, next: undefined }
       const timer = setTimeout(() => this.#release(id), SNAPSHOT_IDLE_MS).unref()
       const snapshot = this.#parts.engine.snapshot(boundsOf(partition, query))
-      this.#open.set(id, { partition, cursor, snapshot, timer })
+      this.#openExports.set(id, { partition, cursor, snapshot, timer })
       return undefined
     })
     if (!update.ok) this.#release(id)
@@ -141,7 +143,7 @@ export class PartitionExport {
   /** Releases all snapshots, so that the engine can close. */
   close(): void {
     this.#isClosed = true
-    for (const id of this.#open.keys()) this.#release(id)
+    for (const id of this.#openExports.keys()) this.#release(id)
   }
 
   /** Calls `read` with the engine's last version, and resolves once that state is committed. */
@@ -157,27 +159,28 @@ export class PartitionExport {
     return outcome.ok ? ok(value) : outcome
   }
 
-  /** A damaged value makes the export read the whole partition. */
+  /** Reads a value. Returns 'damaged' for a damaged value, which forces a full export. */
   #get(partition: PartitionId, key: Uint8Array): Uint8Array | 'damaged' | undefined {
     try {
       return this.#parts.engine.get(key)
-    } catch (fault) {
-      if (!isDamage(fault)) throw fault
+    } catch (error) {
+      if (!isDamage(error)) throw error
       this.#parts.repair.suspect(partition)
       return 'damaged'
     }
   }
 
-  /** The retained records from `seq` backwards, as far as there is no gap. */
+  /** Yields the retained records from `seq` backwards, up to the first gap. */
   *#records(partition: PartitionId, seq: number) {
     const { isAlone, repair } = this.#parts
-    const replica = utf8(isAlone ? '' : `${this.#boot} ${repair.repairsOf(partition)}`)
+    const salt = utf8(isAlone ? '' : `${this.#bootId} ${repair.repairsOf(partition)}`)
     for (let wanted = seq; wanted > 0; wanted--) {
       const bytes = this.#get(partition, recordKey(partition, wanted, RECORDS_RETAINED))
       if (bytes === undefined || bytes === 'damaged') return
       const record = decodeRecord(bytes)
       if (record.version.seq !== wanted) return
-      yield { record, cursor: hex(sha256(concat([bytes, replica])).subarray(0, 16)) }
+      const digest = sha256(concat([bytes, salt]))
+      yield { record, cursor: hex(digest.subarray(0, 16)) }
     }
   }
 
@@ -187,14 +190,14 @@ export class PartitionExport {
       if (record.sortKeys.length > 0) return cursor
       unseen--
     }
-    // The last change is older than the retained records: give a cursor that never matches.
+    // If the last change is older than the retained records, return a cursor that never matches.
     return unseen === 0 ? CURSOR_EMPTY : randomUUID()
   }
 
   /**
-   * The entries written and deleted after `query.since`. Undefined when the whole partition has to
-   * be read: the records do not reach back, the changes exceed a page or include a damaged value, or
-   * an entry was deleted and the query does not allow that.
+   * Returns the entries written and deleted after `query.since`. Returns undefined if a full export
+   * is needed: the records do not reach back that far, the changes exceed a page or include a
+   * damaged value, or an entry was deleted and the query does not set `listsDeleted`.
    */
   #changes(partition: PartitionId, seq: number, query: ExportQuery): Changes | undefined {
     if (query.since === undefined) return undefined
@@ -230,15 +233,15 @@ export class PartitionExport {
     query: ExportQuery,
     from?: Uint8Array,
   ): Promise<ExportPage | undefined> {
-    const open = this.#open.get(id)
+    const open = this.#openExports.get(id)
     if (open?.partition !== partition) return undefined
     open.timer.refresh()
-    const all = partitionPrefix(partition)
+    const keyHead = partitionPrefix(partition)
     const { gte, lt } = boundsOf(partition, query)
     const range = { gte: from ?? gte, lt, limit: PAGE_ENTRIES, bytesMax: PAGE_BYTES }
-    const found = await open.snapshot.scan({ ...range, includesDamaged: true }).catch((fault) => {
+    const found = await open.snapshot.scan({ ...range, includesDamaged: true }).catch((error) => {
       this.#release(id)
-      throw fault
+      throw error
     })
     if (found === undefined) {
       this.#release(id)
@@ -253,22 +256,24 @@ export class PartitionExport {
       .filter(({ value }) => value.length > 0)
       .flatMap((entry) => liveEntry(partition, entry) ?? [])
       .filter(({ space }) => isWanted(space, query))
-    const next = last && `${id}.${hex(endOfPage(partition, last, query).subarray(all.length))}`
+    const lastSuffix = last && endOfPage(partition, last, query).subarray(keyHead.length)
+    const next = lastSuffix && `${id}.${hex(lastSuffix)}`
     const page = { cursor: open.cursor, isUpdate: false, entries, next }
     return damaged.length === 0 ? page : { ...page, damaged }
   }
 
   #release(id: string): void {
-    const open = this.#open.get(id)
-    this.#open.delete(id)
+    const open = this.#openExports.get(id)
+    this.#openExports.delete(id)
     clearTimeout(open?.timer)
     open?.snapshot.release()
   }
 }
 
 function boundsOf(partition: PartitionId, { spaces, isInverted }: ExportQuery) {
-  const only = isInverted || spaces.length > 1 ? undefined : spaces[0]
-  const prefix = only === undefined ? partitionPrefix(partition) : spacePrefix(partition, only)
+  const onlySpace = isInverted || spaces.length > 1 ? undefined : spaces[0]
+  const prefix =
+    onlySpace === undefined ? partitionPrefix(partition) : spacePrefix(partition, onlySpace)
   return { gte: prefix, lt: prefixEnd(prefix) }
 }
 
@@ -277,8 +282,8 @@ function isWanted(space: string, { spaces, isInverted }: ExportQuery): boolean {
 }
 
 /**
- * The key after which the next page begins. The rest of an unwanted space is skipped: the search
- * index has more entries than the records.
+ * Returns the key after which the next page begins. Skips the rest of an excluded space, because
+ * the search index has more entries than the file records.
  */
 function endOfPage(partition: PartitionId, last: Uint8Array, query: ExportQuery): Uint8Array {
   const space = tryParseEntryKey(last)?.space
@@ -286,7 +291,7 @@ function endOfPage(partition: PartitionId, last: Uint8Array, query: ExportQuery)
   return prefixEnd(spacePrefix(partition, space))
 }
 
-/** The damage may be in the key itself. */
+/** Parses the key of a damaged entry, with placeholders if the key itself is damaged. */
 function keyOfDamaged(key: Uint8Array): EntryKey {
   const {
     space = 'unknown',
@@ -296,7 +301,7 @@ function keyOfDamaged(key: Uint8Array): EntryKey {
   return { space, partitionKey, sortKey }
 }
 
-/** Undefined for a tombstone. */
+/** Decodes an engine entry, or returns undefined for a tombstone. */
 function liveEntry(partition: PartitionId, found: EngineEntry): MapEntry | undefined {
   const { version, value } = decodeEntry(found.value)
   const isEventual = consistencyOf(partition) === 'eventual'

@@ -5,10 +5,10 @@ import { PARTITION_COUNT } from '../partition/index.ts'
 import type { Consistency } from './quorum.ts'
 
 /**
- * The partition that holds all entries of `partitionKey`: the first 10 bits of the SHA-256 of the
- * two names, each behind its length in four bytes. `test/cluster/map/partitioning.test.ts` has test
- * vectors for every implementation. Eventual spaces have partitions of their own, after the strong
- * ones, since a partition has one consistency.
+ * Returns the partition that holds all entries of `partitionKey`: the first 10 bits of the SHA-256
+ * of the space and the key, each prefixed with its length in four bytes. A partition has a single
+ * consistency level, so eventual spaces use separate partitions, numbered after the strong
+ * partitions. `test/cluster/map/partitioning.test.ts` has test vectors for all implementations.
  */
 export function partitionOf(
   space: string,
@@ -20,15 +20,15 @@ export function partitionOf(
   return (consistency === 'strong' ? row : PARTITION_COUNT + row) as PartitionId
 }
 
-/** Strong and eventual ones together. */
+/** Total number of strong and eventual partitions. */
 export const PARTITIONS_MAX = 2 * PARTITION_COUNT
 
-/** The consistency of all spaces in this partition. */
+/** Returns the consistency level of all spaces in this partition. */
 export function consistencyOf(partition: PartitionId): Consistency {
   return partition < PARTITION_COUNT ? 'strong' : 'eventual'
 }
 
-/** The row of the partition table for this partition. */
+/** Returns the number of the partition's row in the partition table. */
 export function rowNumberOf(partition: PartitionId): PartitionId {
   return (partition % PARTITION_COUNT) as PartitionId
 }

@@ -1,14 +1,14 @@
 /**
- * Calls to primaries on other nodes, made directly or through a node that reaches both ends of a
- * broken link.
+ * Calls primaries on other nodes, either directly or through a relay: a node that reaches both ends
+ * of a broken link.
  *
- *     relayed request   sized(name of the primary)  request
- *     relayed answer     the answer; nothing when the primary was not asked
+ *     relayed request    sized(id of the primary)  request
+ *     relayed response   the primary's response; empty if the request was not forwarded
  *
- * 1. A relay asks the primary itself or nobody. So there is at most one relay, and no circle.
- * 2. A request is relayed only while this node has no contact with the primary and others report
- *    that they hear it. Nobody hears a dead node, so its callers wait for the next primary instead
- *    of flooding the remaining nodes.
+ * 1. A relay forwards only to the primary itself, so there is at most one relay and no loop.
+ * 2. A request is relayed only while this node has no contact with the primary and other nodes
+ *    report that they receive its heartbeats. A dead node sends none, so its callers wait for the
+ *    next primary instead of flooding the remaining nodes.
  */
 import { BinaryReader, encodeTransient } from '../../base/binary.ts'
 import type { NodeId } from '../../base/ids.ts'
@@ -22,7 +22,7 @@ export class PrimaryCalls {
   readonly #relayed: Calls
   #relayedCount = 0
 
-  /** From now on answers requests to primaries here, and relays those to primaries elsewhere. */
+  /** Starts serving requests for local primaries and relaying requests for remote primaries. */
   constructor(options: PrimaryCallsOptions) {
     const { network, serve } = options
     this.#options = options
@@ -40,8 +40,8 @@ export class PrimaryCalls {
   }
 
   /**
-   * As `Calls.call`; `not-sent` means that the primary has not seen the request, directly or
-   * through a relay.
+   * Like `Calls.call`. `not-sent` means that the primary has not received the request, either
+   * directly or through a relay.
    */
   call<T>(
     primary: NodeId,
@@ -50,12 +50,12 @@ export class PrimaryCalls {
   ): Promise<Result<T, CallFailure>> {
     const relays = this.#options.relaysTo(primary)
     if (relays.length === 0) return this.#direct.call(primary, request, options)
-    // The next relay each time, since its last report about the primary may be outdated.
+    // Rotate through the relays, because a relay's last report about the primary may be outdated.
     const relay = relays[this.#relayedCount++ % relays.length] as NodeId
     return this.#callThrough(relay, primary, request, options)
   }
 
-  /** Fails all calls under way, and stops answering. */
+  /** Fails all calls in flight, and stops serving. */
   close(): void {
     this.#direct.close()
     this.#relayed.close()
@@ -67,16 +67,16 @@ export class PrimaryCalls {
     request: Uint8Array,
     { timeoutMs, decode }: CallOptions<T>,
   ): Promise<Result<T, CallFailure>> {
-    const notAsked = err({
+    const notForwarded = err({
       kind: 'not-sent',
       reason: `${relay} could not forward the request to ${primary}`,
     } as const)
     const called = await this.#relayed.call(relay, encodeRelayed(primary, request), {
       timeoutMs,
       decode: (bytes) => {
-        if (bytes.length === 0) return notAsked
-        const answer = decode(bytes)
-        return answer === undefined ? undefined : ok(answer)
+        if (bytes.length === 0) return notForwarded
+        const response = decode(bytes)
+        return response === undefined ? undefined : ok(response)
       },
     })
     return called.ok ? called.value : called
@@ -84,44 +84,44 @@ export class PrimaryCalls {
 
   #relay(relayed: Uint8Array): Promise<Uint8Array> | undefined {
     const decoded = decodeRelayed(relayed)
-    return decoded && this.#askFor(decoded)
+    return decoded && this.#forward(decoded)
   }
 
-  /** Rejects when the primary may have carried out the request without answering. */
-  async #askFor({ primary, request }: Relayed): Promise<Uint8Array> {
+  /** Forwards a request. Rejects if the primary may have executed it without responding. */
+  async #forward({ primary, request }: Relayed): Promise<Uint8Array> {
     const called = await this.#direct.call(primary, request, {
       timeoutMs: RELAYED_MS,
-      decode: (answer) => answer,
+      decode: (response) => response,
     })
     if (called.ok) return called.value
-    if (called.error.kind === 'not-sent') return NOTHING
+    if (called.error.kind === 'not-sent') return NOT_FORWARDED
     throw new Error(called.error.reason)
   }
 }
 
 export type PrimaryCallsOptions = {
   readonly network: PeerNetwork
-  /** Answers a request to a primary here, as a `CallServer` does. */
+  /** Serves a request for a local primary, like a `CallServer`. */
   readonly serve: (request: Uint8Array) => Promise<Uint8Array> | undefined
   readonly relaysTo: RelaysTo
 }
 
 /**
- * The nodes that can relay to `peer`. Empty while this node has contact with it, and when no other
- * has.
+ * Returns the nodes that can relay to `peer`. The list is empty if this node has contact with
+ * `peer`, or if no other node does.
  */
 export type RelaysTo = (peer: NodeId) => readonly NodeId[]
 
 /**
- * The most requests that a node relays for another at a time. An eighth of what it may ask a
- * primary, so that most of that is left for its own calls.
+ * Maximum number of concurrent requests that a node relays for another node. It is an eighth of the
+ * limit for calls to a primary, which leaves most of that limit for the relay's own calls.
  */
 const RELAYED_MAX = 128
 
-/** The asking node waits no longer than this, and then repeats the request. */
+/** Timeout of a forwarded request. After this time the original caller retries anyway. */
 const RELAYED_MS = 2_000
 
-const NOTHING = new Uint8Array()
+const NOT_FORWARDED = new Uint8Array()
 
 type Relayed = { readonly primary: NodeId; readonly request: Uint8Array }
 
@@ -129,7 +129,7 @@ function encodeRelayed(primary: NodeId, request: Uint8Array): Uint8Array {
   return encodeTransient((writer) => writer.sizedText(primary).bytes(request))
 }
 
-/** The inverse; undefined for bytes that are none. */
+/** Decodes a relayed request, or returns undefined if it is malformed. */
 function decodeRelayed(bytes: Uint8Array): Relayed | undefined {
   try {
     const reader = new BinaryReader(bytes)

@@ -1,18 +1,19 @@
 /**
- * The consistency of a partition: with `eventual` a write is answered when the primary has it, and
- * may be lost with the primary.
+ * A partition's consistency level. With `eventual`, a write is acknowledged as soon as the primary
+ * has it, and may be lost with the primary.
  */
 export type Consistency = 'strong' | 'eventual'
 
 /**
- * The sizes of the quorums. Any `read` (or `seal`) replicas include one of any `write`, so no
- * acknowledged write is overlooked. Eventual partitions give that up.
+ * Quorum sizes. Every `read` or `seal` quorum intersects every `write` quorum, so no acknowledged
+ * write is missed. Eventual partitions give up this guarantee.
  */
 export type Quorums = { readonly write: number; readonly read: number; readonly seal: number }
 
 /**
- * Quorums count all replicas, reachable or not. Each is a majority: half of an even set would meet
- * its own write quorums, but not those of the set with one replica fewer, before or after a move.
+ * Returns the quorum sizes for `count` replicas, reachable or not. Each quorum is a majority. Half
+ * of an even set would intersect that set's write quorums, but not the write quorums of the set
+ * with one replica fewer, before or after a move.
  */
 export function quorumsOf(count: number, consistency: Consistency): Quorums {
   if (consistency === 'eventual') return { write: 1, read: 1, seal: 1 }

@@ -1,4 +1,4 @@
-/** The fields of range comparisons, for catching up and for repair. */
+/** Field codecs for range comparisons, which catch-up and repair use. */
 import { compareBytes } from '../../base/bytes.ts'
 import type { PartitionId } from '../../base/ids.ts'
 import type { Version } from '../../base/port.ts'
@@ -12,7 +12,9 @@ import {
   type RangeHashes,
 } from './replica/index.ts'
 
-/** Space, partition key and sort key at their longest, and their lengths. */
+/**
+ * Size limit of an engine key: the longest space, partition key and sort key, with their lengths.
+ */
 export const ENGINE_KEY_BYTES_MAX = 8_192
 
 const key = blob(ENGINE_KEY_BYTES_MAX)
@@ -30,12 +32,12 @@ export const RANGE_DIFFERENCES = record<RangeDifferences>({
   windows: list(record<KeyWindow>({ start: key, end: key, entries })),
 })
 
-/** Whether the ranges are in order and among the partition's entries. */
+/** Reports whether the ranges are ascending and lie within the partition's key range. */
 export function areHashesOf(partition: PartitionId, { start, ranges }: RangeHashes): boolean {
   return ranges.length > 0 && isAscendingIn(partition, [start, ...ranges.map(({ end }) => end)])
 }
 
-/** The same for an answer, with the keys that it lists. */
+/** Reports whether the windows and their keys are ascending and lie within the partition. */
 export function areDifferencesOf(partition: PartitionId, differences: RangeDifferences): boolean {
   const keys = differences.windows.flatMap(({ start, entries, end }) => [
     start,

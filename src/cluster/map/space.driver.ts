@@ -21,12 +21,12 @@ import type { MapAnswers, MapCall, Target } from './map-call.ts'
 import { type MapRouter, type RoutedRefusal, settled } from './map-router.driver.ts'
 import type { Consistency } from './quorum.ts'
 
-/** One space of the map, wherever its primaries are. */
+/** One space (namespace) of the map. Calls are routed to the primary of their partition. */
 export class Space implements MapSpace {
   readonly consistency: Consistency
   readonly #name: string
   readonly #parts: SpaceParts
-  /** Cached, since finding a location takes a hash and few keys are in use at a time. */
+  /** Cached locations. Computing a location needs a hash, and few keys are in use at a time. */
   readonly #locations = boundedMap<string, KeyLocation>(LOCATIONS_MAX)
 
   constructor(name: string, consistency: Consistency, parts: SpaceParts) {
@@ -39,9 +39,8 @@ export class Space implements MapSpace {
     const { cache, local, router } = this.#parts
     if (router !== undefined) return this.#get(partitionKey, sortKey)
     const name = entryName(this.#name, partitionKey, sortKey)
-    return local.isMissing(name)
-      ? MISSING
-      : (cache.get(name)?.answer ?? this.#get(partitionKey, sortKey))
+    if (local.isMissing(name)) return MISSING
+    return cache.get(name)?.answer ?? this.#get(partitionKey, sortKey)
   }
 
   peek(partitionKey: string, sortKey: string): Versioned | undefined {
@@ -85,7 +84,7 @@ export class Space implements MapSpace {
   }
 
   writtenBetween(partitionKey: string, from: Version, to: Version): readonly string[] | undefined {
-    // A failover may take back the writes of an eventual space.
+    // A failover may roll back the writes of an eventual space.
     if (this.consistency !== 'strong') return undefined
     return this.#parts.local.writtenBetween(this.#locationOf(partitionKey), from, to)
   }
@@ -114,51 +113,52 @@ export class Space implements MapSpace {
     if (router === undefined) return readResult(settled(await local.get(location, sortKey)))
     const call = { kind: 'get', ...targetOf(location), sortKey } as const
     const found = readResult(await this.#route(location, call, () => local.get(location, sortKey)))
-    return found.ok && found.value !== undefined
-      ? ok(local.learn(location, sortKey, found.value))
-      : found
+    if (!found.ok || found.value === undefined) return found
+    return ok(local.learn(location, sortKey, found.value))
   }
 
-  /** A single node has everything here. */
+  /** Routes a call to its primary. A single node executes every call locally. */
   async #route<K extends MapCall['kind']>(
     location: KeyLocation,
     call: Extract<MapCall, { kind: K }>,
-    here: () => LocalAnswer<K>,
+    callLocally: () => LocalAnswer<K>,
   ): Promise<Result<MapAnswers[K], RoutedRefusal>> {
     const { router } = this.#parts
-    return router === undefined ? settled(await here()) : router.route(location, call, here)
+    return router === undefined
+      ? settled(await callLocally())
+      : router.route(location, call, callLocally)
   }
 
   #locationOf(partitionKey: string): KeyLocation {
-    const known = this.#locations.get(partitionKey)
-    if (known !== undefined) return known
+    const cachedLocation = this.#locations.get(partitionKey)
+    if (cachedLocation !== undefined) return cachedLocation
     const location = locationOf(this.#name, partitionKey, this.consistency)
     this.#locations.set(partitionKey, location)
     return location
   }
 }
 
-/** The result of a `get`, which is cached as it is. */
+/** The result of `get`. The promise itself is cached. */
 export type GetResult = Promise<Result<Versioned | undefined, Unavailable>>
 
-/** Shared by all spaces of a map. */
+/** The components that all spaces of a map share. */
 export type SpaceParts = {
   readonly local: LocalMap
   readonly cache: EntryCache
-  /** Absent on a node that is alone. */
+  /** Undefined on a single node. */
   readonly router: MapRouter | undefined
 }
 
 const MISSING: GetResult = Promise.resolve(ok(undefined))
 
-/** A few hundred bytes each. */
+/** Maximum number of cached locations, a few hundred bytes each. */
 const LOCATIONS_MAX = 4_096
 
 function targetOf({ space, partitionKey, partition }: KeyLocation): Target {
   return { space, partitionKey, partition }
 }
 
-/** Reads have no conflicts and no unknown outcome. */
+/** Maps every error to `unavailable`, because reads have no conflicts or unknown outcomes. */
 function readResult<T>(result: Result<T, RoutedRefusal>): Result<T, Unavailable> {
   if (result.ok) return result
   const { error } = result

@@ -4,43 +4,45 @@ import { decodeEntry } from './entry.ts'
 import { entryKey, entryPrefix, keyAfter, parseEntryKey, prefixEnd, spacePrefix } from './key.ts'
 import { PARTITIONS_MAX, partitionOf } from './partitioning.ts'
 
-/** Values held in memory at a time; of the largest ones that is 16 MiB. */
-const VALUES_STEP = 64
+/** Number of values held in memory at a time, which is at most 16 MiB. */
+const BATCH_VALUES = 64
 
-/** A live entry of this node's engine, committed or not. */
+/** A live entry in this node's engine, whether or not it is committed. */
 export type StoredEntry = {
   readonly partitionKey: string
   readonly sortKey: string
   readonly value: Uint8Array
 }
 
-/** The engine key of an entry of a strong space. */
+/** Returns the engine key of an entry in a strong space. */
 export function entryKeyOf(name: ReturnType<typeof parseEntryKey>): Uint8Array {
   const { space, partitionKey, sortKey } = name
   return entryKey(entryPrefix(partitionOf(space, partitionKey), space, partitionKey), sortKey)
 }
 
-/** The value of a live entry in the engine. */
+/** Returns the value of a live entry in the engine, or undefined if it is missing or deleted. */
 export function storedValue(engine: Engine, key: Uint8Array): Uint8Array | undefined {
   const bytes = engine.get(key)
   return bytes && decodeEntry(bytes).value
 }
 
 /**
- * The entries of a space in one partition of the engine, or of one partition key, by key. Not one
- * state under writes.
+ * Yields the entries of a space in one partition in key order, optionally only for one partition
+ * key. Concurrent writes may or may not be included.
  */
 export async function* entriesIn(
   engine: Engine,
   partition: PartitionId,
   space: string,
-  onlyOf?: string,
+  onlyPartitionKey?: string,
 ): AsyncGenerator<StoredEntry> {
   const prefix =
-    onlyOf === undefined ? spacePrefix(partition, space) : entryPrefix(partition, space, onlyOf)
+    onlyPartitionKey === undefined
+      ? spacePrefix(partition, space)
+      : entryPrefix(partition, space, onlyPartitionKey)
   const lt = prefixEnd(prefix)
   for (let gte = prefix; ; ) {
-    const found = await engine.scan({ gte, lt, limit: VALUES_STEP })
+    const found = await engine.scan({ gte, lt, limit: BATCH_VALUES })
     for (const { key, value: bytes } of found) {
       const { value } = decodeEntry(bytes)
       if (value === undefined) continue
@@ -48,12 +50,12 @@ export async function* entriesIn(
       yield { partitionKey, sortKey, value }
     }
     const last = found.at(-1)
-    if (last === undefined || found.length < VALUES_STEP) return
+    if (last === undefined || found.length < BATCH_VALUES) return
     gte = keyAfter(last.key)
   }
 }
 
-/** The partitions that have entries or tombstones of a space. Empty partitions cost no read. */
+/** Returns the partitions with entries or tombstones of a space. Empty partitions cost no read. */
 export async function partitionsWith(engine: Engine, space: string): Promise<PartitionId[]> {
   const partitions: PartitionId[] = []
   const lt = spacePrefix(PARTITIONS_MAX as PartitionId, space)

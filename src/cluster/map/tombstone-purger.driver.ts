@@ -1,7 +1,7 @@
 /**
- * Purges the tombstones of the partitions that this node leads, in batches. It learns of them from
- * deletes, from listings and from the background comparison. It keeps nothing on disk: what it
- * forgets in a restart or a failover, one of the last two finds again.
+ * Purges, in batches, the tombstones of the partitions that this node leads. Deletes, listings and
+ * the background comparison report them. The queue is not persisted: tombstones forgotten in a
+ * restart or failover are found again by a listing or comparison.
  */
 import { bytesOfHex, hex } from '../../base/bytes.ts'
 import type { PartitionId } from '../../base/ids.ts'
@@ -15,37 +15,38 @@ export type TombstonePurgerOptions = {
   readonly host: ReplicaHost
   readonly engine: Engine
   readonly jobs: Jobs
-  /** Whether all members know purges. */
+  /** Reports whether all members support purges. */
   readonly isAllowed: () => boolean
 }
 
-/** A batch that is not full waits this long, so that many deletes share one purge. */
+/** Delay before a partial batch is purged, so that many deletes share one purge. */
 const DELAY_MS = 5_000
 
-/** One purge. Its record is retained like any other, and takes some milliseconds to apply. */
+/** Size limits of one purge. Its record is retained, and takes a few milliseconds to apply. */
 const BATCH_KEYS = 512
 const BATCH_BYTES = 64 * 1_024
 
-/** Keys that wait, in all partitions: some 30 MB with the keys of Maven files. */
+/** Limit on the size of all queued keys. With Maven file keys they take about 30 MB of memory. */
 const WAITING_BYTES_MAX = 8 * 1_024 * 1_024
 
 /**
- * Purged keys of a partition that make a compaction worthwhile: a scan skips them in a millisecond.
+ * Number of purged keys in a partition that makes a compaction worthwhile. A scan needs a
+ * millisecond to skip this many.
  */
 const COMPACTION_KEYS = 4_096
 
-/** After a compaction, the next one waits this many times as long as it took. */
+/** Minimum time between compactions, as a multiple of the last compaction's duration. */
 const COMPACTION_PAUSE_FACTOR = 20
 
 export class TombstonePurger {
   readonly #options: TombstonePurgerOptions
-  /** Engine keys in hex. */
+  /** Queued engine keys in hex, by partition. */
   readonly #waiting = new Map<PartitionId, Set<string>>()
   readonly #purging = new Set<PartitionId>()
   /** The number of keys purged since the partition's last compaction. */
-  readonly #purged = new Map<PartitionId, number>()
+  readonly #purgedCounts = new Map<PartitionId, number>()
   readonly #job: Job
-  #compactsAtMs = 0
+  #nextCompactionMs = 0
   #waitingBytes = 0
   #isClosed = false
 
@@ -58,7 +59,9 @@ export class TombstonePurger {
     })
   }
 
-  /** These engine keys had tombstones. The primary checks each again when it orders the purge. */
+  /**
+   * Queues keys that had tombstones. The primary checks each key again when it orders the purge.
+   */
   add(partition: PartitionId, keys: readonly Uint8Array[]): void {
     if (keys.length === 0 || this.#isClosed || !this.#options.isAllowed()) return
     const waiting = this.#waiting.get(partition) ?? new Set()
@@ -73,17 +76,19 @@ export class TombstonePurger {
     this.#schedule()
   }
 
-  /** Starts no further purge. One under way is not awaited: other replicas may never answer. */
+  /**
+   * Stops purging. A purge in progress is not awaited, because other replicas may never respond.
+   */
   close(): void {
     this.#isClosed = true
     void this.#job.close()
   }
 
   #schedule(): void {
-    if (this.#waiting.size > 0 || this.#toCompact() !== undefined) this.#job.wake(DELAY_MS)
+    if (this.#waiting.size > 0 || this.#partitionToCompact() !== undefined) this.#job.wake(DELAY_MS)
   }
 
-  /** One partition at a time, which leaves the disk to the clients' writes. */
+  /** Purges one partition at a time, to leave disk capacity for client writes. */
   async #purgeAll(): Promise<JobResult> {
     let failure: JobResult
     for (const partition of [...this.#waiting.keys()]) {
@@ -94,23 +99,24 @@ export class TombstonePurger {
     return failure
   }
 
-  /** LevelDB keeps a marker for each removed key until it compacts that range. */
+  /** Compacts one partition. LevelDB keeps a marker for each deleted key until it is compacted. */
   async #compact(): Promise<void> {
-    const partition = this.#toCompact()
+    const partition = this.#partitionToCompact()
     const startMs = performance.now()
-    if (partition === undefined || startMs < this.#compactsAtMs || this.#isClosed) return
-    this.#purged.delete(partition)
+    if (partition === undefined || startMs < this.#nextCompactionMs || this.#isClosed) return
+    this.#purgedCounts.delete(partition)
     const { start, end } = partitionRange(partition)
-    // A failed disk fails the next commit too, which stops the node.
+    // The error can be ignored: a failed disk also fails the next commit, which stops the node.
     await this.#options.engine.compact(start, end).catch(() => {})
-    this.#compactsAtMs = startMs + COMPACTION_PAUSE_FACTOR * (performance.now() - startMs)
+    this.#nextCompactionMs = startMs + COMPACTION_PAUSE_FACTOR * (performance.now() - startMs)
   }
 
-  #toCompact(): PartitionId | undefined {
-    return [...this.#purged].find(([, count]) => count >= COMPACTION_KEYS)?.[0]
+  #partitionToCompact(): PartitionId | undefined {
+    const [partition] = [...this.#purgedCounts].find(([, count]) => count >= COMPACTION_KEYS) ?? []
+    return partition
   }
 
-  /** Purges batches for as long as at least `keysMin` keys wait. */
+  /** Purges batches as long as at least `keysMin` keys are queued. */
   async #purge(partition: PartitionId, keysMin: number): Promise<JobResult> {
     const waiting = this.#waiting.get(partition)
     if (waiting === undefined || this.#purging.has(partition)) return undefined
@@ -125,7 +131,8 @@ export class TombstonePurger {
         })
         break
       }
-      if (outcome.ok) this.#purged.set(partition, (this.#purged.get(partition) ?? 0) + keys.length)
+      if (outcome.ok)
+        this.#purgedCounts.set(partition, (this.#purgedCounts.get(partition) ?? 0) + keys.length)
       for (const key of keys) {
         waiting.delete(hex(key))
         this.#waitingBytes -= key.length

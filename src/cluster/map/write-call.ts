@@ -1,13 +1,14 @@
 /**
- * A write for a primary, and its successful answer. Most calls are writes, so these are encoded by
- * hand instead of with msgpack:
+ * Codec for a write call to a primary and its successful response. Most calls are writes, so they
+ * are encoded by hand instead of with msgpack. Numbers in parentheses are sizes in bytes:
  *
- *     write    01 partition (2) since sized(request id) sized(space) sized(partition key) count (2) { operation }
+ * write    01 partition (2) since sized(request id) sized(space) sized(partition key) count (2) {
+ * operation }
  *     written  01 version previous
  *
- * An operation is its kind (1), the kind of its condition (1), the sized sort key, the version of
- * the condition if it has one, and for a put the sized value. A version has 10 bytes: epoch and
- * seq.
+ * An operation consists of its kind (1), its condition kind (1), the sized sort key, the
+ * condition's version if there is one, and the sized value for a put. A version has 10 bytes: epoch
+ * and seq.
  */
 import { BinaryReader, type BinaryWriter, encodeTransient } from '../../base/binary.ts'
 import type { PartitionId, RequestId } from '../../base/ids.ts'
@@ -21,15 +22,17 @@ export type WriteCall = Required<MapWrite> & {
   readonly partition: PartitionId
 }
 
-/** Whether these bytes are a write or its answer: msgpack lists begin with greater ones. */
+/**
+ * Reports whether the bytes are a write or its response. Msgpack lists begin with a higher byte.
+ */
 export function isWriteBytes(bytes: Uint8Array): boolean {
-  return bytes[0] === MARK
+  return bytes[0] === WRITE_TAG
 }
 
-/** Into `transientBytes`. */
+/** Encodes a write call into `transientBytes`. */
 export function encodeWriteCall(call: WriteCall): Uint8Array {
   return encodeTransient((writer) => {
-    writer.uint8(MARK).uint16(call.partition)
+    writer.uint8(WRITE_TAG).uint16(call.partition)
     writeVersion(writer, call.since)
     writer.sizedText(call.requestId).sizedText(call.space).sizedText(call.partitionKey)
     writer.uint16(call.operations.length)
@@ -38,7 +41,8 @@ export function encodeWriteCall(call: WriteCall): Uint8Array {
 }
 
 /**
- * The inverse; throws when the bytes are no write. Values are views; limits are left to the caller.
+ * Decodes a write call, and throws if it is malformed. Values are views of `bytes`. The caller must
+ * check the limits.
  */
 export function decodeWriteCall(bytes: Uint8Array): WriteCall {
   const reader = new BinaryReader(bytes.subarray(1))
@@ -53,15 +57,15 @@ export function decodeWriteCall(bytes: Uint8Array): WriteCall {
   return { kind: 'write', partition, space, partitionKey, operations, requestId, since }
 }
 
-/** Into `transientBytes`. */
+/** Encodes the response to a write into `transientBytes`. */
 export function encodeWritten({ version, previous }: Written): Uint8Array {
   return encodeTransient((writer) => {
-    writeVersion(writer.uint8(MARK), version)
+    writeVersion(writer.uint8(WRITE_TAG), version)
     writeVersion(writer, previous)
   })
 }
 
-/** The inverse; throws for other bytes. */
+/** Decodes the response to a write, and throws if it is malformed. */
 export function decodeWritten(bytes: Uint8Array): Written {
   const reader = new BinaryReader(bytes.subarray(1))
   const written = { version: readVersion(reader), previous: readVersion(reader) }
@@ -69,19 +73,19 @@ export function decodeWritten(bytes: Uint8Array): Written {
   return written
 }
 
-const MARK = 1
+const WRITE_TAG = 1
 
 const OPERATIONS = ['put', 'delete', 'check'] as const
 const CONDITIONS = { none: 0, absent: 1, version: 2 } as const
 
 function writeOperation(writer: BinaryWriter, operation: MapOperation): void {
   const { kind, condition, sortKey } = operation
-  writer.uint8(OPERATIONS.indexOf(kind)).uint8(kindOf(condition)).sizedText(sortKey)
+  writer.uint8(OPERATIONS.indexOf(kind)).uint8(conditionKindOf(condition)).sizedText(sortKey)
   if (typeof condition === 'object') writeVersion(writer, condition)
   if (kind === 'put') writer.sizedBytes(operation.value)
 }
 
-function kindOf(condition: Condition | undefined): number {
+function conditionKindOf(condition: Condition | undefined): number {
   if (condition === undefined) return CONDITIONS.none
   return condition === 'absent' ? CONDITIONS.absent : CONDITIONS.version
 }

@@ -9,61 +9,63 @@ import type { HistoryConflict } from './disk-clock.ts'
 import type { MemberState } from './member-health.ts'
 import type { SettingDifference } from './setting-differences.ts'
 
-/** The administrator's view of the cluster, served by any node. */
+/** The cluster administration interface, which every node serves. */
 export interface ClusterAdmin {
-  /** What this node knows now, without asking others. */
+  /** Returns the cluster status as this node sees it, without querying other nodes. */
   status(): ClusterStatus
-  /** As `Detector.downMs`. */
+  /** Returns how long the member has been down. See `Detector.downMs`. */
   downMs(id: NodeId): number | undefined
-  /** Between all members that run, as this node knows them. */
+  /** Returns the links between all running members, as this node sees them. */
   links(): readonly NodeLink[]
   /**
-   * Makes a waiting node a member: a learner first, which the cluster promotes to a voter once it
-   * has caught up, as long as there are fewer than five voters. Ok when that is committed; the
-   * status is the one after it.
+   * Adds a waiting node as a learner. The cluster promotes it to a voter once it has caught up, if
+   * there are fewer than five voters. Resolves with the new status when the change is committed.
    */
   add(id: NodeId): Promise<Result<ClusterStatus, AddRefusal>>
   /**
-   * Removes a member for good: its data directory becomes useless, and it can come back only as a
-   * new node. Its copies are rebuilt on the others. Refused if data would be lost, unless
-   * `isForced`. Ok when that is committed.
+   * Removes a member permanently. Its data directory becomes unusable, and it can rejoin only as a
+   * new node. Its replicas are rebuilt on the other members. Fails if data would be lost, unless
+   * `isForced` is set. Resolves when the change is committed.
    */
   remove(id: NodeId, isForced?: boolean): Promise<Result<ClusterStatus, RemoveRefusal>>
   readonly data: DataAdmin
 }
 
-/** Where the data is kept. A change resolves with undefined when it is committed; moves follow. */
+/**
+ * Controls where data is stored. Each change resolves with undefined once it is committed. The data
+ * then moves in the background.
+ */
 export interface DataAdmin {
-  /** The cluster moves everything off a draining member, and then removes it. */
+  /** Starts or cancels a drain, which moves all data off the member and then removes the member. */
   setDraining(id: NodeId, isDraining: boolean): Promise<DrainRefusal | undefined>
-  /** A drained member is not removed while `check` names something that is still on it. */
+  /** Registers a check that delays a drained member's removal while something remains on it. */
   holdDrain(check: DrainCheck): void
   setReplicas(count: ReplicationFactor): Promise<MoveRefusal | undefined>
-  /** Lets lost partitions, if there are any, serve again with what the members have of them. */
+  /** Lets lost partitions serve again, with the data that the members still have. */
   acceptLoss(): Promise<Unavailable | undefined>
 }
 
-/** What is still on the node, in words, such as "2 instances of shop"; undefined for nothing. */
+/** Describes what remains on the node, such as "2 instances of shop"; undefined if nothing does. */
 export type DrainCheck = (node: NodeId) => string | undefined
 
-/** The cluster as one node sees it; members and waiting nodes ascend by their ids. */
+/** The cluster as one node sees it. Members and waiting nodes are sorted by id. */
 export type ClusterStatus = {
   readonly cluster: string
   readonly self: NodeId
-  /** Grows by one with every change of the members. 0 while this node does not know the members. */
+  /** Membership epoch, which each membership change increments. 0 until the members are known. */
   readonly epoch: number
   /** The last slot of the log that this node has applied. */
   readonly slot: number
   /** Whether this node reaches a quorum of voters. */
   readonly hasQuorum: boolean
   readonly members: readonly MemberStatus[]
-  /** Nodes that ask to join; `add` takes one of these. */
+  /** Nodes that have requested to join. `add` accepts their ids. */
   readonly waiting: readonly WaitingNode[]
   /** Undefined until the partitions are assigned to members. */
   readonly partitions: PartitionStatus | undefined
-  /** The records and chunks that lack copies. */
+  /** The records and chunks that have too few copies. */
   readonly copies: CopyStatus
-  /** The settings that must agree and differ between running members; undefined for none. */
+  /** Settings that must match but differ between running members; undefined if there are none. */
   readonly settingDifferences: readonly SettingDifference[] | undefined
 }
 
@@ -73,50 +75,50 @@ export type NodeLink = {
   readonly address: string
   /** False only for an open connection to a node that cannot encrypt. */
   readonly isEncrypted: boolean
-  /** `unchecked` while this node has no word of it. */
+  /** The link's state; `unchecked` while this node has no information about it. */
   readonly state: 'up' | 'failing' | 'unchecked'
-  /** Why messages do not pass, in words. */
+  /** Human-readable reason why messages are not delivered. */
   readonly failure?: string
 }
 
 export type MemberStatus = {
   readonly id: NodeId
-  /** `host:port` of its cluster listener; empty for the only member of a cluster that has none. */
+  /** `host:port` of the cluster listener; empty for a single node without a listener. */
   readonly address: string
   readonly role: 'voter' | 'learner'
-  /** As the node that answers sees it. */
+  /** The member's state as the responding node sees it. */
   readonly state: MemberState
-  /** Whether messages pass both ways between it and the node that answers; true for that node. */
+  /** Whether messages pass both ways with the responding node. Always true for that node itself. */
   readonly isConnected: boolean
-  /** Why they do not, in words; present only if the member is known to run. */
+  /** Human-readable reason for a missing connection. Present only if the member is known to run. */
   readonly cause?: string
-  /** Why the node that answers exchanges no data with it. */
+  /** The history conflict that stops the responding node from exchanging data with the member. */
   readonly conflict?: HistoryConflict
-  /** How many slots it is behind the latest one that this node knows of; undefined when unknown. */
+  /** Number of slots that the member is behind the latest known slot; undefined if unknown. */
   readonly behindSlots: number | undefined
-  /** Partitions of which it holds a replica; 0 until partitions are assigned. */
+  /** Number of replicas on the member; 0 until partitions are assigned. */
   readonly replicas: number
   /**
-   * How many of them lack writes that others have, as reported by itself or by their primaries; all
-   * of them until it has read the newest table.
+   * Number of the member's replicas that are missing writes, as reported by the member or by their
+   * primaries. All its replicas count until it has read the newest table.
    */
   readonly replicasBehind: number
-  /** The bytes of the chunks that it holds; absent without a report. */
+  /** Total size of the member's chunks; absent if it has not reported yet. */
   readonly heldBytes?: number
-  /** Present while it is being drained. */
+  /** Present while the member is being drained. */
   readonly isDraining?: true
   /**
-   * What the member's drain waits for besides partitions, in words; present while it is being
-   * drained.
+   * Human-readable list of what the drain is waiting for, besides partitions. Present while the
+   * member is being drained.
    */
   readonly remaining?: readonly string[]
-  /** Present when it has been down for longer than `replace_after`. */
+  /** Present if the member has been down for longer than `replace_after`. */
   readonly isAbsent?: true
-  /** Present when its last report says that its disk does not complete syncs in time. */
+  /** Present if the member last reported that its disk does not complete syncs in time. */
   readonly isDiskStalled?: true
-  /** The host of a second process that claims to be this member, and is refused. */
+  /** The host of a rejected second process that claims to be this member. */
   readonly duplicateAt?: string
-  /** The member's last report, perhaps old if the member is down; undefined without one. */
+  /** The member's last report, which may be old if it is down; undefined if there is none. */
   readonly vitals: MemberVitals | undefined
 }
 
@@ -139,36 +141,39 @@ export type MemberVitals = Omit<
 > & { readonly storage?: Pick<StorageVitals, 'isCatchingUp' | 'lostChunks'> }
 
 export type PartitionStatus = {
-  /** Grows with every change of who holds or leads a partition. */
+  /** Version of the partition table. Increases whenever a replica or primary changes. */
   readonly tableVersion: number
   readonly total: number
-  /** The replicas that each has as soon as there are enough members. */
+  /** Target number of replicas per partition, reached once there are enough members. */
   readonly replicas: number
   /**
-   * Partitions with too few replicas, or with one that lacks writes or is on a member that is down.
+   * Number of partitions that have too few replicas, or a replica that is missing writes or is on a
+   * member that is down.
    */
   readonly underReplicated: number
-  /** Partitions per primary, ascending by node id. */
+  /** Number of partitions that each node leads, sorted by node id. */
   readonly led: readonly { readonly node: NodeId; readonly partitions: number }[]
-  /** Removed members whose replicas have not been rebuilt elsewhere yet, ascending. */
+  /** Removed members whose replicas have not been rebuilt elsewhere yet, sorted by id. */
   readonly removed: readonly NodeId[]
-  /** Partitions that respond with 503, including those of the next two fields; absent for none. */
+  /** Number of partitions that respond with 503, including `lost` and `stranded`; absent if 0. */
   readonly withoutMajority?: number
-  /** Partitions of which no member has a replica; absent for none. */
+  /** Number of partitions without a replica on any member; absent if 0. */
   readonly lost?: number
-  /** Partitions with a replica on a member, whose majority was removed; absent for none. */
+  /**
+   * Number of partitions that still have a replica, but whose majority was removed; absent if 0.
+   */
   readonly stranded?: number
-  /** Absent when nothing moves. */
+  /** Progress of the partition moves; absent if no partition is moving. */
   readonly moves?: MoveStatus
-  /** Present while nothing can move, because a member runs an older release. */
+  /** Present while partitions cannot move because a member runs an older release. */
   readonly awaitsUpgrade?: true
 }
 
-/** A node that proved to know the secret and is not a member. */
+/** A node that has proved that it knows the cluster secret, but is not a member. */
 export type WaitingNode = { readonly id: NodeId; readonly address: string }
 
 export type AddRefusal =
-  /** No node of that id asks to join; these do. */
+  /** No node with this id has requested to join. `waiting` lists the nodes that have. */
   | { readonly kind: 'not-waiting'; readonly waiting: readonly NodeId[] }
   | { readonly kind: 'already-member' }
   | ChangeRefusal
@@ -176,11 +181,11 @@ export type AddRefusal =
 export type RemoveRefusal =
   | { readonly kind: 'not-a-member'; readonly members: readonly NodeId[] }
   | { readonly kind: 'last-voter' }
-  /** Without the member the reachable voters, listed here, would be no quorum. */
+  /** Without the member, the `reachable` voters would not form a quorum. */
   | { readonly kind: 'would-lose-quorum'; readonly reachable: readonly NodeId[] }
-  /** This many partitions would be left without a majority of good replicas. */
+  /** This many partitions would be left without a majority of healthy replicas. */
   | { readonly kind: 'would-lose-data'; readonly partitions: number }
-  /** No other member that is up has these chunks. */
+  /** This many chunks have no copy on any other member that is up. */
   | { readonly kind: 'would-lose-chunks'; readonly chunks: number }
   | ChangeRefusal
 
@@ -196,5 +201,5 @@ export type DrainRefusal =
 type ChangeRefusal =
   | Unavailable
   | OutcomeUnknown
-  /** Somebody else changed the members at the same time: look at the status and decide again. */
+  /** The membership was changed concurrently. Check the status before retrying. */
   | { readonly kind: 'other-change' }

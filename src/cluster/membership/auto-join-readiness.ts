@@ -2,7 +2,7 @@ import type { ClusterStatus } from './admin.ts'
 
 export type AutoJoinReadinessOptions = {
   readonly isAutoJoin: boolean
-  /** Whether the node was a member when this process began. */
+  /** Whether the node was a member when this process started. */
   readonly hasJoined: boolean
   readonly isMember: () => boolean
   readonly isDraining: () => boolean
@@ -10,8 +10,8 @@ export type AutoJoinReadinessOptions = {
 }
 
 /**
- * Why a node with `auto_join` does not call itself ready, although it serves. Whoever runs such
- * nodes, as Kubernetes does, acts on their readiness alone.
+ * Additional reasons why a node with `auto_join` reports not ready although it serves requests.
+ * Orchestrators such as Kubernetes act on readiness alone.
  */
 export class AutoJoinReadiness {
   readonly #options: AutoJoinReadinessOptions
@@ -22,15 +22,24 @@ export class AutoJoinReadiness {
     this.#isNewcomer = options.isAutoJoin && !options.hasJoined
   }
 
-  /** A ready newcomer would permit the stop of a node that may still have the only copies. */
+  /**
+   * Returns a reason until a new member sees all partitions fully replicated. If it were ready
+   * earlier, the orchestrator could stop a node that still has the only copies.
+   */
   newcomerReason(): string | undefined {
     const { isMember, status } = this.#options
-    this.#isNewcomer &&= !isMember() || status().partitions?.underReplicated !== 0
     if (!this.#isNewcomer) return undefined
+    if (isMember() && status().partitions?.underReplicated === 0) {
+      this.#isNewcomer = false
+      return undefined
+    }
     return 'has joined and is waiting until all partitions are fully replicated'
   }
 
-  /** A removed node can serve nothing, and load balancers would notice only seconds later. */
+  /**
+   * Returns a reason while the node is being drained. Once removed it cannot serve, and load
+   * balancers would take seconds to notice.
+   */
   drainReason(): string | undefined {
     const { isAutoJoin, isDraining } = this.#options
     return isAutoJoin && isDraining() ? 'is being drained' : undefined

@@ -1,6 +1,6 @@
 import type { TransportOptions } from '../wire/index.ts'
 
-/** The transport's callbacks that the member provides; the node provides the rest. */
+/** The transport callbacks that `ClusterMember` provides. The node provides the other options. */
 export type TransportCallbacks = Pick<
   TransportOptions,
   'counts' | 'hello' | 'admit' | 'onMessage' | 'onConnected' | 'onDisconnected' | 'onRefused'

@@ -1,6 +1,6 @@
 /**
- * Decides when a change of the members is sensible. None of this is needed for safety: each change
- * names the epoch it was decided in, and the log takes at most one of those that name the same.
+ * Decides when a membership change is advisable. Safety does not depend on these rules: each change
+ * carries the epoch in which it was decided, and the log accepts at most one change per epoch.
  */
 import type { NodeId } from '../../base/ids.ts'
 import {
@@ -16,13 +16,16 @@ import type { RemoveRefusal } from './admin.ts'
 import type { MemberHealth } from './member-health.ts'
 import { type Observations, reachable, votersOf } from './view.ts'
 
-/** A learner this close lacks only slots in flight, so as a voter it does not delay the others. */
+/**
+ * Maximum lag for promotion. A learner this close is missing only slots in flight, so it will not
+ * delay the other voters.
+ */
 const BEHIND_SLOTS_MAX = 16
 
 /**
- * The learner that this node promotes now, if any. Every voter tries, since one of them may not
- * hear the learner or have a full disk. Simultaneous attempts name the same epoch, and one of them
- * wins.
+ * Returns the learner that this node should promote, if any. Every voter tries, because some voter
+ * may not reach the learner or may have a full disk. Concurrent attempts carry the same epoch, so
+ * only one succeeds.
  */
 export function promotion(
   committed: MembershipSnapshot,
@@ -30,17 +33,18 @@ export function promotion(
 ): NodeId | undefined {
   const voters = votersOf(committed)
   if (!voters.includes(observed.self) || voters.length >= VOTERS_MAX) return undefined
-  const near = (observed.applied.get(observed.self) ?? 0) - BEHIND_SLOTS_MAX
+  const appliedMin = (observed.applied.get(observed.self) ?? 0) - BEHIND_SLOTS_MAX
   const ready = committed.members.find(({ id, role }) => {
     if (role !== 'learner' || !observed.connected.has(id)) return false
     const applied = observed.applied.get(id)
-    return applied !== undefined && applied >= near
+    return applied !== undefined && applied >= appliedMin
   })
   return ready?.id
 }
 
 /**
- * The change with which a member still has to record its disk or its address in the log, if any.
+ * Returns the change that records this member's incarnation or new address in the log, or undefined
+ * if both are up to date.
  */
 export function ownChange(
   member: Member | undefined,
@@ -54,15 +58,15 @@ export function ownChange(
 }
 
 /**
- * The level that all programs have reached. Silent nodes count too, since they may come back with
- * an older program.
+ * Returns the feature level that all members have reached. A member that is not up counts as
+ * `FIRST_LEVEL`, because it may return with an older release.
  */
 export function commonLevel(health: readonly MemberHealth[]): number {
   const levels = health.map(({ state, vitals }) => (state === 'up' ? vitals?.level : undefined))
   return Math.min(LEVEL, ...levels.map((level) => level ?? FIRST_LEVEL))
 }
 
-/** Why `id` may not be removed now. */
+/** Returns the reason why the member `id` cannot be removed now, if any. */
 export function removalRefusal(
   committed: MembershipSnapshot,
   observed: Observations,
@@ -81,8 +85,8 @@ export function removalRefusal(
 }
 
 /**
- * How many partitions `id` would leave without a majority of replicas that are up and complete.
- * They could neither serve nor be rebuilt.
+ * Returns the number of partitions that would lose their majority of up and complete replicas if
+ * `id` were removed. These partitions could neither serve nor be rebuilt.
  */
 export function endangeredPartitions(
   table: PartitionTable | undefined,
@@ -91,15 +95,15 @@ export function endangeredPartitions(
 ): number {
   const others = health.filter((member) => member.id !== id && member.state === 'up')
   const endangered = table?.rows.filter(({ replicas }, partition) => {
-    const good = others.filter(
-      (other) => replicas.includes(other.id) && !contains(other.progress?.behind ?? '', partition),
-    )
-    return replicas.includes(id) && good.length < majority(replicas.length)
+    const complete = others
+      .filter((other) => replicas.includes(other.id))
+      .filter((other) => !contains(other.progress?.behind ?? '', partition))
+    return replicas.includes(id) && complete.length < majority(replicas.length)
   })
   return endangered?.length ?? 0
 }
 
-/** The voters that this node lacks for a quorum; undefined when it has one. */
+/** Describes the voters that this node is missing for a quorum; undefined if it has a quorum. */
 export function missingQuorum(
   committed: MembershipSnapshot,
   observed: Pick<Observations, 'self' | 'connected'>,

@@ -1,6 +1,6 @@
 /**
- * The cluster's part of a data directory, below `<data>/consensus`: the log, the snapshot that it
- * continues, and the identity. The identity is written last, so that its presence proves the rest.
+ * Opens `<data>/consensus`, which holds the consensus log, its base snapshot and the node's
+ * identity. The identity is written last, so its presence proves that the other files were written.
  */
 
 import { AetherError } from '../../base/fault.ts'
@@ -30,13 +30,13 @@ export type ConsensusDirectory = {
   readonly identity: IdentityFile
   readonly consensus: Consensus
   readonly clocks: DiskClocksFile
-  /** The nodes to ask while this node is no member. */
+  /** The nodes to contact while this node is not a member. */
   readonly contacts: SeedPeers
 }
 
 export type ConsensusDirectoryOptions = {
   readonly disk: Disk
-  /** The data directory; exists. */
+  /** The data directory, which must exist. */
   readonly directory: string
   readonly storage: Storage
   readonly cluster: string
@@ -45,33 +45,32 @@ export type ConsensusDirectoryOptions = {
   readonly meter: ConsensusMeter
   /** Absent in recovery and salvage. */
   readonly keyring?: Keyring | undefined
-  /** Opens a disk that was rolled back too. For recovery and salvage, which replace its identity. */
+  /** Allows opening a rolled-back disk. Set by recovery and salvage, which replace its identity. */
   readonly acceptsRollback?: boolean
 }
 
-/**
- * How a new data directory begins: as one of the founders, or by asking members to
- * join.
- */
+/** How a new data directory is initialized: as a founder of a cluster, or by requesting to join. */
 export type Founding =
   | { readonly kind: 'form'; readonly founders: SeedPeers }
   | { readonly kind: 'join'; readonly contacts: SeedPeers }
   | AutoJoin
   | Enrolled
 
-/** The data directory decides: see `enrollment.disk.ts`. `contacts` only help to find members. */
+/** Initialization by the enrollment file (`enrollment.disk.ts`). `contacts` only locate members. */
 type Enrolled = {
   readonly kind: 'enrolled'
   readonly contacts: SeedPeers
   readonly address: string
 }
 
-/** With `auto_join` the same settings serve the node that has founded the cluster and all others. */
+/**
+ * Initialization with `auto_join`, where the founder and all other nodes have the same settings.
+ */
 type AutoJoin = {
   readonly kind: 'auto'
   readonly contacts: SeedPeers
   readonly address: string
-  /** Asked only for a new data directory: whether it founds a cluster of this node alone. */
+  /** Reports whether this node should found a one-node cluster. Called only for a new directory. */
   readonly shouldFound: () => Promise<boolean>
 }
 
@@ -80,16 +79,17 @@ type DecidedOptions = ConsensusDirectoryOptions & {
 }
 
 /**
- * Opens or creates it. Control state in the engine, from before there was a log, becomes the
- * genesis of a cluster of one; this starts over after an interruption. Rejects with an AetherError
- * when the directory belongs to another node or cluster, or cannot be used.
+ * Opens or creates the consensus directory. Control state that a release without a consensus log
+ * left in the engine becomes the genesis of a one-node cluster; an interrupted migration starts
+ * over. Rejects with an AetherError if the directory belongs to another node or cluster, or is
+ * unusable.
  */
 export async function openConsensusDirectory(
   given: ConsensusDirectoryOptions,
 ): Promise<ConsensusDirectory> {
   const { disk, storage, self, cluster } = given
   const directory = `${given.directory}/consensus`
-  if (await isRefounding(given)) throw recoveryUnfinished()
+  if (await isRefounding(given)) throw interruptedRecoveryError()
   await makeDirectories(disk, given.directory, directory)
   const admit = (sizeBytes: number) => storage.space.admit(sizeBytes, 'records')
   const shared = { disk, failStop: storage.failStop, admit }
@@ -99,11 +99,10 @@ export async function openConsensusDirectory(
   const founding = await decideFounding(given, identity)
   const options = { ...given, founding }
   const { file, content } = await SnapshotFile.open({ ...shared, path: `${directory}/snapshot` })
-  const snapshot = content ?? (await begin(options, identity, file))
+  const snapshot = content ?? (await writeGenesis(options, identity, file))
   if (snapshot !== undefined) await removeEngineState(storage.engine)
-  const isFounder = identity.identity
-    ? identity.identity.roster !== undefined
-    : founding.kind === 'form'
+  const stored = identity.identity
+  const isFounder = stored ? stored.roster !== undefined : founding.kind === 'form'
   const { limits, segmentBytes } = logSizes((await disk.freeSpace(directory)).totalBytes)
   const consensus = await Consensus.open({
     disk,
@@ -123,7 +122,7 @@ export async function openConsensusDirectory(
     condemn: () => identity.condemn(),
   })
   try {
-    await settleIdentity(options, identity, consensus)
+    await ensureIdentity(options, identity, consensus)
     const path = `${directory}/disk-clocks`
     const clocks = await DiskClocksFile.open({ ...shared, path }, diskName(consensus.incarnation))
     const contacts = contactsOf(founding) ?? contactsOf(given.founding) ?? new Map()
@@ -138,10 +137,10 @@ function contactsOf(founding: Founding): SeedPeers | undefined {
   return founding.kind === 'form' ? undefined : founding.contacts
 }
 
-/** The control key with the time at which the cluster was recovered from one node, if it was. */
+/** Control key for the time at which the cluster was recovered from one node; absent otherwise. */
 export const RECOVERED_KEY = 'cluster/recovered'
 
-/** Whether a recovery was interrupted between the two renames of `refounding.driver.ts`. */
+/** Reports whether a recovery was interrupted between the two renames of `refounding.driver.ts`. */
 export async function isRefounding({
   disk,
   directory,
@@ -168,20 +167,20 @@ async function decideFounding(
   return { kind: 'join', contacts: new Map([...invitedBy, ...founding.contacts]) }
 }
 
-/** The state that a founder begins with, durable; undefined for a node that joins. */
-async function begin(
+/** Durably saves a founder's initial state and returns it. Returns undefined for a joining node. */
+async function writeGenesis(
   { founding, storage }: DecidedOptions,
   { identity }: IdentityFile,
   file: SnapshotFile,
 ): Promise<Uint8Array | undefined> {
-  if (identity?.roster !== undefined) throw partMissing('the snapshot of the control state')
+  if (identity?.roster !== undefined) throw missingPartError('the snapshot of the control state')
   const state = await readEngineState(storage.engine)
   if (founding.kind === 'join') {
-    if (state !== undefined) throw wasAlone()
+    if (state !== undefined) throw standaloneDirectoryError()
     return undefined
   }
-  if (identity !== undefined) throw waitsToJoin()
-  if (state !== undefined && founding.founders.size > 1) throw wasAlone()
+  if (identity !== undefined) throw joinDirectoryError()
+  if (state !== undefined && founding.founders.size > 1) throw standaloneDirectoryError()
   const machine = new ControlMachine(membersOf(founding.founders))
   if (state !== undefined) machine.state.restore(state)
   const { bytes } = genesis(machine)
@@ -213,36 +212,36 @@ function checkIdentity(
 }
 
 /**
- * Makes the identity of a new directory from what is in it. A founder that is alone or not bound
- * yet must still be configured for the cluster that it founded; otherwise two clusters, each with a
- * part of the nodes, could both go on.
+ * Creates the identity of a new directory from its contents, and checks it against the settings. A
+ * founder that is alone or not bound yet must still be configured for the cluster that it founded.
+ * Otherwise the nodes could split into two clusters that both keep running.
  */
-async function settleIdentity(
+async function ensureIdentity(
   { cluster, self, founding }: DecidedOptions,
   file: IdentityFile,
   consensus: Consensus,
 ): Promise<void> {
   const { machine, incarnation } = consensus
   const { members } = machine.membership
-  const found = seedPeersHash(new Map(members.map(({ id, address }) => [id, address])))
+  const membersHash = seedPeersHash(new Map(members.map(({ id, address }) => [id, address])))
   if (file.identity === undefined) {
-    if (consensus.status().slot > 1) throw partMissing('the identity of the node')
-    const roster = founding.kind === 'form' ? found : undefined
+    if (consensus.status().slot > 1) throw missingPartError('the identity of the node')
+    const roster = founding.kind === 'form' ? membersHash : undefined
     await file.make({ cluster, node: self, incarnation, roster })
   }
-  const isWithoutPeering = founding.kind === 'form' && founding.founders.get(self) === ''
-  if (isWithoutPeering && members.length === 1 && hadOthers(consensus, self)) throw wasClustered()
-  const founded = file.identity?.roster
+  const isStandalone = founding.kind === 'form' && founding.founders.get(self) === ''
+  if (isStandalone && members.length === 1 && hadOthers(consensus, self)) throw formerMemberError()
+  const foundedHash = file.identity?.roster
   const own = machine.membership.find(self)
-  if (founded === undefined || own === undefined) return
-  const configured = founding.kind === 'form' ? seedPeersHash(founding.founders) : undefined
-  const isToHaveOthers = founding.kind === 'join' || founding.founders.size > 1
+  if (foundedHash === undefined || own === undefined) return
+  const configuredHash = founding.kind === 'form' ? seedPeersHash(founding.founders) : undefined
+  const expectsPeers = founding.kind === 'join' || founding.founders.size > 1
   const isAlone = members.length === 1 && !hadOthers(consensus, self)
-  if (isAlone && isToHaveOthers && configured !== founded) throw wasAlone()
-  // A single node cannot split the cluster, so it may get an address, even if it stopped before it
+  if (isAlone && expectsPeers && configuredHash !== foundedHash) throw standaloneDirectoryError()
+  // A single node cannot split the cluster, so its address may change even if it stopped before it
   // was bound.
-  if (isAlone && !isToHaveOthers) return
-  if (own.incarnation !== undefined || configured === found) return
+  if (isAlone && !expectsPeers) return
+  if (own.incarnation !== undefined || configuredHash === membersHash) return
   const peers = members.map(({ id, address }) => `${id} = "${address}"`)
   throw new AetherError(
     'data-directory-foreign',
@@ -251,8 +250,11 @@ async function settleIdentity(
   )
 }
 
-/** A node without `[cluster]` ignores the table, and its replicas have promised later epochs. */
-function wasClustered(): AetherError {
+/**
+ * Returns the error for a former cluster member without `[cluster]`. Such a node would ignore the
+ * partition table, although its replicas have promised later epochs.
+ */
+function formerMemberError(): AetherError {
   return new AetherError(
     'data-directory-foreign',
     'this node is the only remaining member of a cluster, but its configuration has no [cluster] section',
@@ -260,7 +262,9 @@ function wasClustered(): AetherError {
   )
 }
 
-/** Whether another node ever had data: it is still in the table, or the epochs have moved on. */
+/**
+ * Reports whether another node ever held data: it is still in the table, or an epoch is above 1.
+ */
 function hadOthers({ machine }: Consensus, self: NodeId): boolean {
   if (machine.state.get(RECOVERED_KEY) !== undefined) return true
   const table = decodeTable(machine.state.get(TABLE_KEY)?.value ?? '')
@@ -275,26 +279,29 @@ async function makeDirectories(disk: Disk, data: string, consensus: string): Pro
   await disk.syncDirectory(consensus)
 }
 
-/** On a small disk the log is kept short, to leave room for artifacts. */
+/**
+ * Returns the log limits for a disk size. A small disk gets a short log, to leave room for
+ * artifacts.
+ */
 function logSizes(totalBytes: number): {
   readonly limits: Partial<RabiaLimits>
   readonly segmentBytes: number
 } {
-  const between = (least: number, most: number, share: number) =>
-    Math.max(least, Math.min(most, Math.floor(totalBytes / share)))
+  const clampedShare = (min: number, max: number, divisor: number) =>
+    Math.max(min, Math.min(max, Math.floor(totalBytes / divisor)))
   return {
     limits: {
-      decisions: between(256, 4_096, 256 * KiB),
-      decisionUnits: between(MiB, 64 * MiB, 64),
+      decisions: clampedShare(256, 4_096, 256 * KiB),
+      decisionUnits: clampedShare(MiB, 64 * MiB, 64),
     },
-    segmentBytes: between(256 * KiB, 16 * MiB, 128),
+    segmentBytes: clampedShare(256 * KiB, 16 * MiB, 128),
   }
 }
 
 const KiB = 1_024
 const MiB = 1_024 * KiB
 
-function partMissing(part: string): AetherError {
+function missingPartError(part: string): AetherError {
   return new AetherError(
     'data-damaged',
     `${part} is missing from the data directory`,
@@ -302,7 +309,7 @@ function partMissing(part: string): AetherError {
   )
 }
 
-function recoveryUnfinished(): AetherError {
+function interruptedRecoveryError(): AetherError {
   return new AetherError(
     'data-directory-foreign',
     'the recovery of this node was interrupted',
@@ -310,7 +317,7 @@ function recoveryUnfinished(): AetherError {
   )
 }
 
-function waitsToJoin(): AetherError {
+function joinDirectoryError(): AetherError {
   return new AetherError(
     'data-directory-foreign',
     'the data directory was created for joining a cluster, but join = false is now set in [cluster]',
@@ -318,7 +325,7 @@ function waitsToJoin(): AetherError {
   )
 }
 
-function wasAlone(): AetherError {
+function standaloneDirectoryError(): AetherError {
   return new AetherError(
     'data-directory-foreign',
     'the data directory belongs to a standalone node, and cannot be used to join a cluster of other nodes',

@@ -3,12 +3,12 @@ import type { Membership } from '../control/index.ts'
 import { unaware } from './departure.ts'
 
 /**
- * Keeps a removed node running while others may need its answers about the slot of its removal, and
- * then lets it stop.
+ * Keeps a removed node running while other nodes may still need its messages to decide the slot of
+ * its removal, and then lets it stop.
  */
 export class Departure {
   readonly #options: DepartureOptions
-  /** The epoch at which each node has last refused this one. */
+  /** The epoch at which each peer last rejected this node. */
   readonly #epochs = new Map<NodeId, number>()
   #unaware: readonly NodeId[] | undefined
   #timer: NodeJS.Timeout | undefined
@@ -17,31 +17,33 @@ export class Departure {
     this.#options = options
   }
 
-  /** The nodes that do not know of the removal yet; undefined when there was none. */
+  /** The nodes that do not know about the removal yet; undefined if this node was not removed. */
   get unaware(): readonly NodeId[] | undefined {
     return this.#unaware
   }
 
-  /** This node was removed. Repeated calls have no effect. */
+  /** Starts the departure after this node was removed. Repeated calls have no effect. */
   begin(): void {
     this.#unaware ??= []
     this.#check()
   }
 
-  /** A member has said that this node was removed, so nobody needs its answers. */
+  /** Stops waiting for peers. Call it when a member has confirmed the removal. */
   confirm(): void {
     this.#unaware = []
     this.#timer ??= setTimeout(this.#options.leave, LINGER_MS)
   }
 
-  /** This node is a member after all, or stops for another reason. */
+  /**
+   * Cancels the departure, because this node is still a member or is stopping for another reason.
+   */
   cancel(): void {
     clearTimeout(this.#timer)
     this.#timer = undefined
     this.#unaware = undefined
   }
 
-  /** `peer`, which is at `epoch`, does not admit this node. */
+  /** Records that `peer`, which is at `epoch`, has rejected this node. */
   refused(peer: NodeId, epoch: number): void {
     this.#epochs.set(peer, epoch)
     this.#check()
@@ -50,24 +52,24 @@ export class Departure {
   #check(): void {
     if (this.#unaware === undefined || this.#timer !== undefined) return
     const { members, stays, leave } = this.#options
-    const rest = unaware(members, this.#epochs)
-    if (rest.length === 0) this.#timer = setTimeout(leave, LINGER_MS)
-    else if (rest.join() !== this.#unaware.join()) stays(rest)
-    this.#unaware = rest
+    const remaining = unaware(members, this.#epochs)
+    if (remaining.length === 0) this.#timer = setTimeout(leave, LINGER_MS)
+    else if (remaining.join() !== this.#unaware.join()) stays(remaining)
+    this.#unaware = remaining
   }
 }
 
 export type DepartureOptions = {
-  /** As this node has applied them: it changes. */
+  /** A live view of the membership that this node has applied. */
   readonly members: Membership
-  /** The nodes that this one waits for have changed. */
+  /** Called when the set of nodes that this node is waiting for changes. */
   stays(unaware: readonly NodeId[]): void
-  /** This node may stop. Called once. */
+  /** Called once, when this node may stop. */
   leave(): void
 }
 
 /**
- * Members that were killed may have forgotten the removal; within this time they learn it again.
- * And a command that waits for the end of a drain sees it.
+ * Delay before the node stops. It lets killed members that have forgotten the removal learn it
+ * again, and lets a command that is waiting for a drain see the drain finish.
  */
 const LINGER_MS = 3_000

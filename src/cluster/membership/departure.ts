@@ -4,19 +4,22 @@ import { quorum } from '../rabia/index.ts'
 import { votersOf } from './view.ts'
 
 /**
- * The voters that may still need an answer from a node that has applied its own removal; empty when
- * it may stop. Its vote may be the last one missing for the slot of its removal. Once n − f of the
- * voters that remain have applied that slot, they can pass it on to all others. `committed` are the
- * members after that slot; `epochs` has the epoch at which each node has last refused this one.
+ * Returns the voters that may still need messages from a node that has applied its own removal. The
+ * node may stop when the list is empty. Its vote may be the last one missing for the slot of its
+ * removal. Once a quorum of the remaining voters has applied that slot, they can pass it on to all
+ * others.
+ *
+ * `committed` is the membership after that slot. `epochs` has the epoch at which each peer last
+ * rejected this node.
  */
 export function unaware(
   committed: MembershipSnapshot,
   epochs: ReadonlyMap<NodeId, number>,
 ): readonly NodeId[] {
   const { epoch } = committed
-  // A later epoch needed n − f of these voters.
-  if ([...epochs.values()].some((later) => later > epoch)) return []
+  // A later epoch proves that a quorum of these voters has applied the removal.
+  if ([...epochs.values()].some((peerEpoch) => peerEpoch > epoch)) return []
   const voters = votersOf(committed)
-  const rest = voters.filter((id) => (epochs.get(id) ?? 0) < epoch)
-  return voters.length - rest.length >= quorum(voters.length) ? [] : rest
+  const behind = voters.filter((id) => (epochs.get(id) ?? 0) < epoch)
+  return voters.length - behind.length >= quorum(voters.length) ? [] : behind
 }

@@ -1,19 +1,20 @@
 /**
- * The failure detector. Sans-IO: `step(input) → effects`. Time passes only by ticks, and only a
+ * The failure detector. Sans-IO: `step(input) → effects`. Time advances only with ticks, and only a
  * tick changes a member's state.
  *
- * 1. Every node reports to the others which nodes it hears. Two nodes are in *contact* when each
- *    hears the other; a one-way link does not count.
+ * 1. A node *hears* a peer while it receives the peer's frames. Every node reports which nodes it
+ *    hears. Two nodes are in *contact* when each hears the other; a one-way link does not count.
  * 2. A member is *down* when a majority of the voters has no contact with it. Voters that this node
- *    does not hear are ignored. So a cut between two nodes that others reach is no failure of
- *    either, and an isolated node finds only itself down.
- * 3. A late tick is a stall of this node, not silence of the others: at most `STRIDE_MAX_MS` counts
- *    between two ticks.
- * 4. A member is *steady* when a majority of the voters, and this node, has not seen it down for a
- *    while, which doubles with each time it was. A majority, since a node that was cut off or has
- *    just started has not seen what happened.
- * 5. A node that withdraws for its stalled disk reports that it hears nobody. So it is down for
- *    all, also for nodes up to 0.3.0, while its heartbeats still say why.
+ *    does not hear are ignored. A broken link between two otherwise reachable nodes therefore marks
+ *    neither as down, and an isolated node marks only itself as down.
+ * 3. A late tick means that this node stalled, not that the others were silent. At most
+ *    `STRIDE_MAX_MS` is counted between two ticks.
+ * 4. A member is *steady* when this node and a majority of the voters have each seen it up for
+ *    some time. That time doubles with each failure. A majority is required because a node that was
+ *    cut off or has just started may have missed the failure.
+ * 5. A node that withdraws because of a stalled disk reports that it hears no node. All nodes,
+ *    including releases up to 0.3.0, then see it as down, while its heartbeats still give the
+ *    reason.
  * 6. A member with a slow disk stays up, but is not steady.
  */
 import type { NodeId } from '../../base/ids.ts'
@@ -27,8 +28,8 @@ import { type DiskWaits, Withdrawal } from './withdrawal.ts'
 
 export class Detector {
   readonly #self: NodeId
-  /** This node itself is among them. */
-  readonly #members = new Map<NodeId, Watched>()
+  /** All members, including this node. */
+  readonly #members = new Map<NodeId, WatchedMember>()
   readonly #withdrawal = new Withdrawal()
   #voters: readonly NodeId[] = []
   #isLeaving = false
@@ -36,8 +37,8 @@ export class Detector {
   #vitals: Vitals | undefined
   #nowMs = 0
   #lastSent = ''
-  /** Time since the last heartbeat of this node, stalls included. */
-  #mutedMs = Number.POSITIVE_INFINITY
+  /** Time since this node sent its last heartbeat, including stalls. */
+  #sinceHeartbeatMs = Number.POSITIVE_INFINITY
 
   constructor(self: NodeId) {
     this.#self = self
@@ -52,14 +53,14 @@ export class Detector {
         this.#members.get(input.from)?.hearing.heard(this.#nowMs)
         return []
       case 'heartbeat':
-        this.#hear(input.from, input.heartbeat)
+        this.#receiveHeartbeat(input.from, input.heartbeat)
         return []
       case 'refused':
         this.#members.get(input.peer)?.hearing.refused()
         return []
       case 'relieved': {
         const member = this.#members.get(input.member)
-        if (member !== undefined) this.#fall(input.member, member)
+        if (member !== undefined) this.#recordFailure(input.member, member)
         return []
       }
       case 'connected':
@@ -76,9 +77,9 @@ export class Detector {
         return []
       case 'tick':
         this.#nowMs += Math.min(input.elapsedMs, STRIDE_MAX_MS)
-        this.#mutedMs += input.elapsedMs
-        this.#reviewDisks(input.elapsedMs)
-        return [...this.#sendHeartbeat(), ...this.#review()]
+        this.#sinceHeartbeatMs += input.elapsedMs
+        this.#updateDisks(input.elapsedMs)
+        return [...this.#sendHeartbeat(), ...this.#updateStates()]
     }
   }
 
@@ -86,7 +87,7 @@ export class Detector {
     return this.#withdrawal.isWithdrawn
   }
 
-  /** All members as this node sees them, itself included; ascending by id. */
+  /** Returns the health of all members, including this node, sorted by id. */
   health(): readonly MemberHealth[] {
     const all = [...this.#members].map(([id, { hearing, state, lastHeartbeat, disk }]) => ({
       id,
@@ -101,8 +102,8 @@ export class Detector {
   }
 
   /**
-   * How long this node has seen the member down without a break, its own stalls left out. Undefined
-   * for a node that is no member.
+   * Returns how long the member has been continuously down, excluding stalls of this node. Returns
+   * undefined for a node that is not a member.
    */
   downMs(id: NodeId): number | undefined {
     const member = this.#members.get(id)
@@ -110,15 +111,15 @@ export class Detector {
     return member.state === 'down' ? this.#nowMs - member.stateSinceMs : 0
   }
 
-  /** Whether this node and the member hear each other. New members count as heard at first. */
+  /** Reports whether this node is in contact with the member. New members start as in contact. */
   hasContactWith(id: NodeId): boolean {
     return this.#hasContact(this.#self, id) === true
   }
 
   /**
-   * Whether the learner could get a vote: it is steady, and in contact with this node and with
-   * enough voters for a quorum that includes it. Voters that do not reach each other could not even
-   * decide to remove one.
+   * Reports whether the learner can become a voter: it is steady, and in contact with this node and
+   * with enough voters to form a quorum that includes it. Voters that cannot reach each other could
+   * not even agree to remove a voter.
    */
   isFitToVote(learner: NodeId): boolean {
     if (!this.#isHeardBy(learner) || !this.#isSteady(learner)) return false
@@ -127,8 +128,8 @@ export class Detector {
   }
 
   /**
-   * Members that can relay to a `suspected` one: each is provably in contact with this node and
-   * hears the other. Empty for a member in any other state.
+   * Returns the members that can relay to a `suspected` member: each has confirmed contact with
+   * this node, and hears that member. Empty for a member in any other state.
    */
   relaysTo(id: NodeId): readonly NodeId[] {
     if (this.#members.get(id)?.state !== 'suspected') return NOBODY
@@ -137,7 +138,7 @@ export class Detector {
     )
   }
 
-  /** Whether `a` hears `b`; undefined when `a` has not reported lately. */
+  /** Reports whether `a` hears `b`. Returns undefined if `a` has not reported recently. */
   hears(a: NodeId, b: NodeId): boolean | undefined {
     if (a === this.#self) return !this.isWithdrawn && this.#isHeard(b)
     return this.#isHeard(a) ? this.#members.get(a)?.lastHeartbeat?.hears.has(b) : undefined
@@ -145,7 +146,9 @@ export class Detector {
 
   #setMembers(members: readonly NodeId[], voters: readonly NodeId[]): void {
     this.#voters = voters
-    for (const id of this.#members.keys()) if (!members.includes(id)) this.#members.delete(id)
+    for (const id of this.#members.keys()) {
+      if (!members.includes(id)) this.#members.delete(id)
+    }
     for (const id of members) {
       if (this.#members.has(id)) continue
       this.#members.set(id, {
@@ -164,23 +167,25 @@ export class Detector {
     this.#vitals = { ...vitals, isWithdrawn: this.isWithdrawn }
   }
 
-  #reviewDisks(elapsedMs: number): void {
+  #updateDisks(elapsedMs: number): void {
     if (this.#vitals === undefined) return
     this.#withdrawal.tick(elapsedMs, this.#diskWaits(this.#self))
     if (this.#vitals.isWithdrawn !== this.isWithdrawn) this.#setVitals(this.#vitals)
     for (const [id, member] of this.#members) {
       member.disk.tick(Math.min(elapsedMs, STRIDE_MAX_MS), this.#diskWaits(id))
-      if (member.disk.isSlow) this.#fall(id, member)
+      if (member.disk.isSlow) this.#recordFailure(id, member)
     }
   }
 
-  #diskWaits(of: NodeId): DiskWaits {
-    const others = this.#voters.filter((id) => id !== of)
+  #diskWaits(memberId: NodeId): DiskWaits {
+    const others = this.#voters.filter((id) => id !== memberId)
     const othersMs = others.flatMap((id) => this.#diskWaitMs(id) ?? [])
-    return { ownMs: this.#diskWaitMs(of) ?? 0, othersMs, voters: this.#voters.length }
+    return { ownMs: this.#diskWaitMs(memberId) ?? 0, othersMs, voters: this.#voters.length }
   }
 
-  /** Undefined for another member that is down, or has not reported yet. */
+  /**
+   * Returns a member's disk wait time; undefined for a peer that is down or has not reported yet.
+   */
   #diskWaitMs(id: NodeId): number | undefined {
     const { state, lastHeartbeat } = this.#members.get(id) ?? {}
     const reported = state === 'down' ? undefined : lastHeartbeat?.vitals
@@ -188,7 +193,7 @@ export class Detector {
     return vitals && (vitals.diskWaitMs ?? 0)
   }
 
-  #hear(from: NodeId, { hears, steady, ...rest }: Heartbeat): void {
+  #receiveHeartbeat(from: NodeId, { hears, steady, ...rest }: Heartbeat): void {
     const member = this.#members.get(from)
     if (member === undefined) return
     member.hearing.heard(this.#nowMs)
@@ -201,23 +206,26 @@ export class Detector {
   }
 
   /**
-   * Regularly, and at once after a change or a stall of this node, since another stall may follow.
+   * Sends a heartbeat when one is due or its content has changed. After a stall of this node it is
+   * sent immediately, because another stall may follow.
    */
   #sendHeartbeat(): readonly DetectorEffect[] {
     const peers = [...this.#members.keys()].filter((id) => id !== this.#self)
     const heartbeat = this.#heartbeat()
     const text = JSON.stringify(heartbeat)
-    const isDue = this.#mutedMs >= HEARTBEAT_MS
-    if (peers.length === 0 || (!isDue && text === this.#lastSent)) return []
+    const isDue = this.#sinceHeartbeatMs >= HEARTBEAT_MS
+    const hasChanged = text !== this.#lastSent
+    if (peers.length === 0) return []
+    if (!isDue && !hasChanged) return []
     this.#lastSent = text
-    this.#mutedMs = 0
+    this.#sinceHeartbeatMs = 0
     return [{ kind: 'send', to: peers, heartbeat }]
   }
 
   #heartbeat(): Heartbeat {
-    const steady = [...this.#members.keys()].filter((id) => this.#holdsSteady(id))
+    const steady = [...this.#members.keys()].filter((id) => this.#isSteadyLocally(id))
     return {
-      hears: this.isWithdrawn ? NOBODY : this.#heard(),
+      hears: this.isWithdrawn ? NOBODY : this.#heardPeers(),
       steady,
       isLeaving: this.#isLeaving,
       progress: this.#progress,
@@ -225,7 +233,7 @@ export class Detector {
     }
   }
 
-  #heard(): readonly NodeId[] {
+  #heardPeers(): readonly NodeId[] {
     return [...this.#members.keys()].filter((id) => id !== this.#self && this.#isHeard(id))
   }
 
@@ -233,7 +241,7 @@ export class Detector {
     return this.#members.get(id)?.hearing.isHeard(this.#nowMs) ?? false
   }
 
-  #review(): readonly DetectorEffect[] {
+  #updateStates(): readonly DetectorEffect[] {
     const effects: DetectorEffect[] = []
     for (const [id, member] of this.#members) {
       const without = this.#voters.filter((voter) => this.#hasContact(voter, id) === false)
@@ -241,7 +249,7 @@ export class Detector {
       if (state !== member.state) {
         const silentMs = id === this.#self ? 0 : member.hearing.silentMs(this.#nowMs)
         effects.push({ kind: 'changed', id, state, was: member.state, without, silentMs })
-        if (state === 'down') this.#fall(id, member)
+        if (state === 'down') this.#recordFailure(id, member)
         member.state = state
         member.stateSinceMs = this.#nowMs
       }
@@ -249,17 +257,17 @@ export class Detector {
     for (const member of this.#members.values()) {
       const isUnsteady = member.state === 'down' || member.state === 'leaving'
       if (isUnsteady) member.sinceMs = this.#nowMs
-      else if (this.#nowMs - member.sinceMs >= CALM_MS) member.steadyMs = STEADY_MS
+      else if (this.#nowMs - member.sinceMs >= BACKOFF_RESET_MS) member.steadyMs = STEADY_MS
     }
     return effects
   }
 
   /**
    * Restarts the wait until the member is steady. The wait doubles, unless this is still the same
-   * failure (`FALL_MS`) or the member has stopped by plan.
+   * failure (`SAME_FAILURE_MS`) or a planned stop.
    */
-  #fall(id: NodeId, member: Watched): void {
-    const isNew = this.#nowMs - member.sinceMs >= FALL_MS
+  #recordFailure(id: NodeId, member: WatchedMember): void {
+    const isNew = this.#nowMs - member.sinceMs >= SAME_FAILURE_MS
     if (isNew && !this.#announcesStop(id))
       member.steadyMs = Math.min(2 * member.steadyMs, STEADY_MAX_MS)
     member.sinceMs = this.#nowMs
@@ -277,55 +285,58 @@ export class Detector {
   }
 
   /**
-   * Whether the member has reported within the last second that it hears this node, which proves
-   * contact. A member can be `up` without it, since all count as heard at first.
+   * Reports whether the member has stated within the last second that it hears this node, which
+   * proves contact. A member can be `up` without this proof, because new members start as heard.
    */
   #isHeardBy(id: NodeId): boolean {
     const lastHeartbeat = this.#members.get(id)?.lastHeartbeat
-    if (lastHeartbeat === undefined || this.#nowMs - lastHeartbeat.atMs > PROOF_MS) return false
+    if (lastHeartbeat === undefined || this.#nowMs - lastHeartbeat.atMs > CONTACT_PROOF_MS)
+      return false
     return lastHeartbeat.hears.has(this.#self)
   }
 
   /**
-   * Whether a voter and a member hear each other, as far as this node knows; undefined when the
-   * voter is ignored.
+   * Reports whether a voter and a member hear each other, as far as this node knows. Returns
+   * undefined if the voter is ignored.
    */
   #hasContact(voter: NodeId, id: NodeId): boolean | undefined {
     if (voter === id) return true
-    const there = this.hears(voter, id)
-    const back = this.hears(id, voter)
-    const isKnown = there !== undefined || id === this.#self
-    return isKnown ? there !== false && back !== false : undefined
+    const voterHearsMember = this.hears(voter, id)
+    const memberHearsVoter = this.hears(id, voter)
+    const isKnown = voterHearsMember !== undefined || id === this.#self
+    if (!isKnown) return undefined
+    return voterHearsMember !== false && memberHearsVoter !== false
   }
 
   #isSteady(id: NodeId): boolean {
-    const holding = this.#voters.filter((voter) =>
-      voter === this.#self
-        ? this.#holdsSteady(id)
-        : this.#isHeard(voter) && this.#members.get(voter)?.lastHeartbeat?.steady.has(id),
-    )
-    // Reports of others may be a moment old.
-    return this.#holdsSteady(id) && holding.length >= quorum(this.#voters.length)
+    const agreeing = this.#voters.filter((voter) => {
+      if (voter === this.#self) return this.#isSteadyLocally(id)
+      return this.#isHeard(voter) && this.#members.get(voter)?.lastHeartbeat?.steady.has(id)
+    })
+    // This node must agree too, because the other voters' reports may be slightly outdated.
+    return this.#isSteadyLocally(id) && agreeing.length >= quorum(this.#voters.length)
   }
 
-  /** Whether the member is steady by this node's own observations. */
-  #holdsSteady(id: NodeId): boolean {
+  /** Reports whether the member is steady according to this node's own observations. */
+  #isSteadyLocally(id: NodeId): boolean {
     const { sinceMs = 0, steadyMs = 0 } = this.#members.get(id) ?? {}
     return this.#nowMs - sinceMs >= steadyMs
   }
 }
 
 /**
- * - `members`: the current members, and which of them vote. New ones count as heard at first.
- * - `heard`: a frame of a member has arrived, whatever it says.
- * - `heartbeat`: one of those, with what it says.
- * - `refused`: the machine of `peer` has answered that nobody listens on its port.
- * - `relieved`: its roles were given to others, which found it down, leaving or full; this node
- *   accepts that.
- * - `connected`: what this node sends reaches `peer` from now on.
- * - `leave`: this node is about to stop, and announces it from now on.
- * - `progress`: of the replicas of this node.
- * - `tick`: the time since the tick before.
+ * An input to `Detector.step`.
+ *
+ * - `members`: the current members and voters. New members start as heard.
+ * - `heard`: any frame has arrived from a member.
+ * - `heartbeat`: a heartbeat has arrived from a member.
+ * - `refused`: a connection to `peer` was refused, so no process listens on its port.
+ * - `relieved`: other nodes found the member down, leaving or full, and reassigned its roles. This
+ *   node adopts that finding.
+ * - `connected`: a connection to `peer` is established.
+ * - `leave`: this node is about to stop, and announces that in its heartbeats.
+ * - `progress`: the catch-up progress of this node's replicas.
+ * - `tick`: `elapsedMs` have passed since the previous tick.
  */
 export type DetectorInput =
   | {
@@ -344,9 +355,10 @@ export type DetectorInput =
   | { readonly kind: 'tick'; readonly elapsedMs: number }
 
 /**
- * - `send`: to each of `to`, best effort.
- * - `changed`: this node sees a member in another state; `without` are the voters that have no
- *   contact with it.
+ * An effect of `Detector.step`.
+ *
+ * - `send`: send the heartbeat to each node in `to`, on a best-effort basis.
+ * - `changed`: a member's state has changed. `without` lists the voters without contact to it.
  */
 export type DetectorEffect =
   | { readonly kind: 'send'; readonly to: readonly NodeId[]; readonly heartbeat: Heartbeat }
@@ -359,10 +371,10 @@ export type DetectorEffect =
       readonly silentMs: number
     }
 
-type Watched = {
+type WatchedMember = {
   readonly hearing: SilenceLimit
   readonly disk: SlowDisk
-  /** In its last heartbeat. */
+  /** The content of the member's last heartbeat. */
   lastHeartbeat:
     | {
         readonly atMs: number
@@ -375,36 +387,39 @@ type Watched = {
     | undefined
   state: MemberState
   stateSinceMs: number
-  /** Since when it has been neither down nor leaving. */
+  /** Start of the current period in which the member was neither down nor leaving. */
   sinceMs: number
   steadyMs: number
 }
 
 const NOBODY: readonly NodeId[] = []
 
-/** Many of them fit into the time after which a silent peer is down, and they cost nothing. */
+/** Heartbeat interval. Heartbeats are cheap, and many fit into the failure timeout. */
 const HEARTBEAT_MS = 200
 
-/** Five heartbeats: a busy node delays some, and a failed link must soon stop counting. */
-const PROOF_MS = 1_000
+/**
+ * Time for which a heartbeat proves contact. Five intervals tolerate delays on a busy node, while a
+ * failed link still stops counting quickly.
+ */
+const CONTACT_PROOF_MS = 1_000
 
 /**
- * Several of the owner's ticks: less would be slow on a busy machine, more would count a stall of
- * this node.
+ * Maximum time counted per tick, which spans several regular ticks. A lower limit would slow
+ * detection on a busy machine, and a higher limit would count this node's stalls as silence.
  */
 const STRIDE_MAX_MS = 200
 
-/** About the time that a start takes; twice this after the first failure. */
+/** Initial wait until a member is steady, about the duration of a start. Doubles on failure. */
 const STEADY_MS = 3_000
 
 /**
- * Going down again within this time is the same failure: not all nodes have noticed that it was
- * over.
+ * A member that goes down again within this time counts as the same failure, because not all nodes
+ * have noticed its recovery yet.
  */
-const FALL_MS = 1_000
+const SAME_FAILURE_MS = 1_000
 
-/** A node that keeps falling gets its roles back once a minute at most. */
+/** Upper limit of the wait. A flapping node gets its roles back at most once a minute. */
 const STEADY_MAX_MS = 60_000
 
-/** After this time earlier failures are forgotten. */
-const CALM_MS = 300_000
+/** Failure-free time after which the wait is reset to `STEADY_MS`. */
+const BACKOFF_RESET_MS = 300_000

@@ -1,10 +1,10 @@
 /**
- * Finds out whether a cluster exists, for nodes that all have the same settings (`auto_join`).
+ * Discovers whether a cluster exists, for nodes that all have the same settings (`auto_join`).
  *
- * 1. Only the peer with the lowest id may found a cluster, and it founds one of itself alone. All
- *    others join.
- * 2. It founds one only when every other peer has answered that it was never a member. An empty
- *    data directory proves nothing: the disk may have been lost.
+ * 1. Only the peer with the lowest id may found a cluster, with itself as the only member. All
+ *    other peers join.
+ * 2. It does so only when every other peer has confirmed that it was never a member. An empty data
+ *    directory proves nothing, because the disk may have been lost.
  */
 import type { NodeId } from '../../base/ids.ts'
 import type { Report } from '../report.ts'
@@ -24,28 +24,28 @@ export type DiscoveryOptions = {
 }
 
 /**
- * Whether this node, whose data directory is empty, has to found the cluster. Pending while a peer
- * has not answered and no other one knows a cluster.
+ * Reports whether this node, whose data directory is empty, must found the cluster. Stays pending
+ * until all peers have responded or some peer reports a cluster.
  */
 export async function shouldFound(options: DiscoveryOptions): Promise<boolean> {
   const { self, contacts, report } = options
   const peers = [...contacts.keys()]
   if (peers.some((peer) => peer < self)) return false
   if (peers.length === 0) return true
-  report('info', ASKS, { peers })
+  report('info', DISCOVERY_MESSAGE, { peers })
   const member = await findMember(options)
-  if (member === undefined) report('info', FOUNDS, { peers })
-  else report('info', JOINS, { peer: member })
+  if (member === undefined) report('info', FOUNDING_MESSAGE, { peers })
+  else report('info', JOINING_MESSAGE, { peer: member })
   return member === undefined
 }
 
-/** A peer that is or was a member; undefined when all have answered that they never were. */
+/** Returns a peer that is or was a member, or undefined once all peers confirm they never were. */
 async function findMember(options: DiscoveryOptions): Promise<NodeId | undefined> {
   const { cluster, self, address, contacts, connect, report } = options
   const found = Promise.withResolvers<NodeId | undefined>()
   const awaited = new Set(contacts.keys())
   const reachability = new Reachability(report)
-  // Without `isJoining` no member adds this node, which has no incarnation of its own yet.
+  // `isJoining` is false so that no member adds this node before it has a real incarnation.
   const hello: Hello = {
     cluster,
     node: self,
@@ -55,7 +55,7 @@ async function findMember(options: DiscoveryOptions): Promise<NodeId | undefined
     epoch: 0,
     isJoining: false,
   }
-  const answered = (peer: Hello): Admission => {
+  const onPeerHello = (peer: Hello): Admission => {
     if (!peer.isJoining) found.resolve(peer.node)
     awaited.delete(peer.node)
     if (awaited.size === 0) found.resolve(undefined)
@@ -65,7 +65,7 @@ async function findMember(options: DiscoveryOptions): Promise<NodeId | undefined
   const transport = connect({
     counts: frameCounts(),
     hello: () => hello,
-    admit: answered,
+    admit: onPeerHello,
     requiresTls: () => false,
     onRefused: (peer, reason, epoch) => {
       if (epoch > 0 && reason !== 'foreign-cluster') found.resolve(peer)
@@ -91,7 +91,7 @@ async function findMember(options: DiscoveryOptions): Promise<NodeId | undefined
   return member
 }
 
-const ASKS =
+const DISCOVERY_MESSAGE =
   'this node has an empty data directory: it will join an existing cluster, or create a new cluster once all peers confirm that none exists'
-const FOUNDS = 'no peer belongs to a cluster: creating the cluster and adding the peers'
-const JOINS = 'found an existing cluster through a peer: this node is requesting to join'
+const FOUNDING_MESSAGE = 'no peer belongs to a cluster: creating the cluster and adding the peers'
+const JOINING_MESSAGE = 'found an existing cluster through a peer: this node is requesting to join'

@@ -1,15 +1,15 @@
 /**
- * Vector clocks that prove the rollback of a disk. Pure. A disk that was restored from a copy looks
- * intact, and its replicas would reuse versions for other writes.
+ * Vector clocks that detect the rollback of a disk. A disk that was restored from a copy looks
+ * intact, but its replicas would reuse versions for different writes.
  *
- * 1. Each disk has a clock with one counter for each disk that it has met. After writes, it
- *    advances the counters of the peers that are in contact. So a rolled-back disk cannot catch up
- *    with what an absent peer remembers.
+ * 1. Each disk has a clock with one counter per peer disk. After writes, the node advances the
+ *    counters of the peers that it is in contact with. A rolled-back disk therefore cannot catch up
+ *    with the clock that an absent peer remembers.
  * 2. A clock is durable before it is sent, and never loses a counter. Any two states of an intact
- *    disk are therefore ordered, whatever crashes, pauses or is delayed.
- * 3. Nodes remember the last clock of each peer. Forgetting one is safe: it only loses evidence.
- * 4. Disks are named by their random incarnations, so nothing from another cluster, or from an
- *    earlier disk of a node, is evidence.
+ *    disk are therefore ordered, regardless of crashes, pauses and delays.
+ * 3. Nodes remember the last clock of each peer. Forgetting a clock is safe: only evidence is lost.
+ * 4. Disks are identified by their random incarnations, so clocks from another cluster or from a
+ *    node's earlier disk are never used as evidence.
  */
 import { text, utf8 } from '../../base/bytes.ts'
 import { type Field, list, record, tryDecode, whole, word } from '../wire/index.ts'
@@ -17,22 +17,24 @@ import { type Field, list, record, tryDecode, whole, word } from '../wire/index.
 /** The counter for each peer's disk. A missing counter is 0. */
 export type DiskClock = ReadonlyMap<string, number>
 
-/** What the node with `disk` knows: its own clock, and the last clocks of its peers. */
+/** The clocks stored on `disk`: its own clock, and the last known clock of each peer. */
 export type KnownClocks = {
   readonly disk: string
   readonly clocks: ReadonlyMap<string, DiskClock>
 }
 
 /**
- * - `rolled-back`: the peer's disk is older than this node has seen it.
- * - `diverged`: one of the two has worked with a third disk before its rollback, and the other
+ * A conflict between the histories of this node and a peer.
+ *
+ * - `rolled-back`: the peer's disk is in an older state than this node has seen.
+ * - `diverged`: one node worked with a third disk before that disk's rollback, and the other node
  *   afterwards. Each may have acknowledged writes that the other is missing.
  */
 export type HistoryConflict = 'rolled-back' | 'diverged'
 
 const ZERO: DiskClock = new Map()
 
-/** Compares what two nodes know. Returns undefined if their histories fit together. */
+/** Compares the clocks of two nodes. Returns undefined if their histories are consistent. */
 export function compareHistories(
   own: KnownClocks,
   peer: KnownClocks,
@@ -45,7 +47,7 @@ export function compareHistories(
   return [...own.clocks.keys()].some(isForked) ? 'diverged' : undefined
 }
 
-/** Checks whether `later` equals `earlier` or follows it. */
+/** Reports whether `later` is equal to or ahead of `earlier` in every counter. */
 export function covers(later = ZERO, earlier = ZERO): boolean {
   return [...earlier].every(([disk, count]) => (later.get(disk) ?? 0) >= count)
 }
@@ -56,7 +58,7 @@ export function advanced(clock: DiskClock | undefined, disks: readonly string[])
   return next
 }
 
-/** 64 random bits tell the disks of a cluster apart, and halve the size of a message. */
+/** Length of a disk name in hex digits. 64 random bits are unique enough, and halve a message. */
 const DISK_NAME_LENGTH = 16
 
 export function diskName(incarnation: string): string {

@@ -13,10 +13,13 @@ const CONTENT = record<Content>({
   conflicts: byDisk(choice(['rolled-back', 'diverged'])),
 })
 
-/** More than twice the largest tested cluster. The clock that changed longest ago is dropped. */
+/**
+ * Maximum number of peer clocks, more than twice the largest tested cluster. The least recently
+ * changed clock is dropped first.
+ */
 const CLOCKS_MAX = 32
 
-/** The file `disk-clocks`: this disk's clock, those of its peers, and the conflicts found. */
+/** The file `disk-clocks`: this disk's clock, the peers' clocks, and the detected conflicts. */
 export class DiskClocksFile {
   /** The name of this disk. */
   readonly disk: string
@@ -25,10 +28,11 @@ export class DiskClocksFile {
   readonly #conflicts: Map<string, HistoryConflict>
   #isSaved = true
 
-  /** Rejects with `data-damaged` or `data-format-newer`. */
+  /** Opens the file. Rejects with `data-damaged` or `data-format-newer`. */
   static async open(options: SnapshotFileOptions, disk: string): Promise<DiskClocksFile> {
     const { file, content } = await SnapshotFile.open(options)
-    return new DiskClocksFile(file, disk, content && CONTENT.unpack(JSON.parse(text(content))))
+    const saved = content && CONTENT.unpack(JSON.parse(text(content)))
+    return new DiskClocksFile(file, disk, saved)
   }
 
   private constructor(file: SnapshotFile, disk: string, content: Content | undefined) {
@@ -38,7 +42,7 @@ export class DiskClocksFile {
     this.#conflicts = new Map(content?.conflicts)
   }
 
-  /** The clock of this disk is always durable. */
+  /** The clocks by disk name. This disk's own clock is always durable. */
   get clocks(): Content['clocks'] {
     return this.#clocks
   }
@@ -66,8 +70,8 @@ export class DiskClocksFile {
   }
 
   /**
-   * Saves everything, with the counters for `peerDisks` advanced. One call at a time. Resolves with
-   * false if the disk is full, and rejects with `disk-failed`.
+   * Advances the counters for `peerDisks`, and saves the file. Calls must not overlap. Resolves
+   * with false if the disk is full, and rejects with `disk-failed` if it has failed.
    */
   async save(peerDisks: readonly string[]): Promise<boolean> {
     const own = advanced(this.#clocks.get(this.disk), peerDisks)

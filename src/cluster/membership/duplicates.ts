@@ -3,7 +3,7 @@ import type { Report } from '../report.ts'
 import type { Duplicate } from '../wire/index.ts'
 import type { MemberHealth } from './member-health.ts'
 
-/** The second processes of members that this node has refused lately, and the log lines on them. */
+/** Tracks and logs the duplicate member processes (clones) that this node has recently rejected. */
 export class Duplicates {
   readonly #self: NodeId
   readonly #report: Report
@@ -17,7 +17,7 @@ export class Duplicates {
 
   refused({ node, host }: Duplicate, nowMs: number): void {
     const isKnown = this.list(nowMs).some((known) => known.node === node)
-    if (!isKnown) this.#report('warn', REFUSED, { member: node, host })
+    if (!isKnown) this.#report('warn', CLONE_REJECTED_MESSAGE, { member: node, host })
     this.#refused.set(node, { host, atMs: nowMs })
   }
 
@@ -27,25 +27,26 @@ export class Duplicates {
       .map(([node, { host }]) => ({ node, host }))
   }
 
-  /** Logs when the others begin to report a second process of this node. */
+  /** Logs a warning when other members start reporting a duplicate of this node. */
   review(health: readonly MemberHealth[]): void {
     const host = duplicateHost(this.#self, health)
-    if (host !== undefined && !this.#isDuplicated) this.#report('warn', DUPLICATED, { host })
+    if (host !== undefined && !this.#isDuplicated)
+      this.#report('warn', SELF_CLONED_MESSAGE, { host })
     this.#isDuplicated = host !== undefined
   }
 }
 
-/** Where a second process claims to be the member, by the reports of those that are not down. */
+/** Returns the host of a duplicate of the member, as reported by members that are not down. */
 export function duplicateHost(id: NodeId, health: readonly MemberHealth[]): string | undefined {
   return health
     .flatMap(({ state, vitals }) => (state === 'down' ? [] : (vitals?.duplicates ?? [])))
     .find(({ node }) => node === id)?.host
 }
 
-/** Twice the time from one refusal of a process to its next. */
+/** Time for which a duplicate is remembered: twice the interval between its connection attempts. */
 const REMEMBERED_MS = 15_000
 
-const REFUSED =
+const CLONE_REJECTED_MESSAGE =
   'two processes claim to be the same member: the clone (see the host field) is rejected as long as the original is responding; stop the clone'
-const DUPLICATED =
+const SELF_CLONED_MESSAGE =
   'a clone (see the host field) claims to be this node and was rejected. Stop the clone, or it will take over when the original stops'

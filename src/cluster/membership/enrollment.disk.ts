@@ -1,6 +1,7 @@
 /**
- * The file with which `aether cluster init` or `join` tells a new data directory how to begin. It is
- * lost with the disk, so the same settings never found a second cluster.
+ * The enrollment file, which `aether cluster init` or `join` writes to tell a new node whether to
+ * create or join a cluster. It is lost together with the disk, so the same settings never create a
+ * second cluster.
  */
 import { text, utf8 } from '../../base/bytes.ts'
 import { AetherError } from '../../base/fault.ts'
@@ -13,49 +14,66 @@ export type Enrollment =
   /** `contacts` are the members at the time of the invitation, with their addresses. */
   | { readonly kind: 'join'; readonly contacts: readonly (readonly [NodeId, string])[] }
 
-/** Checks whether the data directory belongs to a cluster, or has been told how to begin. */
-export async function isEnrolled(disk: Disk, data: string): Promise<boolean> {
-  // An interrupted recovery, about which the start has its own message.
-  if (await disk.exists(`${data}/consensus.new`)) return true
-  return (await has(disk, data, 'identity')) || has(disk, data, 'enrollment')
+/** Reports whether the data directory belongs to a cluster or has an enrollment file. */
+export async function isEnrolled(disk: Disk, dataDirectory: string): Promise<boolean> {
+  // An interrupted recovery counts as enrolled. The start reports it with a specific error.
+  if (await disk.exists(`${dataDirectory}/consensus.new`)) return true
+  return (
+    (await hasConsensusFile(disk, dataDirectory, 'identity')) ||
+    hasConsensusFile(disk, dataDirectory, 'enrollment')
+  )
 }
 
-/** Rejects with `data-damaged`. */
-export async function readEnrollment(disk: Disk, data: string): Promise<Enrollment | undefined> {
-  if (!(await has(disk, data, 'enrollment'))) return undefined
-  const { content } = await open(disk, data)
+/** Reads the enrollment file, if there is one. Rejects with `data-damaged`. */
+export async function readEnrollment(
+  disk: Disk,
+  dataDirectory: string,
+): Promise<Enrollment | undefined> {
+  if (!(await hasConsensusFile(disk, dataDirectory, 'enrollment'))) return undefined
+  const { content } = await openEnrollmentFile(disk, dataDirectory)
   return content && (JSON.parse(text(content)) as Enrollment)
 }
 
-/** Writes the file durably into `data`, which exists. Rejects with an AetherError. */
-export async function enroll(disk: Disk, data: string, enrollment: Enrollment): Promise<void> {
-  await disk.makeDirectory(`${data}/consensus`)
-  await disk.syncDirectory(data)
-  const { file } = await open(disk, data)
-  if ((await file.save(utf8(JSON.stringify(enrollment)))).ok) return
+/**
+ * Durably writes the enrollment file into the existing `dataDirectory`. Rejects with an
+ * AetherError.
+ */
+export async function enroll(
+  disk: Disk,
+  dataDirectory: string,
+  enrollment: Enrollment,
+): Promise<void> {
+  await disk.makeDirectory(`${dataDirectory}/consensus`)
+  await disk.syncDirectory(dataDirectory)
+  const { file } = await openEnrollmentFile(disk, dataDirectory)
+  const saved = await file.save(utf8(JSON.stringify(enrollment)))
+  if (saved.ok) return
   throw new AetherError(
     'no-space',
-    `the disk of ${data} is full`,
+    `the disk of ${dataDirectory} is full`,
     'Free up disk space and run the command again.',
   )
 }
 
-export function notEnrolled(data: string): AetherError {
-  const next = [
+export function notEnrolled(dataDirectory: string): AetherError {
+  const nextSteps = [
     'If this node had data, mount its disk. Otherwise:',
     '  to join the existing cluster:  aether cluster join <invitation>',
     '    (to get an invitation, run aether cluster invite on a member)',
     '  to start a new, empty cluster: aether cluster init',
   ]
-  const message = `the data directory ${data} belongs to no cluster`
-  return new AetherError('not-enrolled', message, next.join('\n'))
+  const message = `the data directory ${dataDirectory} belongs to no cluster`
+  return new AetherError('not-enrolled', message, nextSteps.join('\n'))
 }
 
-async function has(disk: Disk, data: string, name: string): Promise<boolean> {
-  return (await disk.exists(`${data}/consensus`)) && disk.exists(`${data}/consensus/${name}`)
+async function hasConsensusFile(disk: Disk, dataDirectory: string, name: string): Promise<boolean> {
+  return (
+    (await disk.exists(`${dataDirectory}/consensus`)) &&
+    disk.exists(`${dataDirectory}/consensus/${name}`)
+  )
 }
 
-function open(disk: Disk, data: string) {
-  const path = `${data}/consensus/enrollment`
+function openEnrollmentFile(disk: Disk, dataDirectory: string) {
+  const path = `${dataDirectory}/consensus/enrollment`
   return SnapshotFile.open({ disk, path, failStop: new FailStop(), admit: async () => true })
 }

@@ -1,4 +1,6 @@
-/** Stops this node when it can no longer be a member: it was removed, replaced or rolled back. */
+/**
+ * Stops this node when it cannot remain a member, because it was removed, replaced or rolled back.
+ */
 import type { NodeId } from '../../base/ids.ts'
 import { drained, excluded, removed, rolledBack } from '../control/index.ts'
 import { TABLE_KEY } from '../partition/index.ts'
@@ -14,13 +16,16 @@ export type EvictionOptions = {
   readonly self: NodeId
   readonly home: ConsensusDirectory
   readonly gate: Gate
-  /** Whether the current table has this node as draining. */
+  /** Reports whether the current table marks this node as draining. */
   readonly isDraining: () => boolean
   readonly stop: (reason: unknown) => void
   readonly report: Report
 }
 
-/** Enough to connect to the peers, which learn of the rollback from this node's clock. */
+/**
+ * Delay before a rolled-back node stops. It lets the peers connect and see the rollback in this
+ * node's clock.
+ */
 const ROLLBACK_NOTICE_MS = 1_000
 
 export class Eviction {
@@ -46,7 +51,7 @@ export class Eviction {
     })
   }
 
-  /** As `Departure.unaware`. */
+  /** The nodes that do not know about this node's removal yet. See `Departure.unaware`. */
   get unaware(): readonly NodeId[] | undefined {
     return this.#departure.unaware
   }
@@ -54,8 +59,8 @@ export class Eviction {
   membersChanged(): void {
     const { gate, home, isDraining, stop } = this.#options
     if (gate.ownEpoch > 0) {
-      // A node that was killed may have lost the slot in which it was added, and believe that it
-      // was removed.
+      // A killed node may have lost the slot in which it was added, and so may have wrongly started
+      // to depart.
       this.#departure.cancel()
       home.identity.join().catch(stop)
     } else if (home.consensus.machine.membership.epoch > 0 && home.identity.hasJoined) {
@@ -64,17 +69,19 @@ export class Eviction {
     }
   }
 
-  /** Examines a peer that has dialed this node, and knows it by the incarnation `sought`. */
+  /** Handles a connection from a peer that expects this node to have the incarnation `sought`. */
   dialedBy(hello: Hello, sought: string, admission: Admission): void {
     const { cluster, self, gate, home, stop } = this.#options
     if (hello.cluster !== cluster) return
     const reason = 'other-incarnation'
     if (sought === home.consensus.incarnation) {
       if (!admission.admit) void this.#checkEpoch(hello.epoch)
-    } else if (isFinal(reason, hello.epoch, gate.ownEpoch)) stop(excluded(self, reason, hello.node))
+    } else if (isFinal(reason, hello.epoch, gate.ownEpoch)) {
+      stop(excluded(self, reason, hello.node))
+    }
   }
 
-  /** Examines the refusal by a peer that is at `epoch`. */
+  /** Handles a rejection by a peer that is at `epoch`. */
   refusedBy(peer: NodeId, reason: RefusalReason, epoch: number): void {
     const { self, gate, isDraining, stop } = this.#options
     if (isFinal(reason, epoch, gate.ownEpoch)) {
@@ -85,7 +92,10 @@ export class Eviction {
     this.#departure.refused(peer, epoch)
   }
 
-  /** Records the rollback first, since no witness may be there at the next start. */
+  /**
+   * Stops the node after a rollback. The rollback is recorded first, because the peer that detected
+   * it may be absent at the next start.
+   */
   stopRolledBack(delayMs = ROLLBACK_NOTICE_MS): void {
     const { self, home, stop } = this.#options
     const stopSoon = () => setTimeout(() => stop(rolledBack(self)), delayMs)
@@ -97,9 +107,9 @@ export class Eviction {
   }
 
   /**
-   * Checks the epoch of a stranger that knows this very disk, and so is from the same founding. A
-   * node that is merely behind has reached that epoch after a linearizable read. If it has not, its
-   * quorum has forgotten a change of the members.
+   * Checks the epoch of a rejected peer that knows this disk's incarnation, and so comes from the
+   * same cluster. If this node is merely behind, it reaches that epoch after a linearizable read.
+   * Otherwise its quorum has lost a membership change, which means a rollback.
    */
   async #checkEpoch(epoch: number): Promise<void> {
     const { gate, home } = this.#options

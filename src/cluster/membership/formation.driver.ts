@@ -1,10 +1,11 @@
 /**
- * Keeps founders with empty data directories from forming a second cluster. A majority of them
- * cannot tell a first start from lost disks: the founder that is away may have the real cluster.
+ * Prevents founders with empty data directories from forming a second cluster. A majority of the
+ * founders cannot distinguish a first start from lost disks: an absent founder may hold the real
+ * cluster.
  *
- * A founder therefore takes part only when each other founder has admitted it, which one that knows
- * another disk under its name never does, or when it is admitted to a cluster that has data. Only
- * `aether cluster form` lets it go on without a founder.
+ * A founder therefore takes part only once every other founder has admitted it, or once it is
+ * admitted to a cluster that has data. A founder never admits a peer that it knows with a different
+ * disk. Only `aether cluster form` lets formation continue without a founder.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { utf8 } from '../../base/bytes.ts'
@@ -16,7 +17,7 @@ import { explainFormation } from './unavailable-reason.ts'
 export class Formation {
   readonly #options: FormationOptions
   readonly #awaited: Set<NodeId>
-  /** The founders that an operator has said to go on without. */
+  /** The founders that an operator has chosen to continue without. */
   readonly #skipped = new Set<NodeId>()
   readonly #closing = new AbortController()
   #watching: Promise<void> | undefined
@@ -26,28 +27,30 @@ export class Formation {
     this.#awaited = new Set(options.founders)
   }
 
-  /** The founders that have not answered; empty once this node may take part. */
+  /** The founders that have not responded yet; empty once this node may take part. */
   get awaited(): readonly NodeId[] {
     return [...this.#awaited]
   }
 
-  /** Looks for the operator's command for as long as this node waits. */
+  /** Starts polling for the operator's command, for as long as founders are missing. */
   start(): void {
     this.#watching = this.#watch()
   }
 
-  /** The peer and this node have admitted each other. */
+  /** Records that the peer and this node have admitted each other. */
   connected(peer: NodeId): void {
     this.#awaited.delete(peer)
-    this.#passOnTo([peer])
+    this.#sendSkipped([peer])
   }
 
-  /** A member that admits this node has data, so there is no cluster to be formed. */
+  /**
+   * Stops waiting. Call it when a peer has data, which means that the cluster is already formed.
+   */
   end(): void {
     this.#awaited.clear()
   }
 
-  /** A frame of the formation channel: the founders that its sender was told to go on without. */
+  /** Handles a formation frame, which lists the founders that an operator has chosen to skip. */
   receive(payload: Uint8Array): void {
     const ids = new TextDecoder().decode(payload).split(' ')
     for (const id of ids) this.#awaited.delete(id as NodeId)
@@ -63,17 +66,17 @@ export class Formation {
     let logged = ''
     for (let waitedMs = 0; this.#awaited.size > 0 && !signal.aborted; waitedMs += POLL_MS) {
       const reason = explainFormation(this.awaited, this.#options.founders.length + 1)
-      if (waitedMs >= QUIET_MS && reason !== logged) {
+      if (waitedMs >= WARN_AFTER_MS && reason !== logged) {
         logged = reason
         this.#options.report('warn', 'this node is waiting to form a cluster', { reason })
       }
-      // If the disk fails, the command stays untaken and says so.
-      await this.#takeCommand().catch(() => {})
+      // After a disk error the skip file remains, and the operator's command reports that.
+      await this.#processSkipFiles().catch(() => {})
       await sleep(POLL_MS, undefined, { signal }).catch(() => {})
     }
   }
 
-  async #takeCommand(): Promise<void> {
+  async #processSkipFiles(): Promise<void> {
     const { disk, directory, founders, report, onSkipped } = this.#options
     for (const id of founders) {
       const path = skipFile(directory, id)
@@ -86,12 +89,12 @@ export class Formation {
       )
       this.#awaited.delete(id)
       this.#skipped.add(id)
-      this.#passOnTo(founders)
+      this.#sendSkipped(founders)
       onSkipped()
     }
   }
 
-  #passOnTo(peers: readonly NodeId[]): void {
+  #sendSkipped(peers: readonly NodeId[]): void {
     if (this.#skipped.size > 0) this.#options.send(peers, utf8([...this.#skipped].join(' ')))
   }
 }
@@ -100,25 +103,25 @@ export type FormationOptions = {
   readonly disk: Disk
   /** The data directory. */
   readonly directory: string
-  /** The other founders; none if this node joins a cluster, or knows that its own was formed. */
+  /** The other founders; empty if this node is joining, or knows that its cluster is formed. */
   readonly founders: readonly NodeId[]
-  /** On the formation channel; best effort. */
+  /** Sends a frame on the formation channel, on a best-effort basis. */
   readonly send: (to: readonly NodeId[], payload: Uint8Array) => void
-  /** The operator's command has changed `awaited`. */
+  /** Called when the operator's command has changed `awaited`. */
   readonly onSkipped: () => void
   readonly report: Report
 }
 
 /**
- * The empty file by which `aether cluster form` tells the waiting node to go on without `founder`.
- * There is no token yet that a request could carry. The node removes the file.
+ * Returns the path of the empty file with which `aether cluster form` tells the waiting node to
+ * continue without `founder`. A file is used because no API token exists yet. The node deletes it.
  */
 export function skipFile(directory: string, founder: NodeId): string {
   return `${directory}/consensus/form-without-${founder}`
 }
 
-/** Unnoticeable to the operator who waits for the command. */
+/** Poll interval, short enough that the operator does not notice it. */
 const POLL_MS = 200
 
-/** Founders that are started together have met by then. */
-const QUIET_MS = 5_000
+/** Delay before the first warning. Founders that start together have connected by then. */
+const WARN_AFTER_MS = 5_000

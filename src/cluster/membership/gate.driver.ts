@@ -7,7 +7,8 @@ import { type Latest, ownEpoch } from './view.ts'
 import { type Applicant, WaitingList } from './waiting-list.ts'
 
 /**
- * Applies the rules of admission to what this node knows, and keeps its pins and its waiting list.
+ * Applies the admission rules to this node's state, and maintains the pinned incarnations and the
+ * list of waiting nodes.
  */
 export class Gate {
   readonly #options: GateOptions
@@ -18,24 +19,25 @@ export class Gate {
     this.#options = options
   }
 
-  /** Whether the disk of this node was there when the cluster was formed. */
+  /** Whether this node's disk took part in forming the cluster. */
   get isFounder(): boolean {
     return this.#options.identity.identity?.roster !== undefined
   }
 
-  /** 0 unless this node knows itself to be a member. */
+  /** This node's membership epoch; 0 unless it knows that it is a member. */
   get ownEpoch(): number {
     const { self, incarnation, members } = this.#options
     return ownEpoch(members, { self, incarnation, isFounder: this.isFounder })
   }
 
   /**
-   * A node with a later epoch of the members that this node does not know, if there is one. The two
-   * do not talk to each other until a known member has sent this node the later membership.
+   * An unknown peer that has a later membership epoch than this node, if any. The two nodes do not
+   * communicate until a known member has sent this node the later membership.
    */
   get latest(): Latest | undefined {
     const { ownEpoch } = this
-    return ownEpoch > 0 && (this.#latest?.epoch ?? 0) > ownEpoch ? this.#latest : undefined
+    const isBehind = ownEpoch > 0 && (this.#latest?.epoch ?? 0) > ownEpoch
+    return isBehind ? this.#latest : undefined
   }
 
   hello(): Hello {
@@ -45,12 +47,13 @@ export class Gate {
     return { cluster, roster, node, incarnation, address, epoch: this.ownEpoch, isJoining }
   }
 
-  /** Whether the node that says `hello` at `tick` is to be admitted. */
+  /** Decides whether to admit the peer that sent `hello`. `tick` is the current time in ticks. */
   async admit(hello: Hello, tick: number): Promise<Admission> {
-    const first = admission(hello, this.#view())
-    if (first.admit && first.pin !== undefined) {
-      // If the disk fails here, the node stops; if it is full, nobody is admitted yet.
-      await this.#options.identity.pin(hello.node, first.pin).catch(() => false)
+    const initialVerdict = admission(hello, this.#view())
+    if (initialVerdict.admit && initialVerdict.pin !== undefined) {
+      // A disk failure here stops the node. On a full disk the pin is not saved, and the peer is
+      // rejected below.
+      await this.#options.identity.pin(hello.node, initialVerdict.pin).catch(() => false)
     }
     const verdict = admission(hello, this.#view())
     if (verdict.admit) {
@@ -64,7 +67,9 @@ export class Gate {
     return { admit: false, reason: verdict.reason }
   }
 
-  /** The nodes that ask to join, without those that were added meanwhile and do not know it yet. */
+  /**
+   * Returns the nodes that request to join, except nodes that were added and do not know it yet.
+   */
   applicants(tick: number): readonly Applicant[] {
     const { members } = this.#options
     return this.#waiting
@@ -75,7 +80,7 @@ export class Gate {
   #view(): OwnView {
     const { cluster, self, members, identity } = this.#options
     const { pins } = identity
-    const contacts = this.ownEpoch > 0 ? NOBODY : this.#options.contacts
+    const contacts = this.ownEpoch > 0 ? NO_CONTACTS : this.#options.contacts
     const roster = identity.identity?.roster
     return { self, cluster, roster, committed: members, pins, contacts }
   }
@@ -87,10 +92,10 @@ export type GateOptions = {
   readonly address: string
   readonly incarnation: string
   readonly identity: IdentityFile
-  /** As this node has applied them: it changes. */
+  /** A live view of the membership that this node has applied. */
   readonly members: Membership
-  /** The nodes to ask, if this one is configured to join. */
+  /** The nodes to contact if this node is configured to join. */
   readonly contacts: ReadonlySet<NodeId>
 }
 
-const NOBODY: ReadonlySet<NodeId> = new Set()
+const NO_CONTACTS: ReadonlySet<NodeId> = new Set()

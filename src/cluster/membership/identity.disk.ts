@@ -4,35 +4,33 @@ import type { NodeId } from '../../base/ids.ts'
 import { Mutex } from '../../base/mutex.ts'
 import { SnapshotFile, type SnapshotFileOptions } from '../../storage/snapshot.disk.ts'
 
-/**
- * The permanent identity of a data directory, and the founders it has met while its cluster was
- * forming.
- */
+/** The permanent identity of a data directory. */
 export type Identity = {
   readonly cluster: string
   readonly node: NodeId
-  /** The name of the consensus log beside this file. */
+  /** The random id of the consensus log in the same directory. */
   readonly incarnation: string
   /**
-   * The hash of the seed peers it has begun to form a cluster with; undefined when it joins one.
+   * Hash of the seed peers with which this node started forming a cluster; undefined if it joined.
    */
   readonly roster: string | undefined
 }
 
 /**
- * The file `identity` of a data directory. It is made once everything else of a new node is there.
+ * The `identity` file of a data directory. It also stores the founders' pinned incarnations. It is
+ * created after all other files of a new node.
  */
 export class IdentityFile {
   readonly #file: SnapshotFile
   readonly #pins = new Map<NodeId, string>()
-  /** Durable pins, and those that are being written. */
+  /** All pins, including pins that are not durable yet. */
   readonly #claims = new Map<NodeId, string>()
   #hasJoined = false
   #isRolledBack = false
   #identity: Identity | undefined
   readonly #saves = new Mutex()
 
-  /** Rejects with `data-damaged` or `data-format-newer`. */
+  /** Opens the file. Rejects with `data-damaged` or `data-format-newer`. */
   static async open(options: SnapshotFileOptions): Promise<IdentityFile> {
     const { file, content } = await SnapshotFile.open(options)
     return new IdentityFile(file, content === undefined ? undefined : decode(content))
@@ -52,22 +50,24 @@ export class IdentityFile {
     }
   }
 
-  /** Undefined until one was made. */
+  /** The stored identity; undefined in a new data directory. */
   get identity(): Identity | undefined {
     return this.#identity
   }
 
-  /** Whether this node has ever been a member. If it is not one now, it was removed. */
+  /** Whether this node has ever been a member. If so and it is not a member now, it was removed. */
   get hasJoined(): boolean {
     return this.#hasJoined || this.#identity?.roster !== undefined
   }
 
-  /** Whether others have found that this disk has lost promises: it must never take part again. */
+  /**
+   * Whether this disk was found to be rolled back. It has lost promises, so it must never rejoin.
+   */
   get isRolledBack(): boolean {
     return this.#isRolledBack
   }
 
-  /** The incarnations that founders were first met with; durable. */
+  /** The first incarnation seen of each founder. Contains only durable pins. */
   get pins(): ReadonlyMap<NodeId, string> {
     return this.#pins
   }
@@ -84,8 +84,8 @@ export class IdentityFile {
   }
 
   /**
-   * Binds `node` to `incarnation`, unless it was met with another one before. True once that is
-   * durable; false when it is bound to another one or the disk is full.
+   * Pins `node` to `incarnation`, unless it is already pinned. Returns true once the pin is
+   * durable, and false if the node is pinned to another incarnation or the disk is full.
    */
   async pin(node: NodeId, incarnation: string): Promise<boolean> {
     const claimed = this.#claims.get(node) ?? incarnation
@@ -95,7 +95,7 @@ export class IdentityFile {
     return claimed === incarnation
   }
 
-  /** Records that this node is a member now. Rejects with `disk-failed`. */
+  /** Records that this node has become a member. Rejects with `disk-failed`. */
   async join(): Promise<void> {
     if (this.hasJoined) return
     this.#hasJoined = true
@@ -103,8 +103,8 @@ export class IdentityFile {
   }
 
   /**
-   * Records that this disk has lost promises, until the data directory is emptied. On a full disk,
-   * the next start has to find out again. Rejects with `disk-failed`.
+   * Marks this disk as rolled back, until the data directory is emptied. If the disk is full, the
+   * next start has to detect the rollback again. Rejects with `disk-failed`.
    */
   async condemn(): Promise<void> {
     this.#isRolledBack = true
@@ -119,14 +119,15 @@ export class IdentityFile {
         isRolledBack: this.#isRolledBack,
         pins: Object.fromEntries(this.#claims),
       }
-      return (await this.#file.save(utf8(JSON.stringify(content)))).ok
+      const saved = await this.#file.save(utf8(JSON.stringify(content)))
+      return saved.ok
     })
   }
 }
 
 type Content = Identity & {
   readonly hasJoined: boolean
-  /** Absent in files of programs that did not know of it. */
+  /** Absent in files written by older releases. */
   readonly isRolledBack?: boolean
   readonly pins: Readonly<Record<string, string>>
 }

@@ -1,5 +1,5 @@
 /**
- * Runs the failure detector of this node with its connections and the time, and logs what it finds.
+ * Drives this node's failure detector with network events and real time, and logs state changes.
  */
 
 import { ChangeSignal } from '../../base/change-signal.ts'
@@ -17,15 +17,15 @@ import type { MemberHealth, MemberState } from './member-health.ts'
 export class Liveness {
   /** Called with the wall clock that a heartbeat reports. */
   onClock: ((from: NodeId, clockMs: number) => void) | undefined
-  /** A member is up, down or leaving now, or the members are others. */
+  /** Signaled when a member's state or the member list changes. */
   readonly changes = new ChangeSignal(systemClock)
   readonly #detector: Detector
   readonly #options: LivenessOptions
-  /** Members that have stopped by plan and are not back. */
+  /** Members that have stopped gracefully and have not returned. */
   readonly #leavers = new Set<NodeId>()
   readonly #duplicates: Duplicates
   #wasWithdrawn = false
-  #tickedMs = performance.now()
+  #lastTickMs = performance.now()
 
   constructor(options: LivenessOptions) {
     this.#detector = new Detector(options.self)
@@ -41,17 +41,17 @@ export class Liveness {
     return this.#detector.downMs(id)
   }
 
-  /** As `Withdrawal.isWithdrawn`. */
+  /** Whether this node has withdrawn from the cluster because its disk has stalled. */
   get isWithdrawn(): boolean {
     return this.#detector.isWithdrawn
   }
 
-  /** Everything but ticks, heartbeats and vitals. */
+  /** Passes an input to the detector. Ticks, heartbeats and vitals have their own methods. */
   take(input: Exclude<DetectorInput, { readonly kind: 'tick' | 'heartbeat' | 'vitals' }>): void {
     this.#step(input)
   }
 
-  /** Publishes this node's vitals, with the second processes that it has refused. */
+  /** Publishes this node's vitals, together with the duplicate processes that it has rejected. */
   setVitals(measured: Vitals): void {
     const duplicates = this.#duplicates.list(performance.now())
     this.#step({ kind: 'vitals', vitals: { ...measured, duplicates } })
@@ -62,38 +62,40 @@ export class Liveness {
     this.#duplicates.refused(duplicate, performance.now())
   }
 
-  /** The current state of the members, of which `voters` vote. */
+  /** Returns the members' current conditions and progress, together with `voters`. */
   situation(voters: readonly NodeId[]): Situation {
     const health = this.health()
     return { conditions: conditionsOf(health), progress: progressOf(health), voters }
   }
 
-  /** Whether the member has stopped by plan and is not back. */
+  /** Reports whether the member has stopped gracefully and has not returned. */
   isLeaving(member: NodeId): boolean {
     return this.#leavers.has(member)
   }
 
-  /** As `Detector.hasContactWith`. */
+  /** See `Detector.hasContactWith`. */
   hasContactWith(member: NodeId): boolean {
     return this.#detector.hasContactWith(member)
   }
 
-  /** As `Detector.hears`. */
+  /** See `Detector.hears`. */
   hears(listener: NodeId, sender: NodeId): boolean | undefined {
     return this.#detector.hears(listener, sender)
   }
 
-  /** As `Detector.isFitToVote`. */
+  /** See `Detector.isFitToVote`. */
   isFitToVote(learner: NodeId): boolean {
     return this.#detector.isFitToVote(learner)
   }
 
-  /** As `Detector.relaysTo`. */
+  /** See `Detector.relaysTo`. */
   relaysTo(member: NodeId): readonly NodeId[] {
     return this.#detector.relaysTo(member)
   }
 
-  /** Whether one of these members, and not one that is down, reports a slow sync. */
+  /**
+   * Reports whether any of these members has reported a slow sync. Ignores members that are down.
+   */
   hasSlowSync(members: readonly NodeId[]): boolean {
     return this.health().some(
       ({ id, state, vitals }) =>
@@ -101,20 +103,23 @@ export class Liveness {
     )
   }
 
-  /** A frame of the heartbeat channel; false when it is none. */
+  /** Handles a frame of the heartbeat channel. Returns false if it is malformed. */
   receive(from: NodeId, payload: Uint8Array): boolean {
     const heartbeat = decodeHeartbeat(payload)
-    if (heartbeat.ok) this.#step({ kind: 'heartbeat', from, heartbeat: heartbeat.value })
-    const clockMs = heartbeat.ok ? heartbeat.value.vitals?.clockMs : undefined
+    if (!heartbeat.ok) return false
+    this.#step({ kind: 'heartbeat', from, heartbeat: heartbeat.value })
+    const clockMs = heartbeat.value.vitals?.clockMs
     if (clockMs !== undefined) this.onClock?.(from, clockMs)
-    return heartbeat.ok
+    return true
   }
 
-  /** Call it often and regularly: a late call counts as a stall of this node. */
+  /**
+   * Advances the detector's time. Call it regularly: a late call counts as a stall of this node.
+   */
   tick(): void {
     const nowMs = performance.now()
-    const elapsedMs = nowMs - this.#tickedMs
-    this.#tickedMs = nowMs
+    const elapsedMs = nowMs - this.#lastTickMs
+    this.#lastTickMs = nowMs
     this.#step({ kind: 'tick', elapsedMs })
     if (this.isWithdrawn === this.#wasWithdrawn) return
     this.#wasWithdrawn = this.isWithdrawn
@@ -124,8 +129,9 @@ export class Liveness {
 
   #step(input: DetectorInput): void {
     for (const effect of this.#detector.step(input)) {
-      if (effect.kind === 'send') this.#options.send(effect.to, encodeHeartbeat(effect.heartbeat))
-      else {
+      if (effect.kind === 'send') {
+        this.#options.send(effect.to, encodeHeartbeat(effect.heartbeat))
+      } else {
         this.#log(effect)
         this.changes.notify()
       }
@@ -135,7 +141,8 @@ export class Liveness {
 
   #log({ id, state, was, without, silentMs }: Extract<DetectorEffect, { kind: 'changed' }>): void {
     const { self, report } = this.#options
-    // A node that has withdrawn has no contact by its own choice.
+    // A withdrawn node has dropped contact deliberately, so the state changes are not worth
+    // logging.
     if (this.isWithdrawn || this.#wasWithdrawn) return
     if (id === self) {
       if (state === 'down') report('warn', CUT_OFF, { withoutContact: without })
@@ -145,12 +152,17 @@ export class Liveness {
     const member = { member: id, silentMs: Math.round(silentMs) }
     if (state === 'leaving') this.#leavers.add(id)
     if (state === 'up') this.#leavers.delete(id)
-    if (this.#leavers.has(id)) this.#logLeaver(id, state)
-    else if (state !== 'up' && this.#hasWithdrawn(id)) this.#logWithdrawn(id, state)
-    else if (state === 'down') report('warn', DOWN, { ...member, withoutContact: without })
-    else if (state === 'suspected')
+    if (this.#leavers.has(id)) {
+      this.#logLeaver(id, state)
+    } else if (state !== 'up' && this.#hasWithdrawn(id)) {
+      this.#logWithdrawn(id, state)
+    } else if (state === 'down') {
+      report('warn', DOWN, { ...member, withoutContact: without })
+    } else if (state === 'suspected') {
       report('warn', SUSPECTED, { ...member, withoutContact: without })
-    else report('info', 'a member is reachable again', { member: id })
+    } else {
+      report('info', 'a member is reachable again', { member: id })
+    }
   }
 
   #hasWithdrawn(member: NodeId): boolean {
@@ -170,7 +182,7 @@ export class Liveness {
 
 export type LivenessOptions = {
   readonly self: NodeId
-  /** Best effort. */
+  /** Sends a heartbeat on a best-effort basis. */
   readonly send: (to: readonly NodeId[], heartbeat: Uint8Array) => void
   readonly report: Report
 }

@@ -1,6 +1,6 @@
 /**
- * Changes the members, as an administrator asks or as the rules say (`change-rules.ts`). The log
- * orders the changes and takes only one of those that name the same epoch.
+ * Changes the membership, on an administrator's request or by the rules in `change-rules.ts`. The
+ * log orders the changes, and accepts only one change per epoch.
  */
 import type { NodeId } from '../../base/ids.ts'
 import type { OutcomeUnknown, Unavailable } from '../../base/port.ts'
@@ -40,7 +40,7 @@ export class MemberChanges {
     this.#options = options
   }
 
-  /** As `ClusterAdmin.add`. */
+  /** Implements `ClusterAdmin.add`. */
   async add(id: NodeId): Promise<Result<ClusterStatus, AddRefusal>> {
     if (this.#members.find(id)) return err({ kind: 'already-member' })
     const applicants = this.#options.gate.applicants(this.#tick)
@@ -54,11 +54,11 @@ export class MemberChanges {
     return err({ kind: refusal.why === 'already-member' ? 'already-member' : 'other-change' })
   }
 
-  /** As `ClusterAdmin.remove`. */
+  /** Implements `ClusterAdmin.remove`. */
   async remove(id: NodeId, isForced: boolean): Promise<Result<ClusterStatus, RemoveRefusal>> {
     const { epoch } = this.#members
-    const unwise = removalRefusal(this.#members, this.#options.observe(), id)
-    if (unwise !== undefined) return err(unwise)
+    const ruleRefusal = removalRefusal(this.#members, this.#options.observe(), id)
+    if (ruleRefusal !== undefined) return err(ruleRefusal)
     const partitions = endangeredPartitions(this.#options.table(), this.#options.health(), id)
     if (partitions > 0 && !isForced) return err({ kind: 'would-lose-data', partitions })
     const chunks = lastChunkCopies(this.#options.health(), id)
@@ -68,7 +68,7 @@ export class MemberChanges {
     return err(refusal.kind === 'refused' ? { kind: 'other-change' } : refusal)
   }
 
-  /** Makes the changes that the rules call for; `tick` counts up. */
+  /** Periodically makes the changes that the rules require. `tick` is an increasing counter. */
   tick(tick: number): void {
     this.#tick = tick
     if (tick % MAINTENANCE_TICKS === 1 && !this.#isChanging) this.#maintain()
@@ -79,9 +79,9 @@ export class MemberChanges {
   }
 
   #maintain(): void {
-    const isShort = missingQuorum(this.#members, this.#options.observe()) !== undefined
-    this.#watchStranding(isShort && this.#options.gate.latest !== undefined)
-    if (isShort) return
+    const isWithoutQuorum = missingQuorum(this.#members, this.#options.observe()) !== undefined
+    this.#watchStranding(isWithoutQuorum && this.#options.gate.latest !== undefined)
+    if (isWithoutQuorum) return
     const { self: id, address } = this.#options
     const own = this.#options.gate.ownEpoch === 0 ? undefined : this.#members.find(id)
     const { incarnation } = this.#options.consensus
@@ -89,7 +89,7 @@ export class MemberChanges {
       ownChange(own, { incarnation, address }) ??
       this.#announcement(own) ??
       this.#promotion() ??
-      this.#endOfDrain() ??
+      this.#drainedRemoval() ??
       this.#upgrade() ??
       this.#autoJoin(own)
     if (change === undefined) return
@@ -98,9 +98,10 @@ export class MemberChanges {
       this.#isChanging = false
       if (change.kind === 'enable' && refusal === undefined) this.#logLevel(change.upTo)
       if (change.kind === 'add' && refusal === undefined) {
-        this.#options.report('info', ADDED, { member: change.node })
+        this.#options.report('info', ADDED_MESSAGE, { member: change.node })
       }
-      // At once: a node that has just started is soon asked for what waits for the next change.
+      // Continue immediately: a node that has just started soon gets requests that depend on the
+      // next change.
       if (refusal === undefined) this.#maintain()
       if (change.kind !== 'bind' || refusal?.kind !== 'refused') return
       if (refusal.why === 'other-incarnation') {
@@ -116,7 +117,10 @@ export class MemberChanges {
     return { kind: 'add', format, epoch, node, incarnation, address } as const
   }
 
-  /** A node with the id of a member is never added: only an operator knows that a disk is lost. */
+  /**
+   * Returns the command that adds a waiting node under `auto_join`. A node with a member's id is
+   * never added, because only an operator can confirm that the member's disk is lost.
+   */
   #autoJoin(own: Member | undefined): ProposedCommand | undefined {
     const { isAutoJoin, gate, table } = this.#options
     if (!isAutoJoin || own === undefined || table() === undefined) return undefined
@@ -124,7 +128,7 @@ export class MemberChanges {
     return applicant && this.#addition(applicant)
   }
 
-  /** Warns once that this node is stranded, but not while it may only be catching up. */
+  /** Warns once that this node is stranded, after a delay that rules out a normal catch-up. */
   #watchStranding(isStranded: boolean): void {
     this.#strandedTicks = isStranded ? this.#strandedTicks + MAINTENANCE_TICKS : 0
     if (this.#strandedTicks !== STRANDED_TICKS) return
@@ -133,7 +137,9 @@ export class MemberChanges {
     })
   }
 
-  /** Announces what this program knows, unless the log has it already. */
+  /**
+   * Returns the command that announces this node's feature level, unless the log already has it.
+   */
   #announcement(own: Member | undefined): ProposedCommand | undefined {
     const { machine } = this.#options.consensus
     if (own === undefined || machine.levelOf(own.id) === LEVEL) return undefined
@@ -141,22 +147,25 @@ export class MemberChanges {
   }
 
   /**
-   * An announcement may come from a program that was replaced since, so the running ones count too.
+   * Returns the command that raises the cluster's feature level, if all members support it. The
+   * running releases are checked too, because a node may have been downgraded since it announced.
    */
   #upgrade(): ProposedCommand | undefined {
     const upTo = commonLevel(this.#options.health())
     return upTo > this.#options.consensus.machine.level ? { kind: 'enable', upTo } : undefined
   }
 
-  /** A single node waits for nobody. */
+  /**
+   * Logs the new feature level. A single node logs nothing, because it had no members to wait for.
+   */
   #logLevel(level: number): void {
     if (this.#members.members.length > 1)
-      this.#options.report('info', ALL_UPGRADED, { format: level })
+      this.#options.report('info', ALL_UPGRADED_MESSAGE, { format: level })
   }
 
   #promotion(): MembershipChange | undefined {
     const table = this.#options.table()
-    // The first table gives the partitions to the voters of that moment, and a learner has no data.
+    // The first table assigns the partitions to the current voters, and a learner has no data yet.
     if (table === undefined) return undefined
     const observed = this.#options.observe()
     const { machine } = this.#options.consensus
@@ -169,8 +178,11 @@ export class MemberChanges {
     return node === undefined ? undefined : { kind: 'promote', epoch: this.#members.epoch, node }
   }
 
-  /** Left a voter, a drained member would count against the quorum once it is switched off. */
-  #endOfDrain(): MembershipChange | undefined {
+  /**
+   * Returns the change that removes a drained member. If it stayed a voter, it would count against
+   * the quorum once it is switched off.
+   */
+  #drainedRemoval(): MembershipChange | undefined {
     const { self, drained, observe } = this.#options
     const node = drained()
     if (node === undefined || node === self) return undefined
@@ -178,7 +190,7 @@ export class MemberChanges {
     return isRefused ? undefined : { kind: 'remove', epoch: this.#members.epoch, node }
   }
 
-  /** Has the log order the change, if there is a quorum; undefined when it took effect. */
+  /** Proposes the change if there is a quorum. Returns undefined if the change took effect. */
   async #change(change: ProposedCommand): Promise<ChangeOutcome> {
     const missing = missingQuorum(this.#members, this.#options.observe())
     if (missing !== undefined) {
@@ -195,24 +207,24 @@ export class MemberChanges {
 
 export type MemberChangesOptions = {
   readonly self: NodeId
-  /** The address for other members. */
+  /** The address at which other members reach this node. */
   readonly address: string
   readonly report: Report
-  /** Whether nodes that ask to join are added without an administrator. */
+  /** Whether nodes that request to join are added without an administrator. */
   readonly isAutoJoin: boolean
   readonly gate: Gate
   readonly consensus: Consensus
-  /** As `Roles.isFitToVote`. */
+  /** See `Roles.isFitToVote`. */
   readonly isFitToVote: (learner: NodeId) => boolean
   readonly table: () => PartitionTable | undefined
-  /** A member whose drain is complete, if any. */
+  /** Returns a member whose drain is complete, if any. */
   readonly drained: () => NodeId | undefined
   readonly observe: () => Observations
   readonly health: () => readonly MemberHealth[]
   readonly status: () => ClusterStatus
-  /** Why this node does not serve, in words. */
+  /** Returns a human-readable reason why this node is not serving, if any. */
   readonly unavailableReason: () => string | undefined
-  /** The cluster knows another disk under the name of this node. */
+  /** Called when the cluster has bound this node's id to a different disk. */
   readonly excluded: (reason: 'other-incarnation') => void
 }
 
@@ -222,13 +234,15 @@ type ChangeOutcome =
   | { readonly kind: 'refused'; readonly why: MembershipRefusal }
   | undefined
 
-const ADDED = 'added a node that requested to join, because auto_join is set'
+const ADDED_MESSAGE = 'added a node that requested to join, because auto_join is set'
 
-const ALL_UPGRADED =
+const ALL_UPGRADED_MESSAGE =
   'all members are upgraded: new cluster features are now enabled, and nodes can no longer be downgraded'
 
-/** Half a second: soon enough for promotions. */
+/** Interval of the automatic changes: half a second, which is soon enough for promotions. */
 const MAINTENANCE_TICKS = 500 / TICK_MS
 
-/** Five seconds: several times what it takes to reach a running node. */
+/**
+ * Delay of the warning about a stranded node: several times as long as it takes to reach a peer.
+ */
 const STRANDED_TICKS = 5_000 / TICK_MS

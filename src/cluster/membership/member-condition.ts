@@ -6,7 +6,7 @@ export function conditionsOf(health: readonly MemberHealth[]): MemberConditions 
   return new Map(health.map((each) => [each.id, conditionOf(each)]))
 }
 
-/** The progress that the members have reported. */
+/** Returns the catch-up progress of each member that has reported it. */
 export function progressOf(health: readonly MemberHealth[]): ReadonlyMap<NodeId, Progress> {
   return new Map(health.flatMap(({ id, progress }) => (progress ? [[id, progress]] : [])))
 }

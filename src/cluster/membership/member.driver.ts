@@ -1,6 +1,6 @@
 /**
- * This node as a member of its cluster: connects its replica of the log with the other nodes,
- * admits them, and passes news to its parts.
+ * This node as a cluster member. Connects its consensus log to the other nodes, admits peers, and
+ * passes events to the membership components.
  */
 
 import { ChangeSignal } from '../../base/change-signal.ts'
@@ -51,58 +51,58 @@ import { type Observations, peersOf, votersOf } from './view.ts'
 export class ClusterMember implements ClusterAdmin {
   /** Resolves with the reason when this node must stop: its disk has failed, or it was removed. */
   readonly failed: Promise<unknown>
-  /** Frames that the connections have dropped. */
+  /** Counts of the frames that the connections have dropped. */
   readonly dropped: FrameCounts
-  /** Which members are up, and which lead which partition. */
+  /** Tracks which members are up, and which member leads each partition. */
   readonly roles: Roles
   readonly data: PartitionAdmin
   readonly guard: RollbackGuard
   readonly readiness: AutoJoinReadiness
   /** The channels to other members. */
   readonly network: PeerNetwork
-  /** The log, or what this node knows of the logs of others, may have advanced. */
+  /** Signaled when the local log, or the known position of a peer's log, may have advanced. */
   readonly progress = new ChangeSignal(systemClock)
   readonly #options: ClusterMemberOptions
-  readonly #home: ConsensusDirectory
+  readonly #consensusDirectory: ConsensusDirectory
   readonly #links: PeerLinks
   readonly #isAlone: boolean
   readonly #gate: Gate
   readonly #eviction: Eviction
   readonly #changes: MemberChanges
-  readonly #fail: (fault: unknown) => void
+  readonly #fail: (error: unknown) => void
   #epoch = -1
   #tick = 0
 
   /**
-   * Opens the cluster's part of the data directory. Connects to nobody before `start`. Rejects with
-   * an AetherError.
+   * Opens the consensus directory. Makes no connections until `start` is called. Rejects with an
+   * AetherError.
    */
   static async open(options: ClusterMemberOptions): Promise<ClusterMember> {
     return new ClusterMember(options, await openConsensusDirectory(options))
   }
 
   /** Use `open`. */
-  private constructor(options: ClusterMemberOptions, home: ConsensusDirectory) {
+  private constructor(options: ClusterMemberOptions, consensusDirectory: ConsensusDirectory) {
     const failure = Promise.withResolvers<unknown>()
-    this.failed = Promise.race([failure.promise, home.consensus.failed])
+    this.failed = Promise.race([failure.promise, consensusDirectory.consensus.failed])
     this.#fail = failure.resolve
     this.#options = options
-    this.#home = home
+    this.#consensusDirectory = consensusDirectory
     const { cluster, self, address, report } = options
     this.#gate = new Gate({
       cluster,
       self,
       address,
-      incarnation: home.consensus.incarnation,
-      identity: home.identity,
-      members: home.consensus.machine.membership,
-      contacts: new Set(this.#home.contacts.keys()),
+      incarnation: consensusDirectory.consensus.incarnation,
+      identity: consensusDirectory.identity,
+      members: consensusDirectory.consensus.machine.membership,
+      contacts: new Set(this.#consensusDirectory.contacts.keys()),
     })
     const isSelfDraining = () => isDraining(this.roles.partitions.table, self)
     this.#eviction = new Eviction({
       cluster,
       self,
-      home,
+      home: consensusDirectory,
       gate: this.#gate,
       isDraining: isSelfDraining,
       stop: this.#fail,
@@ -111,7 +111,7 @@ export class ClusterMember implements ClusterAdmin {
     this.guard = this.#openGuard()
     this.readiness = new AutoJoinReadiness({
       isAutoJoin: options.founding.kind === 'auto',
-      hasJoined: home.identity.hasJoined,
+      hasJoined: consensusDirectory.identity.hasJoined,
       isMember: () => this.#gate.ownEpoch > 0,
       isDraining: isSelfDraining,
       status: () => this.status(),
@@ -122,8 +122,8 @@ export class ClusterMember implements ClusterAdmin {
       zone: options.zone,
       report,
       isAlone: this.#isAlone,
-      read: (key) => home.consensus.machine.state.get(key),
-      control: home.consensus.control,
+      read: (key) => consensusDirectory.consensus.machine.state.get(key),
+      control: consensusDirectory.consensus.control,
       hasQuorum: () => missingQuorum(this.#members, this.#observe()) === undefined,
       send: (to, heartbeat) => this.#links.send(to, HEARTBEAT_CHANNEL, heartbeat),
       replaceAfterMs: options.replaceAfterMs,
@@ -144,7 +144,7 @@ export class ClusterMember implements ClusterAdmin {
       report,
       isAutoJoin: options.founding.kind === 'auto',
       gate: this.#gate,
-      consensus: home.consensus,
+      consensus: consensusDirectory.consensus,
       observe: () => this.#observe(),
       health: () => this.roles.liveness.health(),
       isFitToVote: (learner) => this.roles.isFitToVote(learner),
@@ -160,7 +160,7 @@ export class ClusterMember implements ClusterAdmin {
     this.#listen()
   }
 
-  /** Whether the disk of this node was there when the cluster was formed. */
+  /** Whether this node's disk took part in forming the cluster. */
   get isFounder(): boolean {
     return this.#gate.isFounder
   }
@@ -169,16 +169,16 @@ export class ClusterMember implements ClusterAdmin {
     return votersOf(this.#members)
   }
 
-  /** This node's replica of the log. */
+  /** This node's replica of the consensus log. */
   get consensus(): Consensus {
-    return this.#home.consensus
+    return this.#consensusDirectory.consensus
   }
 
   get control(): ReplicatedControlStore {
     return this.consensus.control
   }
 
-  /** Starts to take part. Rejects with the system's error if it cannot listen on its address. */
+  /** Starts networking and consensus. Rejects with the system error if it cannot listen. */
   async start(): Promise<void> {
     await this.#links.start()
     this.#stateMayHaveChanged()
@@ -225,12 +225,12 @@ export class ClusterMember implements ClusterAdmin {
     })
   }
 
-  /** Why this node does not serve control state, in words; undefined when it does. */
+  /** Returns a human-readable reason why this node cannot serve the control state, if any. */
   unavailableReason(): string | undefined {
     return unavailableReason({
       ...this.#observe(),
       committed: this.#members,
-      contacts: [...this.#home.contacts.keys()],
+      contacts: [...this.#consensusDirectory.contacts.keys()],
       isAutoJoin: this.#options.founding.kind === 'auto',
       refusals: this.#links.refusals,
       causeOf: (id) => this.#links.causeOf(id),
@@ -252,7 +252,10 @@ export class ClusterMember implements ClusterAdmin {
     return this.#changes.remove(id, isForced)
   }
 
-  /** Ends the connections, answers waiting requests and closes the files. No call may follow. */
+  /**
+   * Closes the connections, completes waiting requests and closes the files. The member must not be
+   * used afterwards.
+   */
   async close(): Promise<void> {
     this.#eviction.close()
     await closeInOrder([
@@ -268,7 +271,7 @@ export class ClusterMember implements ClusterAdmin {
 
   #openGuard(): RollbackGuard {
     return new RollbackGuard({
-      file: this.#home.clocks,
+      file: this.#consensusDirectory.clocks,
       members: this.#members,
       isEnabled: () => this.control.isKnownByAll('disk-clocks'),
       send: (to, payload) => this.network.send(to, DISK_CLOCK_CHANNEL, payload),
@@ -280,7 +283,7 @@ export class ClusterMember implements ClusterAdmin {
 
   #openLinks(): PeerLinks {
     const { self, disk, directory, connect, report } = this.#options
-    // The first epoch ends when a majority of the founders has decided something.
+    // The first epoch lasts until a majority of the founders has made its first decision.
     const isForming = this.#gate.ownEpoch === 1
     return new PeerLinks({
       disk,
@@ -341,19 +344,21 @@ export class ClusterMember implements ClusterAdmin {
   #stateMayHaveChanged(): void {
     this.guard.noteWrite()
     this.#membersMayHaveChanged()
-    // A joining node replays tables from before it was added, which may name an earlier disk.
-    if (this.#home.identity.hasJoined) this.roles.partitions.refresh()
+    // A joining node replays tables from before it was added, which may refer to its earlier disk.
+    if (this.#consensusDirectory.identity.hasJoined) this.roles.partitions.refresh()
     this.progress.notify()
   }
 
-  /** Connects to the current members, and notices when this node was removed. */
+  /** Connects to the current members, and detects whether this node was removed. */
   #membersMayHaveChanged(): void {
     const { epoch, members } = this.#members
     if (epoch === this.#epoch) return
     this.#epoch = epoch
     const { report, founding } = this.#options
-    const configured = founding.kind === 'form' ? founding.founders : this.#home.contacts
-    const contacts: SeedPeers = this.#gate.ownEpoch > 0 ? new Map() : this.#home.contacts
+    const configured =
+      founding.kind === 'form' ? founding.founders : this.#consensusDirectory.contacts
+    const contacts: SeedPeers =
+      this.#gate.ownEpoch > 0 ? new Map() : this.#consensusDirectory.contacts
     const voters = votersOf(this.#members)
     const ids = members.map(({ id }) => id)
     this.roles.setMembers(ids, voters)
@@ -379,20 +384,26 @@ export class ClusterMember implements ClusterAdmin {
   }
 }
 
-/** Checking all members is most of an idle node's work, and roles change within seconds. */
+/**
+ * Ticks between role checks. They are most of an idle node's work, and roles may take seconds to
+ * change.
+ */
 const ROLES_TICKS = ROLES_TICK_MS / TICK_MS
 
-/** A busy node saves its clock this often. A rollback by less than twice that may go unnoticed. */
+/**
+ * Ticks between saves of a busy node's disk clock. A rollback by less than twice this interval may
+ * go undetected.
+ */
 const GUARD_TICKS = 500 / TICK_MS
 
 export type ClusterMemberOptions = ConsensusDirectoryOptions & {
   /** `host:port` for the other members; empty when this node does not listen. */
   readonly address: string
-  /** The zone of this node: nodes of one zone are likely to fail together. */
+  /** This node's zone. Nodes in the same zone are likely to fail together. */
   readonly zone?: string | undefined
-  /** How long a member may be down before its copies are rebuilt; 30 minutes if absent. */
+  /** Time that a member may be down before its copies are rebuilt. Defaults to 30 minutes. */
   readonly replaceAfterMs?: number | undefined
-  /** Makes the transport; absent for a single node. */
+  /** Creates the transport; absent for a single node. */
   readonly connect?: (callbacks: TransportCallbacks) => Transport
   readonly report: Report
 }

@@ -1,4 +1,4 @@
-/** The links between all members, from this node's connections and the others' heartbeats. */
+/** Derives the links between all members from this node's connections and the peers' heartbeats. */
 import type { NodeId } from '../../base/ids.ts'
 import type { NodeLink } from './admin.ts'
 import type { MemberHealth } from './member-health.ts'
@@ -7,25 +7,28 @@ export type LinkObservations = {
   readonly self: NodeId
   readonly members: readonly { readonly id: NodeId; readonly address: string }[]
   readonly health: readonly MemberHealth[]
-  /** As `Detector.hears`. */
+  /** See `Detector.hears`. */
   readonly hears: (listener: NodeId, sender: NodeId) => boolean | undefined
-  /** This node's own link to a member. */
+  /** Returns this node's own link to a member. */
   readonly linkTo: (to: NodeId, address: string) => NodeLink
 }
 
-/** A member that is off, stops or has withdrawn has no links: its state says all. */
+/**
+ * Returns the links between members. A member that is off, leaving or withdrawn is omitted, because
+ * its state already explains why it is unreachable.
+ */
 export function nodeLinks({ self, members, health, hears, linkTo }: LinkObservations): NodeLink[] {
-  const ends = members.flatMap(({ id, address }) => {
-    const { state, vitals } = health.find((it) => it.id === id) ?? {}
+  const endpoints = members.flatMap(({ id, address }) => {
+    const { state, vitals } = health.find((member) => member.id === id) ?? {}
     const isOff = id !== self && state === 'down' && !hears(self, id)
     if (isOff || state === 'leaving' || vitals?.isWithdrawn) return []
     return { id, address, own: id === self ? undefined : linkTo(id, address) }
   })
-  return ends.flatMap((from) =>
-    ends.flatMap(({ id: to, address, own }): NodeLink | [] => {
+  return endpoints.flatMap((from) =>
+    endpoints.flatMap(({ id: to, address, own }): NodeLink | [] => {
       if (to === from.id) return []
       if (from.id === self) return own ?? []
-      // Only a node that cannot encrypt has links in the clear, and then all of them.
+      // Links are unencrypted only if one end cannot encrypt, which then affects all its links.
       const isEncrypted = from.own?.isEncrypted !== false && own?.isEncrypted !== false
       const link = { from: from.id, to, address, isEncrypted }
       const isHeard = hears(to, from.id)

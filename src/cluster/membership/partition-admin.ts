@@ -1,4 +1,4 @@
-/** An administrator's changes of the partition table, and the end of a drain. */
+/** Applies an administrator's changes to the partition table, and detects completed drains. */
 import type { NodeId } from '../../base/ids.ts'
 import type { Unavailable } from '../../base/port.ts'
 import {
@@ -15,13 +15,13 @@ export type PartitionAdminOptions = {
   readonly self: NodeId
   readonly directory: {
     readonly table: PartitionTable | undefined
-    /** As `PartitionDirectory.change`. */
+    /** Updates the table, and returns false if that failed. See `PartitionDirectory.change`. */
     change(change: (table: PartitionTable) => PartitionTable | undefined): Promise<boolean>
   }
   readonly members: () => readonly NodeId[]
-  /** Whether all members know moves. */
+  /** Reports whether all members support partition moves. */
   readonly canMove: () => boolean
-  /** Why the control state cannot be written, if so. */
+  /** Returns the reason why the control state cannot be written, if any. */
   readonly unavailableReason: () => string | undefined
   readonly report: Report
 }
@@ -34,24 +34,29 @@ export class PartitionAdmin implements DataAdmin {
     this.#options = options
   }
 
-  async setDraining(id: NodeId, isWanted: boolean): Promise<DrainRefusal | undefined> {
+  async setDraining(id: NodeId, shouldDrain: boolean): Promise<DrainRefusal | undefined> {
     const members = this.#options.members()
     if (!members.includes(id)) return { kind: 'not-a-member', members }
-    let isLast = false
+    let isLastMember = false
     const change = (table: PartitionTable) => {
-      isLast = isWanted && members.every((other) => other === id || table.excluded?.has(other))
-      if (isLast || isDraining(table, id) === isWanted) return undefined
+      isLastMember =
+        shouldDrain && members.every((other) => other === id || table.excluded?.has(other))
+      if (isLastMember || isDraining(table, id) === shouldDrain) return undefined
       const excluded = new Map(table.excluded)
-      if (isWanted) excluded.set(id, 'draining')
+      if (shouldDrain) excluded.set(id, 'draining')
       else excluded.delete(id)
       return { ...table, excluded }
     }
-    const refusal = await (members.length === 1 ? this.#change(change) : this.#move(change))
-    return isLast ? { kind: 'last-member' } : refusal
+    const refusal = await (members.length === 1
+      ? this.#change(change)
+      : this.#changeWithMoves(change))
+    return isLastMember ? { kind: 'last-member' } : refusal
   }
 
   setReplicas(factor: ReplicationFactor): Promise<MoveRefusal | undefined> {
-    return this.#move((table) => (table.factor === factor ? undefined : { ...table, factor }))
+    return this.#changeWithMoves((table) =>
+      table.factor === factor ? undefined : { ...table, factor },
+    )
   }
 
   async acceptLoss(): Promise<Unavailable | undefined> {
@@ -72,12 +77,14 @@ export class PartitionAdmin implements DataAdmin {
     this.#drainChecks.push(check)
   }
 
-  /** What a draining member still has besides partitions, in words. */
+  /**
+   * Returns human-readable descriptions of what remains on a draining member, besides partitions.
+   */
   remainsOn(id: NodeId): readonly string[] {
     return this.#drainChecks.flatMap((check) => check(id) ?? [])
   }
 
-  /** A member whose drain is complete, so that it is to be removed. */
+  /** Returns a member whose drain is complete and that can be removed, if any. */
   drained(): NodeId | undefined {
     const { table } = this.#options.directory
     if (table?.excluded === undefined) return undefined
@@ -86,7 +93,7 @@ export class PartitionAdmin implements DataAdmin {
     return this.#options.members().find((id) => isDraining(table, id) && isEmpty(id))
   }
 
-  async #move(change: Change): Promise<MoveRefusal | undefined> {
+  async #changeWithMoves(change: Change): Promise<MoveRefusal | undefined> {
     const { canMove, unavailableReason } = this.#options
     const isBlocked = unavailableReason() === undefined && !canMove()
     return isBlocked ? { kind: 'older-members' } : this.#change(change)
@@ -94,7 +101,10 @@ export class PartitionAdmin implements DataAdmin {
 
   async #change(change: Change): Promise<Unavailable | undefined> {
     const { directory, unavailableReason } = this.#options
-    if (unavailableReason() === undefined && (await directory.change(change))) return undefined
+    if (unavailableReason() === undefined) {
+      const isChanged = await directory.change(change)
+      if (isChanged) return undefined
+    }
     const reason = unavailableReason() ?? 'the partition table is being changed'
     return { kind: 'unavailable', reason }
   }

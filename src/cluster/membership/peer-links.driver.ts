@@ -1,6 +1,6 @@
 /**
- * The connections of a member to the other nodes: passes their events to the failure detector and
- * to the channels, logs why they fail, and pauses those that may carry only heartbeats.
+ * A member's connections to the other nodes. Passes connection events to the failure detector and
+ * the channels, logs failures, and pauses links that may carry only heartbeats.
  */
 
 import type { NodeId } from '../../base/ids.ts'
@@ -50,29 +50,32 @@ export class PeerLinks {
     this.#transport = options.connect?.(this.#callbacks())
   }
 
-  /** Peers that do not admit this node, with their last reason. */
+  /** Peers that have rejected this node, each with its last reason. */
   get refusals(): ReadonlyMap<NodeId, RefusalReason> {
     return this.#reachability.refusals
   }
 
-  /** As `Formation.awaited`. */
+  /** The founders that have not responded yet. See `Formation.awaited`. */
   get awaitedFounders(): readonly NodeId[] {
     return this.#formation.awaited
   }
 
-  /** Whether messages pass both ways, of which an open connection alone is no proof. */
+  /** Reports whether messages pass both ways. An open connection alone does not prove that. */
   reaches(peer: NodeId): boolean {
     return this.network.isConnected(peer) && this.#options.liveness.hasContactWith(peer)
   }
 
-  /** Why a peer that runs is not reached, in words. Undefined too for one that may be off. */
+  /**
+   * Returns a human-readable reason why a running peer is unreachable. Returns undefined if the
+   * peer is reachable or may be switched off.
+   */
   causeOf(peer: NodeId): string | undefined {
-    if (this.network.isConnected(peer)) return this.reaches(peer) ? undefined : NO_CONTACT
+    if (this.network.isConnected(peer)) return this.reaches(peer) ? undefined : NO_CONTACT_REASON
     const failure = this.#reachability.lastFailure(peer)
     return failure?.kind === 'answered' ? failure.reason : undefined
   }
 
-  /** A link that is paused has not failed. */
+  /** Returns the status of this node's link to a peer. A paused link does not count as failing. */
   linkTo(to: NodeId, address: string): NodeLink {
     const failure = this.causeOf(to) ?? this.#reachability.lastFailure(to)?.reason
     const isEncrypted = !this.#transport?.isClear(to)
@@ -82,35 +85,37 @@ export class PeerLinks {
     return { ...link, state: this.reaches(to) ? 'up' : 'unchecked' }
   }
 
-  /** Rejects with the system's error when the address cannot be listened on. */
+  /** Starts listening. Rejects with the system error if the address cannot be bound. */
   async start(): Promise<void> {
     await this.#transport?.listen()
     this.#formation.start()
   }
 
-  /** As `Transport.setPeers`. The failure detector knows the members already. */
+  /** Calls `Transport.setPeers`. The failure detector must already have the new members. */
   setPeers(peers: readonly Peer[]): void {
     this.review()
     this.#transport?.setPeers(peers)
   }
 
-  /** Best effort. */
+  /** Sends a frame to each peer, on a best-effort basis. */
   send(to: readonly NodeId[], channel: Channel, payload: Uint8Array): void {
     for (const peer of to) this.network.send(peer, channel, payload)
   }
 
   /**
-   * Pauses all links while this node waits for founders or has withdrawn, and those to members that
-   * have withdrawn or have a conflicting history, so that nothing waits for them. Call it when their
+   * Updates which links are paused, so that no call waits for a peer that cannot respond. All links
+   * are paused while this node is waiting for founders, has withdrawn or was rolled back. A single
+   * link is paused if its peer has withdrawn or has a conflicting history. Call it whenever member
    * health may have changed.
    */
   review(): void {
     const { liveness, guard } = this.#options
     const health = liveness.health()
     if (health.some(({ progress }) => progress?.tableVersion)) this.#formation.end()
-    const isApart = this.#formation.awaited.length > 0 || liveness.isWithdrawn || guard.isRolledBack
+    const isIsolated =
+      this.#formation.awaited.length > 0 || liveness.isWithdrawn || guard.isRolledBack
     const paused = health.filter(
-      ({ id, vitals }) => isApart || vitals?.isWithdrawn || guard.conflictWith(id),
+      ({ id, vitals }) => isIsolated || vitals?.isWithdrawn || guard.conflictWith(id),
     )
     this.network.pause(new Set(paused.map(({ id }) => id)))
   }
@@ -167,7 +172,7 @@ export class PeerLinks {
     }
   }
 
-  /** Any accepted frame shows that its sender is alive. */
+  /** Dispatches a frame. Any accepted frame shows that its sender is alive. */
   #receive(from: NodeId, channel: Channel, payload: Uint8Array): void {
     const { guard, liveness } = this.#options
     if (channel !== DISK_CLOCK_CHANNEL) {
@@ -199,7 +204,7 @@ export class PeerLinks {
   }
 }
 
-const NO_CONTACT =
+const NO_CONTACT_REASON =
   'messages are lost in at least one direction; check the firewalls, and whether large packets are dropped (MTU)'
 
 export type PeerLinksOptions = Pick<
@@ -209,7 +214,7 @@ export type PeerLinksOptions = Pick<
   Pick<FormationOptions, 'disk' | 'directory' | 'founders'> & {
     readonly liveness: Liveness
     readonly guard: RollbackGuard
-    /** Makes the transport; undefined for a single node. */
+    /** Creates the transport; undefined for a single node. */
     readonly connect: ((callbacks: TransportCallbacks) => Transport) | undefined
     readonly report: Report
   }

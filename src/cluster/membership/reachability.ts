@@ -3,42 +3,47 @@ import type { NodeId } from '../../base/ids.ts'
 import type { Report } from '../report.ts'
 import type { FailedAttempt, RefusalReason } from '../wire/index.ts'
 
-/** Several times the nodes of a cluster. */
+/** Limit on the remembered certificate rejections: several times the size of a cluster. */
 const MISTRUSTED_MAX = 64
 
-/** A peer is tried at its committed, configured, announced and observed address. */
+/** Addresses remembered per peer: the committed, configured, announced and observed address. */
 const ADDRESSES_MAX = 4
 
-const DUPLICATE =
+const DUPLICATE_MESSAGE =
   'another process with the same id is already in the cluster. It is a clone that uses a copy of this data directory. This node cannot join while the clone is responding'
 
-const CLEAR =
+const UNENCRYPTED_MESSAGE =
   'rejected a node that does not support encryption, because all members use encrypted connections: upgrade that node'
 
 type Failure = FailedAttempt & { readonly reason: string }
 
-/** Remembers and logs why peers are not reached; a repeated reason is logged once. */
+/** Records and logs why peers are unreachable. A repeated reason is logged only once. */
 export class Reachability {
   readonly #report: Report
   readonly #refusals = new Map<NodeId, RefusalReason>()
-  /** Several reasons if a peer is tried at several addresses. */
+  /** The logged failure reasons of each peer. A peer with several addresses may have several. */
   readonly #failures = new Map<NodeId, Set<string>>()
-  /** The last attempt at each address of a peer that is not reached. */
+  /** The last failed attempt at each address of an unreachable peer. */
   readonly #attempts = new Map<NodeId, BoundedMap<string, Failure>>()
 
-  /** Hosts whose certificates are not accepted, each with the reason, and nodes without TLS. */
+  /**
+   * Rejections that were already logged: hosts with untrusted certificates, and nodes without TLS.
+   */
   readonly #mistrusted = new Set<string>()
 
   constructor(report: Report) {
     this.#report = report
   }
 
-  /** Peers that do not admit this node, with their last reason. */
+  /** Peers that have rejected this node, each with its last reason. */
   get refusals(): ReadonlyMap<NodeId, RefusalReason> {
     return this.#refusals
   }
 
-  /** Why the peer is not reached. An address at which it runs says more than one without it. */
+  /**
+   * Returns why the peer is unreachable. Prefers an address at which the peer responded, because
+   * that failure is more informative.
+   */
   lastFailure(peer: NodeId): Failure | undefined {
     const attempts = [...(this.#attempts.get(peer)?.values() ?? [])]
     return attempts.find(({ kind }) => kind === 'answered') ?? attempts[0]
@@ -59,8 +64,8 @@ export class Reachability {
   }
 
   /**
-   * An attempt has failed, or a connection has ended. Not logged for a peer that refuses this node
-   * (see `refused`) or has stopped by plan.
+   * Logs a failed connection attempt or a closed connection, unless the peer has rejected this node
+   * (see `refused`) or has stopped gracefully.
    */
   failed(peer: NodeId, reason: string, isLeaving = false): void {
     const logged = this.#failures.get(peer) ?? new Set()
@@ -69,7 +74,9 @@ export class Reachability {
     this.#report('warn', 'a node is unreachable', { peer, reason })
   }
 
-  /** Anyone who can connect can cause this, so the number of log lines is limited. */
+  /**
+   * Logs a rejected certificate. Anyone who can connect can cause this, so the lines are limited.
+   */
   mistrusted(host: string, reason: string): void {
     const entry = `${host} ${reason}`
     if (this.#mistrusted.has(entry) || this.#mistrusted.size >= MISTRUSTED_MAX) return
@@ -80,16 +87,16 @@ export class Reachability {
     })
   }
 
-  /** Only a node with the secret can cause this. */
+  /** Logs a rejected unencrypted peer. No limit is needed, because this requires the secret. */
   refusedClear(peer: NodeId): void {
     if (this.#mistrusted.has(peer)) return
     this.#mistrusted.add(peer)
-    this.#report('warn', CLEAR, { peer })
+    this.#report('warn', UNENCRYPTED_MESSAGE, { peer })
   }
 
   refused(peer: NodeId, reason: RefusalReason, epoch: number): void {
     if (this.#refusals.get(peer) !== reason) {
-      const message = reason === 'duplicate' ? DUPLICATE : 'a peer rejected this node'
+      const message = reason === 'duplicate' ? DUPLICATE_MESSAGE : 'a peer rejected this node'
       this.#report('warn', message, { peer, reason, epoch })
     }
     this.#refusals.set(peer, reason)

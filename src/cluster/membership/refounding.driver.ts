@@ -1,12 +1,12 @@
 /**
- * Replaces the consensus directory of a stopped node by that of a cluster with this node alone.
+ * Replaces a stopped node's consensus directory with that of a new one-node cluster:
  *
- *     consensus.new   is written whole
- *     consensus       becomes consensus.old: from here on the node cannot start as an old member
- *     consensus.new   becomes consensus, once the caller has changed the replicas
+ * 1. `consensus.new` is written completely.
+ * 2. `consensus` is renamed to `consensus.old`. The node can then never start as an old member.
+ * 3. `consensus.new` is renamed to `consensus`, once the caller has updated the replicas.
  *
- * After a crash between the two renames the node refuses to start, and the recovery is finished by
- * running it again.
+ * After a crash between the two renames the node does not start. Running the recovery again
+ * finishes it.
  */
 import { randomBytes, randomUUID } from 'node:crypto'
 import { rm } from 'node:fs/promises'
@@ -30,12 +30,13 @@ import { seedPeersHash } from './seed-peers.ts'
 type DataDirectory = Pick<ConsensusDirectoryOptions, 'disk' | 'directory'>
 
 /**
- * Puts the new members far ahead of any that an old node may know. A node believes a peer with a
- * later epoch, so old members stop when they meet this node, and can never make it stop.
+ * Epoch increment that puts the new membership far ahead of any that an old node may know. A node
+ * trusts a peer with a later epoch, so old members stop when they connect to this node, and can
+ * never make it stop.
  */
 const EPOCH_GAP = 1_000_000
 
-/** Writes the new directory from `old`, which is closed, and retires that one. */
+/** Writes the new directory based on `old`, which must be closed, and renames the old directory. */
 export async function beginRefounding(
   options: ConsensusDirectoryOptions & { readonly address: string },
   old: ConsensusDirectory,
@@ -48,7 +49,8 @@ export async function beginRefounding(
   await disk.makeDirectory(directory)
   await disk.makeDirectory(`${directory}/log`)
   const identity = randomBytes(IDENTITY_BYTES)
-  await (await RecordLog.open(disk, { directory: `${directory}/log`, identity }, () => {})).close()
+  const log = await RecordLog.open(disk, { directory: `${directory}/log`, identity }, () => {})
+  await log.close()
 
   const incarnation = hex(identity)
   const { machine } = old.consensus
@@ -66,11 +68,13 @@ export async function beginRefounding(
   const admit = (sizeBytes: number) => storage.space.admit(sizeBytes, 'records')
   const shared = { disk, failStop: storage.failStop, admit }
   const { file } = await SnapshotFile.open({ ...shared, path: `${directory}/snapshot` })
-  if (written.kind !== 'written' || !(await file.save(genesis(machine).bytes)).ok) throw noRoom()
-  // With the old hash, old founders learn that they were removed, which stops them.
+  if (written.kind !== 'written') throw noRoom()
+  const saved = await file.save(genesis(machine).bytes)
+  if (!saved.ok) throw noRoom()
+  // Keep the old hash, so that the old founders learn that they were removed and stop.
   const roster = old.identity.identity?.roster ?? seedPeersHash(new Map([[self, address]]))
-  const next = await IdentityFile.open({ ...shared, path: `${directory}/identity` })
-  await next.make({ cluster, node: self, incarnation, roster })
+  const identityFile = await IdentityFile.open({ ...shared, path: `${directory}/identity` })
+  await identityFile.make({ cluster, node: self, incarnation, roster })
   await disk.syncDirectory(directory)
   await disk.syncDirectory(data)
   await disk.rename(`${data}/consensus`, `${data}/consensus.old`)

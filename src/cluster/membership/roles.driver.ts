@@ -1,4 +1,4 @@
-/** The failure detector of this node, and the partition tables that follow from its findings. */
+/** Runs this node's failure detector, and updates the partition table from its findings. */
 import type { NodeId, PartitionId } from '../../base/ids.ts'
 import type { ControlEntry, ControlStore } from '../../base/port.ts'
 import { PartitionDirectory, type Situation } from '../partition/directory.driver.ts'
@@ -19,11 +19,11 @@ export class Roles {
   readonly #options: RolesOptions
   readonly #behind = new Set<PartitionId>()
   #lapses = 0
-  /** The state of the own replicas has changed since the last report. */
-  #hasNews = false
+  /** Whether the state of the local replicas has changed since the last progress report. */
+  #hasUnreportedProgress = false
   #wasComplete = false
   #hasTicked = false
-  #handedOver: (() => void) | undefined
+  #finishHandOver: (() => void) | undefined
 
   constructor(options: RolesOptions) {
     this.#options = options
@@ -48,34 +48,34 @@ export class Roles {
       nextMove: (table, candidates, conditions) => moves.next(table, candidates, conditions),
     })
     this.partitions.follow((table) => {
-      this.#hasNews = true
+      this.#hasUnreportedProgress = true
       moves.follow(table)
     })
   }
 
   /**
-   * The replica of `partition` on this node is behind, or has caught up. A node that gets a replica
-   * by a new table reports it before `partitions.follow` returns, since the others wait only for
-   * replicas that are reported as behind.
+   * Records that the local replica of `partition` is behind or has caught up. A replica assigned by
+   * a new table must be reported before `partitions.follow` returns, because the other nodes wait
+   * only for replicas that are reported as behind.
    */
   setBehind(partition: PartitionId, isBehind: boolean): void {
-    this.#hasNews ||= this.#behind.has(partition) !== isBehind
+    this.#hasUnreportedProgress ||= this.#behind.has(partition) !== isBehind
     if (isBehind && !this.#behind.has(partition)) this.#lapses++
     if (isBehind) this.#behind.add(partition)
     else if (this.#behind.delete(partition) && this.#behind.size === 0) this.onCaughtUp()
   }
 
-  /** Whether all replicas of this node are complete, as far as it knows. */
+  /** Whether all local replicas are complete, as far as this node knows. */
   get isComplete(): boolean {
     return this.partitions.table !== undefined && this.#behind.size === 0
   }
 
-  /** How often a replica of this node has fallen behind. */
+  /** Number of times that a local replica has fallen behind. */
   get lapses(): number {
     return this.#lapses
   }
 
-  /** Call it whenever the members change. */
+  /** Updates the members and voters. Call it whenever they change. */
   setMembers(members: readonly NodeId[], voters: readonly NodeId[]): void {
     this.liveness.take({ kind: 'members', members, voters })
     this.moves.setMembers(members)
@@ -96,8 +96,8 @@ export class Roles {
   }
 
   /**
-   * Why the partitions on this node are not ready since its start, in words; undefined once they
-   * are.
+   * Returns a human-readable reason why the local partitions are not ready yet. Returns undefined
+   * once they have caught up after the start.
    */
   catchUpReason(): string | undefined {
     const { fault, table } = this.partitions
@@ -109,8 +109,8 @@ export class Roles {
   }
 
   /**
-   * `ROLES_TICK_MS` have passed; `voters` are of the cluster that this node's disk belongs to,
-   * ascending.
+   * Runs the periodic checks. Call it every `ROLES_TICK_MS`. `voters` are the sorted voters of the
+   * cluster that this node's disk belongs to.
    */
   tick(voters: readonly NodeId[]): void {
     const { hasQuorum, isAlone } = this.#options
@@ -123,35 +123,35 @@ export class Roles {
     this.onTick(isQuorate)
     this.moves.tick(situation.conditions, isQuorate)
     this.partitions.tick(situation, hasQuorum)
-    if (this.partitions.led === 0 || !this.#canBeRelieved(situation)) this.#handedOver?.()
+    if (this.partitions.led === 0 || !this.#canHandOver(situation)) this.#finishHandOver?.()
   }
 
   /**
-   * Call it before this node stops: hands its partitions over to complete replicas, and takes no
-   * new ones. Resolves with the number of partitions it still leads because nobody could take them
-   * over in time.
+   * Hands this node's partitions over to complete replicas, and stops accepting new partitions.
+   * Call it before the node stops. Resolves with the number of partitions that no other node could
+   * take over in time.
    */
   async handOver(withinMs = HAND_OVER_MS): Promise<number> {
     if (this.#options.isAlone || !this.#hasTicked) return this.partitions.led
     this.liveness.take({ kind: 'leave' })
     const { promise, resolve } = Promise.withResolvers<void>()
     const deadline = setTimeout(resolve, withinMs)
-    this.#handedOver = resolve
+    this.#finishHandOver = resolve
     await promise
-    this.#handedOver = undefined
+    this.#finishHandOver = undefined
     clearTimeout(deadline)
     return this.partitions.led
   }
 
-  #canBeRelieved({ conditions }: Situation): boolean {
+  #canHandOver({ conditions }: Situation): boolean {
     const others = [...conditions].filter(([id]) => id !== this.#options.self)
     const canLead = others.some(([_, condition]) => condition !== 'leaving' && condition !== 'down')
     return canLead && this.#options.hasQuorum()
   }
 
   #publishProgress(): void {
-    if (!this.#hasNews) return
-    this.#hasNews = false
+    if (!this.#hasUnreportedProgress) return
+    this.#hasUnreportedProgress = false
     const tableVersion = this.partitions.table?.version ?? 0
     const behind = partitionSet(this.#behind)
     this.liveness.take({ kind: 'progress', progress: { tableVersion, behind } })
@@ -160,25 +160,25 @@ export class Roles {
 
 export type RolesOptions = {
   readonly self: NodeId
-  /** The zone of this node, as it is configured. */
+  /** This node's configured zone. */
   readonly zone: string | undefined
-  /** This node is configured as a single one: it watches nobody and writes no table. */
+  /** Whether this is a single node, which monitors no peers and writes no partition table. */
   readonly isAlone: boolean
-  /** An entry of the control state, as this node has applied it. */
+  /** Reads an entry from the control state that this node has applied. */
   readonly read: (key: string) => ControlEntry | undefined
   readonly control: ControlStore
-  /** Whether this node reaches enough voters to have a write ordered. */
+  /** Reports whether this node reaches enough voters to commit a write. */
   readonly hasQuorum: () => boolean
-  /** How long a member may be down before its copies are rebuilt; 30 minutes if undefined. */
+  /** Time that a member may be down before its copies are rebuilt. Defaults to 30 minutes. */
   readonly replaceAfterMs: number | undefined
-  /** Whether all members know moves. */
+  /** Reports whether all members support partition moves. */
   readonly canMove: () => boolean
-  /** Best effort. */
+  /** Sends a move report on a best-effort basis. */
   readonly sendMoveReport: (to: readonly NodeId[], report: Uint8Array) => void
-  /** Best effort. */
+  /** Sends a heartbeat on a best-effort basis. */
   readonly send: (to: readonly NodeId[], heartbeat: Uint8Array) => void
   readonly report: Report
 }
 
-/** A write to the control state takes milliseconds; an operator waits for a node to stop. */
+/** Hand-over timeout. A control state write takes milliseconds, and an operator is waiting. */
 const HAND_OVER_MS = 3_000

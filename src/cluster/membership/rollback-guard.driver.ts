@@ -1,6 +1,6 @@
 /**
- * Exchanges the clocks of `disk-clock.ts` with the peers. They are the first message on each
- * connection, so no data passes between nodes whose histories conflict, and both keep their copies.
+ * Exchanges the clocks of `disk-clock.ts` with the peers. The clocks are the first message on each
+ * connection, so nodes with conflicting histories exchange no data, and both keep their copies.
  */
 import type { NodeId } from '../../base/ids.ts'
 import type { Membership } from '../control/index.ts'
@@ -19,29 +19,29 @@ import type { DiskClocksFile } from './disk-clocks.disk.ts'
 export type RollbackGuardOptions = {
   readonly file: DiskClocksFile
   readonly members: Membership
-  /** Whether all members know the channel. */
+  /** Reports whether all members support the disk clock channel. */
   readonly isEnabled: () => boolean
-  /** Best effort. */
+  /** Sends a frame on a best-effort basis. */
   readonly send: (to: NodeId, payload: Uint8Array) => void
-  /** A peer has proved that the disk of this node was rolled back. */
+  /** Called when a peer has proved that this node's disk was rolled back. */
   readonly onRolledBack: () => void
-  readonly onDiskFailed: (fault: unknown) => void
+  readonly onDiskFailed: (error: unknown) => void
   readonly report: Report
 }
 
-/** A peer whose last message fits the history of this node. */
+/** A peer whose last clocks are consistent with this node's history. */
 type VerifiedPeer = {
   readonly disk: string
-  /** Whether a message has arrived since its counter last advanced. */
+  /** Whether the peer has sent its clocks since its counter was last advanced. */
   hasResponded: boolean
-  /** The value of `#writes` at that time. */
+  /** The value of `#writes` when the peer's counter was last advanced. */
   writes: number
 }
 
 export class RollbackGuard {
   readonly #options: RollbackGuardOptions
   readonly #verified = new Map<NodeId, VerifiedPeer>()
-  /** Peers that have connected before the feature was enabled. */
+  /** Peers that connected before the feature was enabled, and have not been sent the clocks. */
   readonly #ungreeted = new Set<NodeId>()
   #writes = 0
   #saving: Promise<void> | undefined
@@ -61,16 +61,17 @@ export class RollbackGuard {
     return conflicts.size === 0 ? undefined : conflicts.get(this.#diskOf(peer))
   }
 
-  /** Checks whether a frame of another channel may be processed. */
+  /** Reports whether a peer's frame on a channel other than the clock channel may be processed. */
   accepts(from: NodeId, channel: Channel): boolean {
     if (this.#isRolledBack) return false
     if (this.#verified.has(from)) return true
     if (this.conflictWith(from) !== undefined) return false
-    // A disk that has sent a clock always sends one, unless it went back to before an upgrade.
+    // A peer that has sent a clock before always sends it first, unless its disk was rolled back to
+    // before an upgrade.
     return channel === HEARTBEAT_CHANNEL || !this.#options.file.clocks.has(this.#diskOf(from))
   }
 
-  /** Notes that this node has stored something that it must not forget. */
+  /** Records that this node has stored data that a rollback would lose. */
   noteWrite(): void {
     this.#writes++
   }
@@ -82,7 +83,9 @@ export class RollbackGuard {
     if (isEnabled() || file.clocks.size > 0) {
       this.#ungreeted.delete(peer)
       send(peer, encodeClocks(file))
-    } else this.#ungreeted.add(peer)
+    } else {
+      this.#ungreeted.add(peer)
+    }
   }
 
   /** Handles a frame of `DISK_CLOCK_CHANNEL`. Returns false if it is malformed. */
@@ -106,7 +109,7 @@ export class RollbackGuard {
     return true
   }
 
-  /** Advances the clock after writes, and saves what has changed. */
+  /** Advances the clock if there were writes, and saves any changes. */
   tick(): void {
     for (const peer of [...this.#ungreeted]) this.greet(peer)
     if (this.#isRolledBack || this.#isClosed) return
@@ -129,7 +132,8 @@ export class RollbackGuard {
     const writes = this.#writes
     const due = [...this.#verified].filter(([, peer]) => peer.hasResponded && peer.writes < writes)
     if (due.length === 0 && file.isSaved) return
-    if (!(await file.save(due.map(([, { disk }]) => disk)))) return
+    const isSaved = await file.save(due.map(([, { disk }]) => disk))
+    if (!isSaved) return
     for (const [id, peer] of due) {
       peer.hasResponded = false
       peer.writes = writes
@@ -145,7 +149,7 @@ export class RollbackGuard {
     else this.#verified.set(member, { disk, hasResponded: true, writes: 0 })
     if (file.conflicts.get(disk) === conflict) return
     file.setConflict(disk, conflict)
-    if (conflict !== undefined) report('warn', CONFLICT, { member, conflict })
+    if (conflict !== undefined) report('warn', CONFLICT_MESSAGE, { member, conflict })
   }
 
   #diskOf(member: NodeId): string {
@@ -153,5 +157,5 @@ export class RollbackGuard {
   }
 }
 
-const CONFLICT =
+const CONFLICT_MESSAGE =
   'this node and another member have conflicting data histories, so they exchange no data; see aether cluster status'

@@ -3,7 +3,7 @@ import type { EngineOperation } from '../../../storage/index.ts'
 import { decodeEntry } from '../entry.ts'
 import { tryParseEntryKey } from '../key.ts'
 
-/** An entry after another node's write; without a value it was deleted. */
+/** An entry as left by another node's write. `value` is undefined if the entry was deleted. */
 export type AppliedEntry = {
   readonly space: string
   readonly partitionKey: string
@@ -12,12 +12,12 @@ export type AppliedEntry = {
 }
 
 /**
- * Called with entries of any space that are durable and visible from now on, perhaps not committed
+ * Listener for entries of any space that have become durable and visible. They may not be committed
  * yet.
  */
 export type AppliedListener = (partition: PartitionId, entries: readonly AppliedEntry[]) => void
 
-/** The entries among the operations of a commit. */
+/** Extracts the map entries from the operations of an engine commit. */
 export function appliedEntries(operations: readonly EngineOperation[]): readonly AppliedEntry[] {
   const entries: AppliedEntry[] = []
   for (const operation of operations) {

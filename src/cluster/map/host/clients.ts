@@ -2,22 +2,23 @@ import type { Unavailable, Version } from '../../../base/port.ts'
 import type { Result } from '../../../base/result.ts'
 import type { ClientReply, NotServing } from '../replica/index.ts'
 
-/** The callers that wait for an answer of a replica, by their numbers. */
+/** Callers that are waiting for a replica's reply, keyed by client number. */
 export class Clients {
   readonly #waiting = new Map<number, (result: ClientResult) => void>()
-  #last = 0
+  #lastClient = 0
 
   /**
-   * Calls `ask` with a new number. Returns the answer directly if it comes before `ask` returns.
+   * Calls `send` with a new client number, and returns the reply. A reply that arrives before
+   * `send` returns is returned synchronously.
    */
-  ask(ask: (client: number) => void): ClientResult | Promise<ClientResult> {
-    const client = ++this.#last
-    let early: ClientResult | undefined
+  ask(send: (client: number) => void): ClientResult | Promise<ClientResult> {
+    const client = ++this.#lastClient
+    let immediateResult: ClientResult | undefined
     this.#waiting.set(client, (result) => {
-      early = result
+      immediateResult = result
     })
-    ask(client)
-    if (early !== undefined) return early
+    send(client)
+    if (immediateResult !== undefined) return immediateResult
     const { promise, resolve } = Promise.withResolvers<ClientResult>()
     this.#waiting.set(client, resolve)
     return promise
@@ -28,9 +29,9 @@ export class Clients {
     this.#waiting.delete(client)
   }
 
-  /** Answers all waiting callers. */
+  /** Completes all waiting requests with the same result. */
   answerAll(result: ClientResult): void {
-    for (const answer of this.#waiting.values()) answer(result)
+    for (const resolve of this.#waiting.values()) resolve(result)
     this.#waiting.clear()
   }
 }
@@ -39,5 +40,5 @@ export type ClientResult = ClientReply['result']
 
 export type WriteOutcome = ClientResult
 
-/** The result of a read: the last write that it may have seen. */
+/** The result of a read: the version of the last write that it may have seen. */
 export type ReadOutcome = Result<Version, Unavailable | NotServing>

@@ -10,18 +10,20 @@ export type Hosted = {
   role: Role
   placement?: Placement
   /**
-   * Since the start of the process it was level with its primary at some point, and has missed
-   * nothing since, as far as it knows.
+   * Whether the replica has caught up with its primary since the process started, and is not known
+   * to have missed a write since.
    */
   isCurrent: boolean
 }
 
-/** A commit of a replica that waits for the disk. */
+/** A replica's engine commit that is queued for the disk. */
 export type Persisting = Persist & {
   readonly hosted: Hosted
   readonly token: number
-  /** The partition's last when this is durable, if it changes. */
+  /**
+   * The partition's last version once this commit is durable; undefined if that does not change.
+   */
   readonly version: Version | undefined
-  /** Ordered here, by the primary. */
+  /** Whether this node ordered the write as the primary. */
   readonly isOwn: boolean
 }

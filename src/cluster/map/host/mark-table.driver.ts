@@ -3,19 +3,19 @@ import type { Version } from '../../../base/port.ts'
 import type { HighWater } from '../../../storage/index.ts'
 
 /**
- * The high-water marks in memory, saved soon after they change. Losses among the writes since the
- * last save go unnoticed, so the delay is short.
+ * In-memory high-water marks, saved shortly after they change. The delay is short because the loss
+ * of a write since the last save cannot be detected.
  */
 export class MarkTable {
   readonly #highWater: HighWater
-  readonly #fail: (fault: unknown) => void
+  readonly #fail: (error: unknown) => void
   readonly #marks: Map<PartitionId, Version>
   #timer: NodeJS.Timeout | undefined
   #saving: Promise<void> = Promise.resolve()
   #isSaved = true
 
   /** `fail` is called when the disk has failed. */
-  constructor(highWater: HighWater, fail: (fault: unknown) => void) {
+  constructor(highWater: HighWater, fail: (error: unknown) => void) {
     this.#highWater = highWater
     this.#fail = fail
     this.#marks = new Map(highWater.marks)
@@ -25,18 +25,18 @@ export class MarkTable {
     return this.#marks.get(partition)
   }
 
-  /** Every write to the partition up to `version` is durable. */
+  /** Records that every write to the partition up to `version` is durable. */
   advance(partition: PartitionId, version: Version): void {
     this.#marks.set(partition, version)
     this.#saveSoon()
   }
 
-  /** The partition is being deleted here. */
+  /** Removes the mark of a partition that is being deleted from this node. */
   forget(partition: PartitionId): void {
     if (this.#marks.delete(partition)) this.#saveSoon()
   }
 
-  /** Saves changed marks. No call may follow. */
+  /** Saves changed marks. The table must not be used afterwards. */
   close(): Promise<void> {
     this.#save()
     return this.#saving
@@ -56,12 +56,12 @@ export class MarkTable {
       try {
         const saved = await this.#highWater.save(new Map(this.#marks))
         if (!saved.ok) this.#isSaved = false
-      } catch (fault) {
-        this.#fail(fault)
+      } catch (error) {
+        this.#fail(error)
       }
     })
   }
 }
 
-/** One sync a second beside the hundreds of a busy node. */
+/** Save delay. One sync per second is negligible next to the hundreds on a busy node. */
 const SAVE_AFTER_MS = 1_000

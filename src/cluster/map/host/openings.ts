@@ -1,7 +1,7 @@
 import type { NodeId, PartitionId } from '../../../base/ids.ts'
 import type { Replica, ReplicaMessage } from '../replica/index.ts'
 
-/** The partitions that are being opened, with the messages that arrive for them meanwhile. */
+/** Tracks the replicas that are being opened, and buffers their messages in the meantime. */
 export class Openings {
   readonly #open: Opener
   readonly #opening = new Map<PartitionId, Opening>()
@@ -10,14 +10,14 @@ export class Openings {
     this.#open = open
   }
 
-  /** Opens the replica, or joins an opening under way. */
+  /** Opens the replica, or joins an opening that is already in progress. */
   open(partition: PartitionId): Promise<Replica> {
-    return this.#of(partition).replica
+    return this.#getOrStart(partition).replica
   }
 
-  /** Opens the replica, and keeps the message until it is open. */
+  /** Opens the replica, and buffers the message until it is open. */
   hold(partition: PartitionId, held: Held): Promise<Replica> {
-    const opening = this.#of(partition)
+    const opening = this.#getOrStart(partition)
     if (opening.held.length < HELD_MAX) opening.held.push(held)
     return opening.replica
   }
@@ -26,14 +26,14 @@ export class Openings {
     return this.#opening.has(partition)
   }
 
-  /** Resolves when all openings have ended. */
+  /** Resolves when all openings have succeeded or failed. */
   async settled(): Promise<void> {
     await Promise.allSettled([...this.#opening.values()].map(({ replica }) => replica))
   }
 
-  #of(partition: PartitionId): Opening {
-    const known = this.#opening.get(partition)
-    if (known !== undefined) return known
+  #getOrStart(partition: PartitionId): Opening {
+    const existing = this.#opening.get(partition)
+    if (existing !== undefined) return existing
     const held: Held[] = []
     const replica = this.#open(partition, held).finally(() => this.#opening.delete(partition))
     const opening = { replica, held }
@@ -42,12 +42,12 @@ export class Openings {
   }
 }
 
-/** Opens a replica; `held` are the messages to deliver at the end. */
+/** Opens a replica, and then delivers the buffered messages in `held`. */
 export type Opener = (partition: PartitionId, held: readonly Held[]) => Promise<Replica>
 
 export type Held = { readonly from: NodeId; readonly message: ReplicaMessage }
 
 type Opening = { readonly replica: Promise<Replica>; readonly held: Held[] }
 
-/** Messages that are kept for one partition while it is opened; lost ones are repeated. */
+/** Maximum number of buffered messages per partition. Senders resend dropped messages. */
 const HELD_MAX = 16

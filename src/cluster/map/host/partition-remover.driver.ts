@@ -12,29 +12,27 @@ export type PartitionRemoverOptions = {
   readonly engine: Engine
   readonly jobs: Jobs
   readonly rowOf: (partition: PartitionId) => PartitionRow | undefined
-  /** Closes the partition's replica if it is open; false while it is busy with the disk. */
+  /** Closes the partition's replica if it is open. Returns false while it has pending disk I/O. */
   readonly detach: (partition: PartitionId) => boolean
-  /** These deletions are durable. */
+  /** Called when these deletions are durable. */
   readonly deleted: (partition: PartitionId, operations: readonly EngineOperation[]) => void
-  /** The engine has failed. */
-  readonly failed: (fault: unknown) => void
+  /** Called when the engine has failed. */
+  readonly failed: (error: unknown) => void
 }
 
-/** Entries deleted in one commit, which writes of clients may have to wait for. */
+/** Entries deleted per commit. Limited because client writes may have to wait for the commit. */
 const BATCH_ENTRIES = 1_024
 
-/** The pause before a removal is tried again that found the replica busy or the disk full. */
+/** Delay before retrying a removal that found the replica busy or the disk full. */
 const RETRY_MS = 1_000
 
 /** Deletes this node's copies of the partitions that have moved away, one at a time. */
 export class PartitionRemover {
   readonly #options: PartitionRemoverOptions
-  /**
-   * Partitions that the table does not give this node, with the epoch in which it first said so.
-   */
-  readonly #unwanted = new Map<PartitionId, number>()
+  /** Partitions that are not assigned to this node, each with the epoch of the row that says so. */
+  readonly #unassigned = new Map<PartitionId, number>()
   readonly #queue = new Set<PartitionId>()
-  #current: { readonly partition: PartitionId; readonly ended: Promise<unknown> } | undefined
+  #current: { readonly partition: PartitionId; readonly done: Promise<unknown> } | undefined
   readonly #job: Job
   #isClosed = false
 
@@ -47,23 +45,28 @@ export class PartitionRemover {
     })
   }
 
-  /** The partition's row may have changed. */
+  /**
+   * Queues the partition for removal if it has moved away. Call it when its row may have changed.
+   */
   check(partition: PartitionId): void {
-    const row = this.#unwantedRow(partition)
-    if (row === undefined) this.#unwanted.delete(partition)
-    else if (this.#unwanted.get(partition) !== row.epoch) {
-      this.#unwanted.set(partition, row.epoch)
+    const row = this.#rowIfUnassigned(partition)
+    if (row === undefined) this.#unassigned.delete(partition)
+    else if (this.#unassigned.get(partition) !== row.epoch) {
+      this.#unassigned.set(partition, row.epoch)
       this.#queue.add(partition)
       this.#job.wake()
     }
   }
 
-  /** The removal of this partition that is under way, if any. It must not be opened meanwhile. */
+  /**
+   * Returns the partition's removal if it is in progress. Until it settles, the partition must not
+   * be opened.
+   */
   removal(partition: PartitionId): Promise<unknown> | undefined {
-    return this.#current?.partition === partition ? this.#current.ended : undefined
+    return this.#current?.partition === partition ? this.#current.done : undefined
   }
 
-  /** An interrupted removal goes on after the next start. */
+  /** Stops the remover. An interrupted removal continues after the next start. */
   close(): Promise<void> {
     this.#isClosed = true
     return this.#job.close()
@@ -86,15 +89,15 @@ export class PartitionRemover {
       this.#queue.delete(partition)
       try {
         if (!(await this.#remove(partition))) postponed.push(partition)
-      } catch (fault) {
-        // A copy whose epoch cannot be read stays, since it may be a newer one.
-        if (!isDamage(fault)) throw fault
+      } catch (error) {
+        // Keep a copy whose epoch is unreadable, because it may be newer than the table.
+        if (!isDamage(error)) throw error
       }
     }
     for (const partition of postponed) this.#queue.add(partition)
   }
 
-  /** False when it has to be tried again. */
+  /** Removes the local copy if it is obsolete. Returns false if the removal must be retried. */
   async #remove(partition: PartitionId): Promise<boolean> {
     const { engine, detach } = this.#options
     const prefix = recordPrefix(partition)
@@ -103,14 +106,14 @@ export class PartitionRemover {
       lt: prefixEnd(prefix),
       limit: RECORDS_RETAINED,
     })
-    const row = this.#unwantedRow(partition)
+    const row = this.#rowIfUnassigned(partition)
     if (row === undefined) return true
     if (!mayRemove(partition, row.epoch, records, (key) => engine.get(key))) return true
     if (!detach(partition)) return false
-    const ended = this.#delete(partition, row.epoch)
-    this.#current = { partition, ended }
+    const done = this.#delete(partition, row.epoch)
+    this.#current = { partition, done }
     try {
-      return await ended
+      return await done
     } finally {
       this.#current = undefined
     }
@@ -124,7 +127,10 @@ export class PartitionRemover {
     while (!this.#isClosed) {
       const entries = await engine.scan({ gte, lt, limit: BATCH_ENTRIES, keysOnly: true })
       const last = entries.at(-1)
-      if (last === undefined) return (await engine.commit(endRemoval(partition))).ok
+      if (last === undefined) {
+        const committed = await engine.commit(endRemoval(partition))
+        return committed.ok
+      }
       gte = last.key.slice()
       const operations = entries.map(({ key }) => ({ kind: 'delete' as const, key }))
       if (!(await engine.commit(operations)).ok) return false
@@ -133,7 +139,7 @@ export class PartitionRemover {
     return false
   }
 
-  #unwantedRow(partition: PartitionId): PartitionRow | undefined {
+  #rowIfUnassigned(partition: PartitionId): PartitionRow | undefined {
     const row = this.#options.rowOf(partition)
     return row === undefined || keepsPartition(row, this.#options.self) ? undefined : row
   }

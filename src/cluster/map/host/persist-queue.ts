@@ -1,9 +1,9 @@
 import { type Engine, type EngineOperation, takeGroup } from '../../../storage/index.ts'
 
 /**
- * Commits what this node's replicas persist. Everything that comes while a commit is under way
- * shares the next one. When a commit finds no space, everything queued behind it is refused too,
- * since it builds on that commit.
+ * Group commit queue for this node's replicas. Items that arrive during a commit share the next
+ * commit. When a commit fails because the disk is full, all items queued behind it are rejected
+ * too, because they depend on it.
  */
 export class PersistQueue<T extends Persist> {
   readonly #engine: Engine
@@ -17,24 +17,24 @@ export class PersistQueue<T extends Persist> {
     this.#listener = listener
   }
 
-  /** The size of everything queued or being committed. */
+  /** Total size of the items that are queued or being committed. */
   get waitingBytes(): number {
     return this.#waitingBytes
   }
 
-  /** Items are committed in the order of the calls. */
+  /** Queues an item. Items are committed in the order in which they were pushed. */
   push(item: T): void {
     this.#items.push(item)
     this.#waitingBytes += item.sizeBytes
     this.#committing ??= this.#commitAll()
   }
 
-  /** Drops the queue without calling back. */
+  /** Drops the queued items without notifying the listener. */
   clear(): void {
     this.#items = []
   }
 
-  /** Resolves when nothing is under way. */
+  /** Resolves when no commit is in progress. */
   async idle(): Promise<void> {
     await this.#committing
   }
@@ -47,37 +47,40 @@ export class PersistQueue<T extends Persist> {
         const result = await this.#engine.commit(group.flatMap((item) => item.operations))
         if (!result.ok) group.push(...this.#items.splice(0))
         for (const { sizeBytes } of group) this.#waitingBytes -= sizeBytes
-        if (result.ok) for (const item of group) this.#listener.committed(item)
-        else this.#listener.refused(group)
+        if (result.ok) {
+          for (const item of group) this.#listener.committed(item)
+        } else {
+          this.#listener.refused(group)
+        }
       }
-    } catch (fault) {
-      this.#listener.failed(fault)
+    } catch (error) {
+      this.#listener.failed(error)
     }
     this.#committing = undefined
   }
 }
 
-/** Committed as one. */
+/** Operations that are committed atomically. */
 export type Persist = {
   readonly operations: readonly EngineOperation[]
-  /** As `operationBytes` computes it. */
+  /** Size of the operations, as computed by `operationBytes`. */
   readonly sizeBytes: number
 }
 
 export type PersistListener<T> = {
   /**
-   * Resolves when all received input was processed. Everything pushed until then joins the same
-   * commit, since each commit costs a sync or two.
+   * Resolves when all received input has been processed. Items pushed until then join the same
+   * commit, because each commit costs one or two syncs.
    */
   turn(): Promise<void>
   committed(item: T): void
-  /** Everything queued, oldest first; none of it is committed. */
+  /** Called with all queued items, oldest first, when none of them could be committed. */
   refused(items: readonly T[]): void
-  /** The engine has failed, or the listener. */
-  failed(fault: unknown): void
+  /** Called when the engine or this listener has thrown. */
+  failed(error: unknown): void
 }
 
-/** The memory that operations hold while they wait. */
+/** Returns the memory that the operations occupy while they are queued. */
 export function operationBytes(operations: readonly EngineOperation[]): number {
   let size = 0
   for (const operation of operations) {

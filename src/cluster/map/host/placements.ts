@@ -4,9 +4,9 @@ import type { ReplicaHostOptions } from '../host-options.ts'
 import { consistencyOf, rowNumberOf } from '../partitioning.ts'
 
 /** The epoch of all partitions on a single node. */
-const EPOCH_ALONE = 1
+const SINGLE_NODE_EPOCH = 1
 
-/** The replicas and primaries of partitions by the current table. */
+/** Looks up the replicas and the primary of a partition in the current partition table. */
 export class Placements {
   readonly #cluster: ReplicaHostOptions['cluster']
   readonly #self: NodeId
@@ -16,30 +16,30 @@ export class Placements {
     this.#self = self
   }
 
-  /** Undefined while there is no table. */
+  /** Returns the partition's row, or undefined while there is no table. */
   of(partition: PartitionId): PartitionRow | undefined {
     if (this.#cluster !== undefined) return this.#cluster.directory.row(rowNumberOf(partition))
-    return { epoch: EPOCH_ALONE, primary: this.#self, replicas: [this.#self] }
+    return { epoch: SINGLE_NODE_EPOCH, primary: this.#self, replicas: [this.#self] }
   }
 
-  /** Whether this node is the primary, and there are other replicas or learners. */
+  /** Reports whether this node is the primary and the partition has other replicas or learners. */
   isLedForOthers(partition: PartitionId): boolean {
     const row = this.of(partition)
     return row?.primary === this.#self && hasFollowers(row)
   }
 
   /**
-   * Reports whether this node is behind in a row, which goes by its strong partition. A learner and
-   * a single replica never are.
+   * Tells the cluster whether this node is behind in a row. Only the row's strong partition counts.
+   * A learner or a sole replica is never reported as behind.
    */
   reportProgress(partition: PartitionId, isCurrent: boolean): void {
     if (consistencyOf(partition) !== 'strong') return
     const { replicas = [] } = this.of(partition) ?? {}
-    const isShared = replicas.includes(this.#self) && replicas.length > 1
-    this.#cluster?.setBehind(partition, isShared && !isCurrent)
+    const isReplicated = replicas.includes(this.#self) && replicas.length > 1
+    this.#cluster?.setBehind(partition, isReplicated && !isCurrent)
   }
 
-  /** Whether the table says that this node is neither a replica nor a learner. */
+  /** Reports whether the table lists this node as neither a replica nor a learner. */
   isElsewhere(partition: PartitionId): boolean {
     const row = this.of(partition)
     return row !== undefined && !followsPartition(row, this.#self)

@@ -2,72 +2,80 @@ import type { NodeId } from '../../../base/ids.ts'
 import type { FetchRequest } from '../replica/index.ts'
 
 /**
- * Limits how many fetches of a node ask at a time, since the pages that answer them wait in memory,
- * there for the network and here for the disk. A fetch keeps its turn until it ends, or until it
- * repeats a request for the second time while others wait. Then it goes to the end of the queue, so
- * that a missing node delays nobody. One repetition is allowed, since it may come right after the
- * first request.
+ * Limits how many of a node's fetches have a request in flight, because the response pages wait in
+ * memory: on the source for the network, and here for the disk.
+ *
+ * A fetch keeps its slot until it finishes, or until it retries a request for the second time while
+ * other fetches are waiting. It then moves to the end of the queue, so that an unreachable node
+ * delays no other fetch. One retry is allowed because it may directly follow the first request.
  */
 export class Pulls<Fetcher> {
-  readonly #askingMax: number
+  readonly #inFlightMax: number
   readonly #send: Send<Fetcher>
-  /** The current request of each fetch with a turn, and how often it was repeated. */
-  readonly #asking = new Map<Fetcher, { readonly turn: number; readonly repetitions: number }>()
-  /** The first has waited longest. */
+  /**
+   * For each fetch that holds a slot, its current request number and that request's retry count.
+   */
+  readonly #inFlight = new Map<Fetcher, { readonly turn: number; readonly repetitions: number }>()
+  /** Requests that are waiting for a slot, oldest first. */
   readonly #waiting = new Map<Fetcher, QueuedRequest>()
 
-  constructor(askingMax: number, send: Send<Fetcher>) {
-    this.#askingMax = askingMax
+  constructor(inFlightMax: number, send: Send<Fetcher>) {
+    this.#inFlightMax = inFlightMax
     this.#send = send
   }
 
-  /** Sends the request now or in its turn. It replaces a waiting one of the same fetcher. */
+  /**
+   * Sends the request, or queues it until a slot is free. Replaces the fetcher's queued request.
+   */
   ask(fetcher: Fetcher, request: QueuedRequest): void {
-    const asked = this.#asking.get(fetcher)
+    const current = this.#inFlight.get(fetcher)
     const { turn } = request.pull
-    const repetitions = asked?.turn === turn ? asked.repetitions + 1 : 0
+    const repetitions = current?.turn === turn ? current.repetitions + 1 : 0
     if (repetitions > REPETITIONS_MAX && this.#waiting.size > 0) {
-      this.#asking.delete(fetcher)
-      this.#admit()
+      this.#inFlight.delete(fetcher)
+      this.#sendNext()
       this.#waiting.set(fetcher, request)
-    } else if (asked !== undefined || this.#asking.size < this.#askingMax) {
-      this.#asking.set(fetcher, { turn, repetitions })
+    } else if (current !== undefined || this.#inFlight.size < this.#inFlightMax) {
+      this.#inFlight.set(fetcher, { turn, repetitions })
       this.#send(fetcher, request)
-    } else this.#waiting.set(fetcher, request)
+    } else {
+      this.#waiting.set(fetcher, request)
+    }
   }
 
-  /** Whether this fetch has asked and not ended. */
+  /** Reports whether the fetcher holds a slot or is waiting for one. */
   has(fetcher: Fetcher): boolean {
-    return this.#asking.has(fetcher) || this.#waiting.has(fetcher)
+    return this.#inFlight.has(fetcher) || this.#waiting.has(fetcher)
   }
 
-  /** The fetch has ended. */
+  /** Releases the slot or queue position of a finished fetch. */
   end(fetcher: Fetcher): void {
     this.#waiting.delete(fetcher)
-    if (this.#asking.delete(fetcher)) this.#admit()
+    if (this.#inFlight.delete(fetcher)) this.#sendNext()
   }
 
-  #admit(): void {
+  #sendNext(): void {
     const waiting = [...this.#waiting]
     const next = waiting.find(([, { isUrgent }]) => isUrgent) ?? waiting[0]
     if (next === undefined) return
     const [fetcher, request] = next
     this.#waiting.delete(fetcher)
-    this.#asking.set(fetcher, { turn: request.pull.turn, repetitions: 0 })
+    this.#inFlight.set(fetcher, { turn: request.pull.turn, repetitions: 0 })
     this.#send(fetcher, request)
   }
 }
 
-/** Within a turn, while others wait. */
+/** Retries that a fetch may make without losing its slot while other fetches are waiting. */
 const REPETITIONS_MAX = 1
 
 /**
- * Fetches of a node that may ask at a time. Most pages have 512 KiB, but the answer to a request
- * for single keys may have 4 MiB, and this many of those just fit the limit for the disk queue.
+ * Maximum number of fetches per node with a request in flight. Most pages are 512 KiB, but the
+ * response to a request for individual keys can be 4 MiB, and this many such responses just fit the
+ * limit of the disk queue.
  */
 export const PULLS_MAX = 16
 
-/** A pull, and whether clients wait for a primary until its fetch has ended. */
+/** A fetch request. `isUrgent` means that clients wait for a primary until the fetch finishes. */
 export type QueuedRequest = {
   readonly to: NodeId
   readonly pull: FetchRequest

@@ -27,8 +27,8 @@ import {
 export type Parcel = { readonly partition: PartitionId; readonly message: ReplicaMessage }
 
 /**
- * Encodes as `write-codec.ts` does, or as the msgpack list of partition, kind and parts. The caller
- * owns the bytes.
+ * Encodes a message. Write messages use the format of `write-codec.ts`, and all others are a
+ * msgpack list of partition, kind and fields. The caller owns the returned bytes.
  */
 export function encodeParcel({ partition, message }: Parcel): Uint8Array {
   if (isWriteMessage(message)) return encodeWriteMessage(partition, message)
@@ -37,27 +37,31 @@ export function encodeParcel({ partition, message }: Parcel): Uint8Array {
 }
 
 /**
- * The inverse; undefined for anything else. Checks every type, range and length, and that keys
- * belong to the partition, so the result is safe for the core. Bytes are views of `bytes`.
+ * Decodes a message, or returns undefined if it is malformed. Checks every type, range and length,
+ * and that all keys belong to the partition, so the result is safe to pass to the replica. Byte
+ * arrays in the result are views of `bytes`.
  */
 export function decodeParcel(bytes: Uint8Array): Parcel | undefined {
   try {
-    const parcel = isWritePayload(bytes) ? ofWrite(bytes) : ofList(packr.unpack(bytes))
-    return isOfPartition(parcel) ? parcel : undefined
+    const parcel = isWritePayload(bytes)
+      ? decodeWriteParcel(bytes)
+      : decodeListParcel(packr.unpack(bytes))
+    return hasOnlyPartitionKeys(parcel) ? parcel : undefined
   } catch {
-    // Any other bytes are useless.
+    // Any decoding error means that the message is malformed.
     return undefined
   }
 }
 
-function ofWrite(bytes: Uint8Array): Parcel {
+function decodeWriteParcel(bytes: Uint8Array): Parcel {
   const { partition, message } = decodeWriteMessage(bytes)
-  const { entries = [] } = (message.kind === 'append' && message.write) || {}
+  const write = message.kind === 'append' ? message.write : undefined
+  const entries = write?.entries ?? []
   if (!entries.every(isEntry)) throw new MalformedError('invalid entry')
   return { partition: partitionNumber.unpack(partition), message }
 }
 
-function ofList(packed: unknown): Parcel {
+function decodeListParcel(packed: unknown): Parcel {
   if (!Array.isArray(packed) || packed.length !== 3)
     throw new MalformedError('expected a list of 3')
   const [number, kind, parts]: unknown[] = packed
@@ -66,12 +70,12 @@ function ofList(packed: unknown): Parcel {
   return { partition: partitionNumber.unpack(number), message }
 }
 
-/** Uses only lists, numbers, texts, null and bytes of msgpack. */
+/** Only msgpack's lists, numbers, strings, null and byte arrays are used. */
 const packr = new Packr({ useRecords: false })
 
-const partitionNumber = below<PartitionId>(PARTITIONS_MAX)
-const epoch = below(2 ** 32)
-const seq = below(2 ** 48)
+const partitionNumber = integerBelow<PartitionId>(PARTITIONS_MAX)
+const epoch = integerBelow(2 ** 32)
+const seq = integerBelow(2 ** 48)
 const turn = whole(0)
 const version = record<Version>({ epoch, seq })
 
@@ -79,7 +83,7 @@ const history = list(
   record<Run>({ epoch, first: seq, last: seq }, ({ first, last }) => first <= last),
 )
 
-/** Kind, partition and what `entryPrefix` adds, at the least. */
+/** Minimum length of an entry key: kind, partition and the two length fields of `entryPrefix`. */
 const KEY_BYTES_MIN = 11
 
 const entryKey = plain<Uint8Array>('key of an entry', isEntryKey)
@@ -89,24 +93,24 @@ const entry = record<EngineEntry>({ key: entryKey, value: entryValue })
 const ENTRY_BYTES_MAX = VALUE_BYTES_MAX + 64
 
 const recordBytes = plain<Uint8Array>('record', (packed) => {
-  return packed instanceof Uint8Array && isDecoded(decodeRecord, packed)
+  return packed instanceof Uint8Array && isDecodable(decodeRecord, packed)
 })
 
 type ListKind = Exclude<ReplicaMessage['kind'], WriteMessage['kind']>
 
-type Parts<K extends ListKind> = Omit<Extract<ReplicaMessage, { kind: K }>, 'kind'>
+type FieldsOf<K extends ListKind> = Omit<Extract<ReplicaMessage, { kind: K }>, 'kind'>
 
-/** The compiler finds kinds of messages and parts that are missing here. */
-const FIELDS: { readonly [K in ListKind]: Field<Parts<K>> } = {
-  seal: record<Parts<'seal'>>({ epoch }),
-  sealed: record<Parts<'sealed'>>({
+/** Field codecs by message kind. The type makes a missing kind or field a compile error. */
+const FIELDS: { readonly [K in ListKind]: Field<FieldsOf<K>> } = {
+  seal: record<FieldsOf<'seal'>>({ epoch }),
+  sealed: record<FieldsOf<'sealed'>>({
     epoch,
     history: maybe(history, undefined),
     had: maybe(version, undefined),
   }),
-  confirm: record<Parts<'confirm'>>({ epoch, turn }),
-  confirmed: record<Parts<'confirmed'>>({ epoch, turn }),
-  pull: record<Parts<'pull'>>({
+  confirm: record<FieldsOf<'confirm'>>({ epoch, turn }),
+  confirmed: record<FieldsOf<'confirmed'>>({ epoch, turn }),
+  pull: record<FieldsOf<'pull'>>({
     epoch,
     turn,
     since: maybe(version, undefined),
@@ -114,8 +118,8 @@ const FIELDS: { readonly [K in ListKind]: Field<Parts<K>> } = {
     oldest: seq,
     after: maybe(entryKey, undefined),
   }),
-  compare: record<Parts<'compare'>>({ epoch, turn, hashes: RANGE_HASHES }),
-  differences: record<Parts<'differences'>>({
+  compare: record<FieldsOf<'compare'>>({ epoch, turn, hashes: RANGE_HASHES }),
+  differences: record<FieldsOf<'differences'>>({
     epoch,
     turn,
     at: version,
@@ -123,7 +127,7 @@ const FIELDS: { readonly [K in ListKind]: Field<Parts<K>> } = {
   }),
   records: withOptionalLast(
     6,
-    record<Parts<'records'>>({
+    record<FieldsOf<'records'>>({
       epoch,
       turn,
       older: list(recordBytes),
@@ -137,29 +141,27 @@ const FIELDS: { readonly [K in ListKind]: Field<Parts<K>> } = {
       purged: maybe(version, undefined),
     }),
   ),
-  entries: record<Parts<'entries'>>({
+  entries: record<FieldsOf<'entries'>>({
     epoch,
     turn,
     at: version,
     entries: list(entry),
     next: maybe(entryKey, undefined),
   }),
-  fenced: record<Parts<'fenced'>>({ epoch, by: epoch }),
+  fenced: record<FieldsOf<'fenced'>>({ epoch, by: epoch }),
 }
 
-/**
- * Leaves out the last of `count` parts when it is absent, so that older nodes can read the rest.
- */
+/** Omits the last of `count` fields when it is absent, so that older nodes can decode the rest. */
 function withOptionalLast<T>(count: number, field: Field<T>): Field<T> {
   return {
     pack(value) {
       const parts = field.pack(value) as unknown[]
       return parts.at(-1) === null ? parts.slice(0, -1) : parts
     },
-    unpack: (packed) =>
-      field.unpack(
-        Array.isArray(packed) && packed.length === count - 1 ? [...packed, null] : packed,
-      ),
+    unpack(packed) {
+      const isLastOmitted = Array.isArray(packed) && packed.length === count - 1
+      return field.unpack(isLastOmitted ? [...packed, null] : packed)
+    },
   }
 }
 
@@ -167,8 +169,11 @@ function isKind(kind: unknown): kind is ListKind {
   return typeof kind === 'string' && Object.hasOwn(FIELDS, kind)
 }
 
-/** Otherwise a message for one partition could write into another. */
-function isOfPartition({ partition, message }: Parcel): boolean {
+/**
+ * Reports whether all keys in the message belong to its partition. Without this check, a message
+ * for one partition could write into another partition.
+ */
+function hasOnlyPartitionKeys({ partition, message }: Parcel): boolean {
   const isOwn = (key: Uint8Array) => isKeyOf(partition, key)
   const areOwn = (entries: readonly { readonly key: Uint8Array }[] = []) =>
     entries.every(({ key }) => isOwn(key))
@@ -190,7 +195,7 @@ function isOfPartition({ partition, message }: Parcel): boolean {
   }
 }
 
-function below<T extends number = number>(max: number): Field<T> {
+function integerBelow<T extends number = number>(max: number): Field<T> {
   return plain(`whole number below ${max}`, (packed) => {
     return Number.isInteger(packed) && Number(packed) >= 0 && Number(packed) < max
   })
@@ -206,14 +211,14 @@ function isEntryKey(packed: unknown): boolean {
 }
 
 function isEntryValue(packed: unknown): boolean {
-  return isBytes(packed, ENTRY_BYTES_MAX) && isDecoded(decodeEntry, packed)
+  return isBytes(packed, ENTRY_BYTES_MAX) && isDecodable(decodeEntry, packed)
 }
 
 function isBytes(packed: unknown, bytesMax: number): boolean {
   return packed instanceof Uint8Array && packed.length <= bytesMax
 }
 
-function isDecoded(decode: (bytes: Uint8Array) => unknown, bytes: unknown): boolean {
+function isDecodable(decode: (bytes: Uint8Array) => unknown, bytes: unknown): boolean {
   try {
     decode(bytes as Uint8Array)
     return true

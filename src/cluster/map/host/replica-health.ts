@@ -2,20 +2,23 @@ import type { NodeId } from '../../../base/ids.ts'
 import type { Result } from '../../../base/result.ts'
 import type { Replica, ReplicaMessage, Role } from '../replica/index.ts'
 
-/** The state of a node's replicas, and counts since its start. */
+/** The state of a node's replicas, and counters since the node started. */
 export type ReplicaHealth = {
   /** Partitions that this node serves, or is taking over. */
   readonly led: number
   readonly takingOver: number
-  /** Replicas here that know that they are behind. */
+  /** Local replicas that are known to be behind. */
   readonly behind: number
-  /** By node, the number of partitions led here in which it lacks writes for more than a moment. */
+  /**
+   * For each other node, the number of partitions led by this node in which that node has been
+   * missing writes for more than a tick.
+   */
   readonly lagging: ReadonlyMap<NodeId, number>
   /** Partitions that this node has taken over. */
   readonly takeovers: number
-  /** Requests of an earlier epoch that this node has refused. */
+  /** Requests from an earlier epoch that this node has rejected. */
   readonly fenced: number
-  /** Requests that this node could not answer because too few replicas did. */
+  /** Requests that failed because too few replicas responded. */
   readonly quorumRefusals: number
 }
 
@@ -34,8 +37,8 @@ export class HealthCounts {
     if (kind === 'unavailable' || kind === 'outcome-unknown') this.#quorumRefusals++
   }
 
-  changed(before: Role, now: Role): void {
-    if (before === 'taking-over' && now === 'primary') this.#takeovers++
+  changed(before: Role, after: Role): void {
+    if (before === 'taking-over' && after === 'primary') this.#takeovers++
   }
 
   health(replicas: Iterable<Observed | undefined>): ReplicaHealth {

@@ -33,14 +33,14 @@ import { hasRecord, StoredHistories } from './stored-history.driver.ts'
 import { Ticker } from './ticker.driver.ts'
 
 /**
- * Runs the replicas of this node: takes an input, steps the replica, performs the effects. A
- * replica is opened when it is used, when another node sends it a message, and when the table makes
+ * Runs this node's replicas: passes each input to its replica and performs the resulting effects. A
+ * replica is opened when it is used, when another node sends it a message, or when the table makes
  * this node the primary of a replicated partition.
  */
 export class ReplicaHost {
   /**
-   * Resolves with the error when the engine or a replica has failed: nothing is served then, and
-   * the node has to stop.
+   * Resolves with the error when the engine or a replica has failed. The host then serves nothing,
+   * and the node must stop.
    */
   readonly failed: Promise<unknown>
   readonly #options: ReplicaHostOptions
@@ -48,7 +48,7 @@ export class ReplicaHost {
   readonly #marks: MarkTable
   readonly #histories: StoredHistories
   readonly #remover: PartitionRemover
-  readonly #fail: (fault: unknown) => void
+  readonly #fail: (error: unknown) => void
   readonly #queue: PersistQueue<Persisting>
   readonly #hosted: (Hosted | undefined)[] = new Array(PARTITIONS_MAX)
   readonly #ticker: Ticker
@@ -59,8 +59,8 @@ export class ReplicaHost {
     this.#sender.send(to, partition, pull),
   )
   readonly #scans: Scans
-  readonly #applied: AppliedListener[] = []
-  readonly #stored: AppliedListener[] = []
+  readonly #appliedListeners: AppliedListener[] = []
+  readonly #storedListeners: AppliedListener[] = []
   readonly #counts = new HealthCounts()
   #refusal: Unavailable | undefined
 
@@ -73,18 +73,18 @@ export class ReplicaHost {
     this.#sender = new ReplicaSender(cluster?.network)
     this.failed = promise
     this.#fail = resolve
-    this.#marks = new MarkTable(highWater, (fault) => this.#stop(fault))
+    this.#marks = new MarkTable(highWater, (error) => this.#stop(error))
     this.#queue = new PersistQueue(engine, {
       turn: () => new Promise((done) => setImmediate(done)),
       committed: (item) => this.#committed(item),
-      refused: (items) => this.#refuse(items),
-      failed: (fault) => this.#stop(fault),
+      refused: (items) => this.#rejectCommits(items),
+      failed: (error) => this.#stop(error),
     })
     this.#ticker = new Ticker((hosted) => this.#step(hosted, { kind: 'tick' }), options.tickMs)
     this.#scans = new Scans(options, {
       isStopped: () => this.#refusal !== undefined,
       step: (hosted, input) => this.#step(hosted, input),
-      failed: (fault) => this.#stop(fault),
+      failed: (error) => this.#stop(error),
     })
     this.#remover = new PartitionRemover({
       self: options.self,
@@ -93,60 +93,62 @@ export class ReplicaHost {
       rowOf: (partition) => this.#placements.of(partition),
       detach: (partition) => this.#detach(partition),
       deleted: (partition, operations) => {
-        for (const listener of this.#applied) listener(partition, appliedEntries(operations))
+        for (const listener of this.#appliedListeners)
+          listener(partition, appliedEntries(operations))
       },
-      failed: (fault) => this.#stop(fault),
+      failed: (error) => this.#stop(error),
     })
     cluster?.network.listen(REPLICA_CHANNEL, {
       receive: (from, payload) => this.#receive(from, payload),
-      connected: (peer) => this.#reached(peer),
+      connected: (peer) => this.#peerConnected(peer),
     })
     cluster?.directory.follow(() => this.#configureAll())
   }
 
   /**
-   * Proves that every partition still has the write that its mark names, so that a node with lost
-   * writes does not start. Rejects with `data-damaged`. Gaps further back are found when a
-   * partition is opened, before it serves.
+   * Verifies that every partition still has the write at its high-water mark, so that a node that
+   * has lost writes does not start. Rejects with `data-damaged`. Earlier gaps are detected when a
+   * partition is opened, before it serves requests.
    */
   async verify(): Promise<void> {
     for (let index = 0; index < PARTITIONS_MAX; index++) {
       const partition = index as PartitionId
       const mark = this.#marks.get(partition)
-      if (mark && !hasRecord(this.#options.engine, partition, mark)) await this.replica(partition)
+      const isMarkMissing = mark && !hasRecord(this.#options.engine, partition, mark)
+      if (isMarkMissing) await this.replica(partition)
     }
   }
 
-  /** Why nothing is served, if so. */
+  /** Returns the reason why the host rejects all requests, or undefined while it is serving. */
   refusal(): Unavailable | undefined {
     return this.#refusal
   }
 
   /**
-   * The replica of a partition, its history proved complete; rejects with `data-damaged` when it is
-   * not.
+   * Returns the partition's replica, and opens it if necessary. Rejects with `data-damaged` if its
+   * history is incomplete.
    */
   replica(partition: PartitionId): Replica | Promise<Replica> {
     return this.#hosted[partition]?.replica ?? this.#openings.open(partition)
   }
 
-  /** The same if it is open. */
+  /** Returns the partition's replica if it is already open. */
   opened(partition: PartitionId): Replica | undefined {
     return this.#hosted[partition]?.replica
   }
 
-  /** `listener` is called for writes of other nodes. It must not throw. */
+  /** Registers a listener for writes ordered by other nodes. The listener must not throw. */
   onApplied(listener: AppliedListener): void {
-    this.#applied.push(listener)
+    this.#appliedListeners.push(listener)
   }
 
-  /** As `onApplied`, and for the writes that this node has ordered itself. */
+  /** Like `onApplied`, but also reports the writes that this node has ordered itself. */
   onStored(listener: AppliedListener): void {
-    this.#applied.push(listener)
-    this.#stored.push(listener)
+    this.#appliedListeners.push(listener)
+    this.#storedListeners.push(listener)
   }
 
-  /** Orders the write before it returns. */
+  /** Submits a write. Its position in the write order is fixed before this method returns. */
   write(
     partition: PartitionId,
     replica: Replica,
@@ -157,13 +159,13 @@ export class ReplicaHost {
     if (this.#queue.waitingBytes > waitingBytesMax) {
       return err({ kind: 'unavailable', reason: 'too many writes are waiting for the disk' })
     }
-    return this.#ask(partition, replica, (client) => ({ kind: 'write', write, client }))
+    return this.#request(partition, replica, (client) => ({ kind: 'write', write, client }))
   }
 
   /**
-   * Asks whether the engine's state right after this call may be returned to a client. Read the
-   * engine synchronously after the call, and use the result when the outcome is ok. The outcome is
-   * synchronous where no other replica has to be asked.
+   * Checks whether the engine's state right after this call may be returned to a client. Read the
+   * engine synchronously after the call, and use the result if the outcome is ok. The outcome is
+   * synchronous if no other replica has to be queried.
    */
   read(
     partition: PartitionId,
@@ -171,18 +173,18 @@ export class ReplicaHost {
     read: MapRead,
   ): ReadOutcome | Promise<ReadOutcome> {
     if (this.#refusal !== undefined) return err(this.#refusal)
-    const outcome = this.#ask(partition, replica, (client) => ({ kind: 'read', read, client }))
+    const outcome = this.#request(partition, replica, (client) => ({ kind: 'read', read, client }))
     return outcome as ReadOutcome | Promise<ReadOutcome>
   }
 
-  /** Purges or repairs in an open replica. */
+  /** Runs a purge or a repair on an open replica. */
   maintain(partition: PartitionId, work: Maintenance): ClientResult | Promise<ClientResult> {
     const replica = this.opened(partition)
     if (this.#refusal || !replica) return err(this.#refusal ?? { kind: 'not-primary' })
-    return this.#ask(partition, replica, (client) => ({ ...work, client }))
+    return this.#request(partition, replica, (client) => ({ ...work, client }))
   }
 
-  /** Whether the engine may hold writes of the partition. */
+  /** Reports whether the engine may hold writes of the partition. */
   isUsed(partition: PartitionId): boolean {
     return this.#marks.get(partition) !== undefined
   }
@@ -191,7 +193,7 @@ export class ReplicaHost {
     return this.#counts.health(this.#hosted)
   }
 
-  /** Waits for the commits under way. No call may follow. */
+  /** Waits for the commits in progress. The host must not be used afterwards. */
   async close(): Promise<void> {
     this.#ticker.stop()
     await this.#remover.close()
@@ -207,7 +209,7 @@ export class ReplicaHost {
     const history = await this.#histories.open(partition, this.#marks.get(partition))
     const view = (key: Uint8Array) => engine.get(key)
     const consistency = consistencyOf(partition)
-    // Requests are numbered from a random value, far from those of an earlier opening.
+    // Start request numbers at a random value, so they do not collide with an earlier opening's.
     const turnFirst = randomInt(2 ** 47) * 8
     const isFirstDisk = cluster?.isFirstDisk ?? true
     const canCompare = () => cluster?.isKnownByAll('range-hashes') ?? false
@@ -220,30 +222,32 @@ export class ReplicaHost {
     return replica
   }
 
-  /** The table may have changed. */
+  /** Applies the current partition table to all partitions. */
   #configureAll(): void {
     for (let index = 0; index < PARTITIONS_MAX; index++) {
       const partition = index as PartitionId
       const hosted = this.#hosted[partition]
       this.#placements.reportProgress(partition, hosted?.isCurrent === true)
       this.#remover.check(partition)
-      if (hosted !== undefined) this.#configure(hosted)
-      else if (this.#hasToLead(partition))
-        this.#openings.open(partition).catch((fault) => this.#stop(fault))
+      if (hosted !== undefined) {
+        this.#configure(hosted)
+      } else if (this.#mustOpenEagerly(partition)) {
+        this.#openings.open(partition).catch((error) => this.#stop(error))
+      }
     }
   }
 
-  /** Whether to open and take over a partition before it is used. */
-  #hasToLead(partition: PartitionId): boolean {
+  /** Reports whether the partition must be opened and taken over before its first use. */
+  #mustOpenEagerly(partition: PartitionId): boolean {
     if (!this.#placements.isLedForOthers(partition)) return false
-    // Eventual partitions are many, and few are ever used.
+    // There are many eventual partitions, and few of them are ever used.
     return consistencyOf(partition) === 'strong' || this.isUsed(partition)
   }
 
   #configure(hosted: Hosted): void {
     const placement = this.#placements.of(hosted.partition)
     if (placement === undefined || placement.epoch <= (hosted.placement?.epoch ?? 0)) return
-    // A node that replays the consensus log passes rows that are older than its data.
+    // While a node replays the consensus log, it sees rows that are older than its data.
     const isOutdated = placement.epoch < hosted.replica.status().promised
     if (!isOutdated && this.#placements.isElsewhere(hosted.partition)) hosted.isCurrent = false
     hosted.placement = placement
@@ -266,7 +270,7 @@ export class ReplicaHost {
     this.#placements.reportProgress(hosted.partition, isCurrent)
   }
 
-  #reached(peer: NodeId): void {
+  #peerConnected(peer: NodeId): void {
     for (const hosted of this.#hosted) {
       if (hosted?.placement === undefined || !followsPartition(hosted.placement, peer)) continue
       this.#step(hosted, { kind: 'reached', peer })
@@ -279,20 +283,22 @@ export class ReplicaHost {
     const { partition, message } = parcel
     if (this.#refusal !== undefined || this.#placements.isElsewhere(partition)) return true
     const hosted = this.#hosted[partition]
-    if (hosted === undefined)
-      this.#openings.hold(partition, { from, message }).catch((fault) => this.#stop(fault))
-    else this.#deliver(hosted, from, message)
+    if (hosted === undefined) {
+      this.#openings.hold(partition, { from, message }).catch((error) => this.#stop(error))
+    } else {
+      this.#deliver(hosted, from, message)
+    }
     return true
   }
 
   #deliver(hosted: Hosted, from: NodeId, message: ReplicaMessage): void {
     const { waitingBytesMax = WAITING_BYTES_MAX } = this.#options
-    // Dropped; it is fetched later, when the disk has caught up.
+    // Drop the message while the disk queue is full. The replica fetches the data later.
     if (isForDisk(message) && this.#queue.waitingBytes > waitingBytesMax) return
     this.#step(hosted, { kind: 'message', from, message })
   }
 
-  #ask(
+  #request(
     partition: PartitionId,
     replica: Replica,
     inputOf: (client: number) => ReplicaInput,
@@ -303,22 +309,22 @@ export class ReplicaHost {
     return this.#clients.ask((client) => this.#step(hosted, inputOf(client)))
   }
 
-  /** After a failed step a replica cannot be trusted, so the node stops serving. */
+  /** Steps a replica. A replica cannot be trusted after a failed step, so the host then stops. */
   #step(hosted: Hosted, input: ReplicaInput): void {
     if (this.#refusal !== undefined) return
     try {
       this.#perform(hosted, hosted.replica.step(input))
-    } catch (fault) {
-      if (isDamage(fault) && readsBeforeChanging(input)) this.#answerDamage(hosted, input, fault)
-      else this.#stop(fault)
+    } catch (error) {
+      if (isDamage(error) && readsBeforeChanging(input)) this.#handleDamage(hosted, input, error)
+      else this.#stop(error)
     }
   }
 
   /**
-   * A request that finds damaged data has changed nothing. Another node gets no answer to it, and
-   * stays behind.
+   * Handles a request that hit damaged data before it changed anything. A write fails as
+   * unavailable. A fetching replica gets no response, and stays behind.
    */
-  #answerDamage(
+  #handleDamage(
     { partition }: Hosted,
     input: ReplicaInput,
     { message: reason }: AetherError,
@@ -356,7 +362,7 @@ export class ReplicaHost {
           break
       }
     }
-    // Reported before the fetch deletes anything.
+    // Report the replica as behind before its fetch deletes anything.
     if (hosted.replica.isFetching) this.#setCurrent(hosted, false)
     else if (this.#pulls.has(hosted)) this.#pulls.end(hosted)
   }
@@ -375,14 +381,17 @@ export class ReplicaHost {
   #committed({ hosted, operations, token, version, isOwn }: Persisting): void {
     const { partition } = hosted
     if (version !== undefined) this.#marks.advance(partition, version)
-    // A replica that has lost the role meanwhile no longer answers for its own writes.
-    const listeners = isOwn && hosted.role === 'primary' ? this.#stored : this.#applied
+    // If the replica has since lost the primary role, treat its write like another node's write.
+    const listeners =
+      isOwn && hosted.role === 'primary' ? this.#storedListeners : this.#appliedListeners
     const entries = listeners.length > 0 ? appliedEntries(operations) : []
-    if (entries.length > 0) for (const listener of listeners) listener(partition, entries)
+    if (entries.length > 0) {
+      for (const listener of listeners) listener(partition, entries)
+    }
     this.#step(hosted, { kind: 'persisted', token })
   }
 
-  #refuse(items: readonly Persisting[]): void {
+  #rejectCommits(items: readonly Persisting[]): void {
     const refused = new Set<Hosted>()
     for (const { hosted, token } of items) {
       if (refused.has(hosted)) continue
@@ -391,17 +400,14 @@ export class ReplicaHost {
     }
   }
 
-  #stop(fault: unknown): void {
+  #stop(error: unknown): void {
     this.#refusal ??= { kind: 'unavailable', reason: 'the storage of this node has failed' }
     this.#queue.clear()
     this.#ticker.stop()
     this.#clients.answerAll(err({ kind: 'outcome-unknown', reason: this.#refusal.reason }))
-    this.#fail(fault)
+    this.#fail(error)
   }
 }
 
-/**
- * Bounds the memory of waiting writes; far more than a disk writes while a client is willing to
- * wait.
- */
+/** Memory limit for queued writes. Far more than a disk can write within a client's timeout. */
 const WAITING_BYTES_MAX = 64 * 1_024 * 1_024

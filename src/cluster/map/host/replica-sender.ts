@@ -3,9 +3,9 @@ import { type PeerNetwork, REPLICA_CHANNEL } from '../../wire/index.ts'
 import type { ReplicaMessage } from '../replica/index.ts'
 import { encodeParcel } from './replica-codec.ts'
 
-/** Sends the messages of this node's replicas to those of other nodes. */
+/** Sends messages from this node's replicas to the replicas on other nodes. */
 export class ReplicaSender {
-  /** Absent on a node that is alone. */
+  /** Undefined on a single node. */
   readonly #network: PeerNetwork | undefined
   #last: { readonly message: ReplicaMessage; readonly payload: Uint8Array } | undefined
 
@@ -13,10 +13,10 @@ export class ReplicaSender {
     this.#network = network
   }
 
-  /** A message that the network refuses is lost; its sender repeats it. */
+  /** Sends a message on a best-effort basis. The replica resends messages that get lost. */
   send(to: NodeId, partition: PartitionId, message: ReplicaMessage): void {
     if (!this.#network?.isConnected(to)) return
-    // A message to several replicas is encoded once.
+    // Encode a message only once when it is sent to several replicas.
     if (this.#last?.message !== message) {
       this.#last = { message, payload: encodeParcel({ partition, message }) }
     }

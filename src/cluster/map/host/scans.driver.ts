@@ -5,24 +5,24 @@ import type { ReplicaEffect, ReplicaInput } from '../replica/index.ts'
 import type { Hosted } from './hosted.ts'
 
 /**
- * Concurrent scans, of some 512 KiB each; a single one would leave the disk idle. Each partition
- * has at most one waiting per other replica.
+ * Maximum number of concurrent scans, each about 512 KiB. A single scan would leave the disk idle.
+ * The queue is bounded too: a partition has at most one waiting scan per other replica.
  */
 const SCANS_MAX = 4
 
 export type ScanListener = {
   readonly isStopped: () => boolean
-  /** The result, for the replica that has asked. */
+  /** Passes the scan result to the replica that requested it. */
   readonly step: (hosted: Hosted, input: ReplicaInput) => void
-  /** The engine has failed. */
-  readonly failed: (fault: unknown) => void
+  /** Called when the engine has failed. */
+  readonly failed: (error: unknown) => void
 }
 
-/** Performs the scans that replicas ask for, a few at a time. */
+/** Runs the engine scans that replicas request, with limited concurrency. */
 export class Scans {
   readonly #options: Pick<ReplicaHostOptions, 'engine' | 'damaged'>
   readonly #listener: ScanListener
-  readonly #turns = new Semaphore(SCANS_MAX, Number.POSITIVE_INFINITY)
+  readonly #slots = new Semaphore(SCANS_MAX, Number.POSITIVE_INFINITY)
 
   constructor(options: Pick<ReplicaHostOptions, 'engine' | 'damaged'>, listener: ScanListener) {
     this.#options = options
@@ -33,14 +33,15 @@ export class Scans {
     const { engine, damaged } = this.#options
     const { isStopped, step, failed } = this.#listener
     try {
-      await this.#turns.take(async () => {
-        if (!isStopped())
-          step(hosted, { kind: 'scanned', token, entries: await engine.scan(range) })
+      await this.#slots.take(async () => {
+        if (isStopped()) return
+        const entries = await engine.scan(range)
+        step(hosted, { kind: 'scanned', token, entries })
       })
-    } catch (fault) {
-      if (!isDamage(fault)) return failed(fault)
-      damaged?.(hosted.partition, fault.message)
-      step(hosted, { kind: 'unreadable', token, fault })
+    } catch (error) {
+      if (!isDamage(error)) return failed(error)
+      damaged?.(hosted.partition, error.message)
+      step(hosted, { kind: 'unreadable', token, fault: error })
     }
   }
 }

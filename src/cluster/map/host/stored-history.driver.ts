@@ -13,28 +13,28 @@ import {
   readOrEmpty,
 } from '../replica/index.ts'
 
-/** Reads the histories of partitions. A new node needs one scan instead of one per partition. */
+/** Reads partition histories. On a new node it needs one scan instead of one per partition. */
 export class StoredHistories {
   readonly #options: ReplicaHostOptions
-  /** 1 for a partition that is known to have no records. Only an open replica writes records. */
+  /** 1 for each partition that is known to have no records. Only an open replica writes records. */
   readonly #isEmpty = new Uint8Array(PARTITIONS_MAX)
-  #surveyed: Promise<void> | undefined
+  #emptyCheck: Promise<void> | undefined
 
   constructor(options: ReplicaHostOptions) {
     this.#options = options
   }
 
   async open(partition: PartitionId, mark: Version | undefined): ReturnType<typeof readHistory> {
-    this.#surveyed ??= this.#survey()
-    await this.#surveyed
+    this.#emptyCheck ??= this.#detectEmptyEngine()
+    await this.#emptyCheck
     const isEmpty = this.#isEmpty[partition] === 1 && mark === undefined
     this.#isEmpty[partition] = 0
     return isEmpty ? [] : openHistory(this.#options, partition, mark)
   }
 
-  async #survey(): Promise<void> {
+  async #detectEmptyEngine(): Promise<void> {
     const range = { gte: Uint8Array.of(RECORD), lt: Uint8Array.of(RECORD + 1) }
-    // After an error, each partition's own scan reports what is damaged.
+    // Errors are ignored here: each partition's own scan then reports the damage.
     const found = await this.#options.engine
       .scan({ ...range, limit: 1, keysOnly: true })
       .catch(() => undefined)
@@ -43,8 +43,9 @@ export class StoredHistories {
 }
 
 /**
- * The history with which a replica opens. When it has lost writes, it is dropped so that the
- * replica catches up from the others; the only replica of a partition rejects with `data-damaged`.
+ * Returns the history with which a replica opens. A history that has lost writes is dropped, so
+ * that the replica resyncs from the other replicas. If there are no other replicas, rejects with
+ * `data-damaged`.
  */
 async function openHistory(
   { engine, cluster, damaged }: ReplicaHostOptions,
@@ -53,27 +54,30 @@ async function openHistory(
 ): ReturnType<typeof readHistory> {
   try {
     return await readHistory(engine, partition, mark)
-  } catch (fault) {
+  } catch (error) {
     const row = cluster?.directory.row(rowNumberOf(partition))
-    if (!isDamage(fault) || cluster === undefined || row?.replicas.length === 1) throw fault
+    const isOnlyReplica = cluster === undefined || row?.replicas.length === 1
+    if (!isDamage(error) || isOnlyReplica) throw error
     const committed = await engine.commit(await dropHistory(engine, partition, mark))
-    if (!committed.ok) throw fault
-    damaged?.(partition, fault.message)
+    if (!committed.ok) throw error
+    damaged?.(partition, error.message)
     return []
   }
 }
 
-/** Whether the engine has the record of this write, intact. */
+/** Reports whether the engine has an intact record of this write. */
 export function hasRecord(engine: Engine, partition: PartitionId, version: Version): boolean {
   const view = (key: Uint8Array) => readOrEmpty((key) => engine.get(key), key)
   return findRecord(view, partition, version, RECORDS_RETAINED) !== undefined
 }
 
-/** Few eventual partitions are ever used, and opening one would make its primary write to it. */
+/**
+ * Reports whether this is an eventual partition that was never written. Most eventual partitions
+ * are unused, and opening one would make its primary write to it.
+ */
 export function isUnused(engine: Engine, partition: PartitionId): boolean {
   if (consistencyOf(partition) === 'strong') return false
-  // The first write's record is only ever replaced by a later one.
-  return (
-    readOrEmpty((key) => engine.get(key), recordKey(partition, 1, RECORDS_RETAINED)) === undefined
-  )
+  // The first write's record slot is only ever overwritten, so an empty slot means no writes.
+  const firstRecordKey = recordKey(partition, 1, RECORDS_RETAINED)
+  return readOrEmpty((key) => engine.get(key), firstRecordKey) === undefined
 }

@@ -1,9 +1,9 @@
 import type { Hosted } from './hosted.ts'
 
-/** `BOUNDS` counts in ticks of this length. */
+/** Default tick interval. The timeouts in `BOUNDS` are counted in ticks of this length. */
 const TICK_MS = 100
 
-/** Gives ticks to the replicas that have something to do. */
+/** Sends periodic ticks to the replicas that have pending work. */
 export class Ticker {
   readonly #tick: (hosted: Hosted) => void
   readonly #tickMs: number
@@ -15,7 +15,9 @@ export class Ticker {
     this.#tickMs = tickMs
   }
 
-  /** Not needed on a single node. Repeated calls have no effect, also after `stop`. */
+  /**
+   * Starts the timer, which a single node does not need. Later calls do nothing, even after `stop`.
+   */
   start(): void {
     this.#timer ??= setInterval(() => this.#tickAll(), this.#tickMs).unref()
   }
@@ -24,7 +26,7 @@ export class Ticker {
     clearInterval(this.#timer)
   }
 
-  /** The replica gets ticks until it is no longer busy. */
+  /** Ticks the replica for as long as it is busy. */
   add(hosted: Hosted): void {
     this.#busy.add(hosted)
   }

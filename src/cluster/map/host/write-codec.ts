@@ -1,12 +1,13 @@
 /**
- * The two messages of every write. A node handles thousands of them in a second, so they are
- * encoded by hand instead of with msgpack:
+ * Codec for the two messages that every write needs. A node handles thousands of them per second,
+ * so they are encoded by hand instead of with msgpack:
  *
- *     append     01 partition epoch committed count { run } flag [ previous sized(record) count { entry } ]
+ * append     01 partition epoch committed count { run } flag [ previous sized(record) count { entry
+ * } ]
  *     appended   02 partition epoch version
  *
- * A partition has 2 bytes, an epoch 4, a version 10 (epoch and seq), a run 16 (epoch, first and
- * last seq), a count 2, an entry is sized(key) sized(value), and a size has 4.
+ * Sizes in bytes: partition 2, epoch 4, version 10 (epoch and seq), run 16 (epoch, first seq and
+ * last seq), count 2, size prefix 4. An entry is sized(key) sized(value).
  */
 import { BinaryReader, type BinaryWriter, encodeTransient } from '../../../base/binary.ts'
 import type { PartitionId } from '../../../base/ids.ts'
@@ -21,7 +22,7 @@ import {
   type Run,
 } from '../replica/index.ts'
 
-/** A message that `encodeWriteMessage` takes. */
+/** A message that `encodeWriteMessage` can encode. */
 export type WriteMessage = Extract<ReplicaMessage, { kind: 'append' | 'appended' }>
 
 export function isWriteMessage(message: ReplicaMessage): message is WriteMessage {
@@ -29,13 +30,13 @@ export function isWriteMessage(message: ReplicaMessage): message is WriteMessage
   return kind === 'append' || kind === 'appended'
 }
 
-/** Whether these bytes are such a message: msgpack lists begin with greater bytes. */
+/** Reports whether the bytes are a write message. Msgpack lists begin with a higher first byte. */
 export function isWritePayload(bytes: Uint8Array): boolean {
   const [kind = 0] = bytes
   return kind === APPEND || kind === APPENDED
 }
 
-/** Into `transientBytes`. */
+/** Encodes a write message into `transientBytes`. */
 export function encodeWriteMessage(partition: PartitionId, message: WriteMessage): Uint8Array {
   return encodeTransient((writer) => {
     writer.uint8(KINDS[message.kind]).uint16(partition).uint32(message.epoch)
@@ -45,8 +46,9 @@ export function encodeWriteMessage(partition: PartitionId, message: WriteMessage
 }
 
 /**
- * The inverse; throws when the bytes are no such message. Checks lengths, the order of versions and
- * the record; partition, keys and values are left to the caller. Bytes are views.
+ * Decodes a write message, and throws if it is malformed. Checks the lengths, the version order and
+ * the record; the caller must check the partition, keys and values. Byte arrays in the result are
+ * views of `bytes`.
  */
 export function decodeWriteMessage(bytes: Uint8Array): {
   readonly partition: number
@@ -87,7 +89,8 @@ function readAppend(reader: BinaryReader, epoch: number): Append {
   for (let count = reader.uint16(); count > 0; count--) history.push(readRun(reader))
   const flag = reader.uint8()
   if (flag > 1) throw new MalformedError('invalid flag value')
-  return { kind: 'append', epoch, history, committed, write: flag ? readWrite(reader) : undefined }
+  const write = flag === 1 ? readWrite(reader) : undefined
+  return { kind: 'append', epoch, history, committed, write }
 }
 
 function readRun(reader: BinaryReader): Run {

@@ -1,7 +1,7 @@
 /**
- * Anti-entropy and read repair: finds damaged, outdated and missing records on this node and
- * repairs them from other replicas: when a read meets damage, in a background comparison, and on
- * request. Every node repairs only itself, and never removes an intact entry (`replica/repair.ts`).
+ * Anti-entropy and read repair. Finds damaged, outdated and missing records on this node, and
+ * repairs them from other replicas. Runs when a read hits damage, as a background comparison, and
+ * on request. A node repairs only itself, and never removes an intact entry (`replica/repair.ts`).
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { compareBytes, hex } from '../../../base/bytes.ts'
@@ -40,7 +40,7 @@ export type RecordRepairOptions = Pick<
 }
 
 export type VerifyOptions = {
-  /** Ends the check early; the result covers what was read until then. */
+  /** Aborts the check. The result covers the records read until then. */
   readonly signal?: AbortSignal | undefined
   /** Awaited after each page of about a megabyte, for pacing and progress. */
   readonly afterPage?: (sizeBytes: number) => Promise<void>
@@ -53,7 +53,7 @@ export type RecordCheck = {
   checked: number
   checkedBytes: number
   repaired: number
-  /** Records of which no good copy was found, and the keys of the first ones. */
+  /** Number of records without an intact copy. `damagedKeys` lists the first of them. */
   damaged: number
   readonly damagedKeys: RecordKey[]
   /** Partitions that were not compared with every other replica. */
@@ -61,28 +61,28 @@ export type RecordCheck = {
 }
 
 export type RecordHealth = {
-  /** Since the start of this node. */
+  /** Number of records repaired since this node started. */
   readonly repaired: number
-  /** Known to be damaged now. */
+  /** Number of records currently known to be damaged. */
   readonly damaged: number
-  /** When all partitions were last compared with all their replicas, in Unix time. */
+  /** Unix time at which all partitions were last compared with all their replicas. */
   readonly comparedAtMs: number | undefined
 }
 
-/** LevelDB loses records when it recovers its log, so the first comparison follows each start. */
+/** Delay of the first comparison after each start. LevelDB can lose records during log recovery. */
 const FIRST_COMPARISON_MS = 10 * 60_000
 const COMPARISON_INTERVAL_MS = 24 * 3_600_000
 
-/** The next attempt when a replica could not be compared with. */
+/** Retry delay when a comparison with some replica has failed. */
 const COMPARISON_RETRY_MS = 3_600_000
 
-/** After each page of the background comparison: at most some 10 MB a second. */
+/** Pause after each page of the background comparison, which limits it to about 10 MB/s. */
 const PAGE_PAUSE_MS = 100
 
-/** Before a partition is searched again for damage that could not be repaired. */
+/** Delay before a partition with unrepaired damage may be searched again. */
 const BACKOFF_MS = 10_000
 
-/** Enough to act on; the counts of a check go on beyond it. */
+/** Number of damaged keys that a check lists, enough to act on. Its counts are not capped. */
 const DAMAGED_KEYS_MAX = 100
 const DAMAGED_KNOWN_MAX = 1_000
 
@@ -91,17 +91,19 @@ export class RecordRepair {
   readonly #calls: RepairCalls | undefined
   readonly #closing = new AbortController()
   readonly #running = new Set<Promise<unknown>>()
-  /** Repairs for reads, by range, so that all readers of a damaged key share one. */
-  readonly #onRead = new Map<string, Promise<boolean>>()
+  /**
+   * Read repairs in progress, by key range, so that all readers of a damaged key share a repair.
+   */
+  readonly #readRepairs = new Map<string, Promise<boolean>>()
   /** Partitions that are being searched for reported damage, or are in their back-off. */
   readonly #suspected = new Set<PartitionId>()
   readonly #damaged = new Map<string, Uint8Array>()
-  readonly #repairs = new Map<PartitionId, number>()
+  readonly #repairCounts = new Map<PartitionId, number>()
   #repaired = 0
   #comparedAtMs: number | undefined
   readonly #job: Job | undefined
 
-  /** In a cluster it answers other replicas from now on, and compares in the background. */
+  /** In a cluster, starts serving other replicas and schedules the background comparison. */
   constructor(options: RecordRepairOptions) {
     const { cluster, host, engine } = options
     this.#options = options
@@ -122,24 +124,24 @@ export class RecordRepair {
     return this.#track(this.#verify(options))
   }
 
-  /** Repairs a range in which a read has met damage; resolves with whether none is left. */
+  /** Repairs a range in which a read hit damage. Resolves with true if no damage remains. */
   repairRange(partition: PartitionId, range: KeyRange): Promise<boolean> {
     const name = `${hex(range.start)} ${hex(range.end)}`
     const check = emptyCheck()
     const repairing =
-      this.#onRead.get(name) ??
+      this.#readRepairs.get(name) ??
       this.#track(this.#check(partition, [range], check, {}))
-        // The reader has an error to report already.
+        // Repair errors are ignored, because the reader already has an error to report.
         .then(
           () => check.damaged === 0,
           () => false,
         )
-        .finally(() => this.#onRead.delete(name))
-    this.#onRead.set(name, repairing)
+        .finally(() => this.#readRepairs.delete(name))
+    this.#readRepairs.set(name, repairing)
     return repairing
   }
 
-  /** Damage was met somewhere in the partition: searches all of it, in the background. */
+  /** Checks the whole partition in the background, after damage was found somewhere in it. */
   suspect(partition: PartitionId): void {
     if (this.#suspected.has(partition)) return
     this.#suspected.add(partition)
@@ -152,13 +154,13 @@ export class RecordRepair {
     )
   }
 
-  /** How often the partition was repaired since the start of this node. */
+  /** Returns how often the partition has been repaired since this node started. */
   repairsOf(partition: PartitionId): number {
-    return this.#repairs.get(partition) ?? 0
+    return this.#repairCounts.get(partition) ?? 0
   }
 
   health(): RecordHealth {
-    // A write or catching up may have replaced them.
+    // A write or a catch-up may have replaced the damaged values in the meantime.
     for (const [name, key] of this.#damaged) {
       if (this.#closing.signal.aborted) break
       const value = readOrEmpty((key) => this.#options.engine.get(key), key)
@@ -168,7 +170,7 @@ export class RecordRepair {
     return { repaired: this.#repaired, damaged, comparedAtMs: this.#comparedAtMs }
   }
 
-  /** Ends the checks under way. Call it before the host is closed. */
+  /** Aborts the checks in progress. Call it before closing the host. */
   async close(): Promise<void> {
     this.#closing.abort()
     this.#calls?.close()
@@ -186,7 +188,7 @@ export class RecordRepair {
     const { host, engine } = this.#options
     const check = emptyCheck()
     for (let index = 0; index < PARTITIONS_MAX; index++) {
-      if (this.#isEnded(options)) return check
+      if (this.#isAborted(options)) return check
       const partition = index as PartitionId
       if (this.#peersOf(partition) === undefined) continue
       if (host.opened(partition) === undefined && isUnused(engine, partition)) continue
@@ -196,7 +198,7 @@ export class RecordRepair {
     return check
   }
 
-  /** Adds what it finds to `check`. */
+  /** Checks and repairs these ranges, and adds the findings to `check`. */
   async #check(
     partition: PartitionId,
     ranges: readonly KeyRange[],
@@ -208,23 +210,24 @@ export class RecordRepair {
     const peers = this.#peersOf(partition) ?? []
     let repair: WindowRepair | undefined
     try {
-      if (this.#isEnded(options)) return
-      const isComplete = (await host.replica(partition)).repairs.readForRepair([]) !== undefined
+      if (this.#isAborted(options)) return
+      const replica = await host.replica(partition)
+      const isComplete = replica.repairs.readForRepair([]) !== undefined
       if (calls && isComplete && this.#options.cluster?.isKnownByAll('record-repair')) {
         repair = new WindowRepair({ partition, host, engine, calls, peers })
       }
       for (const range of ranges) await this.#checkRange(partition, range, repair, check, options)
-    } catch (fault) {
-      // The history of the partition, or a whole block of LevelDB.
-      if (!isDamage(fault)) throw fault
+    } catch (error) {
+      // Damage at this level affects the partition's history or a whole LevelDB block.
+      if (!isDamage(error)) throw error
       check.damaged++
-      this.#options.damaged?.(partition, fault.message)
+      this.#options.damaged?.(partition, error.message)
     }
     if (peers.length > 0 && !repair?.isCompared) check.uncompared++
     if (repair === undefined || repair.repaired === 0) return
     check.repaired += repair.repaired
     this.#repaired += repair.repaired
-    this.#repairs.set(partition, this.repairsOf(partition) + 1)
+    this.#repairCounts.set(partition, this.repairsOf(partition) + 1)
     this.#options.repaired?.(partition, repair.repaired)
   }
 
@@ -236,7 +239,8 @@ export class RecordRepair {
     options: VerifyOptions,
   ): Promise<void> {
     const { engine, purger } = this.#options
-    for (let start = first; compareBytes(start, end) < 0 && !this.#isEnded(options); ) {
+    let start = first
+    while (compareBytes(start, end) < 0 && !this.#isAborted(options)) {
       const scan = windowScan({ start, end }, BOUNDS)
       const found = await engine.scan(scan)
       if (first[0] === ENTRY) {
@@ -246,7 +250,8 @@ export class RecordRepair {
         await repair?.compare(windowOf(scan, found))
       }
       for (const entry of found.filter(({ value }) => value.length === 0)) {
-        if (!(await repair?.replace(entry.key))) this.#noteDamage(partition, entry, check)
+        const isReplaced = await repair?.replace(entry.key)
+        if (!isReplaced) this.#noteDamage(partition, entry, check)
       }
       check.checkedBytes += entriesBytes(found)
       start = endOfScan(scan, found)
@@ -262,7 +267,7 @@ export class RecordRepair {
     this.#options.damaged?.(partition, 'a stored value does not match its checksum')
   }
 
-  /** The other replicas; undefined unless this node is one. */
+  /** Returns the partition's other replicas, or undefined if this node is not a replica. */
   #peersOf(partition: PartitionId): readonly NodeId[] | undefined {
     const { cluster, self } = this.#options
     if (cluster === undefined) return []
@@ -270,7 +275,7 @@ export class RecordRepair {
     return replicas?.includes(self) ? replicas.filter((id) => id !== self) : undefined
   }
 
-  #isEnded({ signal }: VerifyOptions): boolean {
+  #isAborted({ signal }: VerifyOptions): boolean {
     return this.#closing.signal.aborted || signal?.aborted === true
   }
 
@@ -285,7 +290,9 @@ function emptyCheck(): RecordCheck {
   return { checked: 0, checkedBytes: 0, repaired: 0, damaged: 0, damagedKeys: [], uncompared: 0 }
 }
 
-/** The write records come first, since the repair of an entry reads them. */
+/**
+ * Returns the partition's key ranges. Write records come first, because entry repair reads them.
+ */
 function rangesOf(partition: PartitionId): readonly KeyRange[] {
   const start = recordPrefix(partition)
   return [{ start, end: prefixEnd(start) }, partitionRange(partition)]

@@ -1,9 +1,9 @@
 /**
- * The calls with which a replica compares itself with the others and reads their copies. They
- * change nothing on the node that answers. Feature `record-repair`.
+ * Calls that a replica uses to compare itself with other replicas and to read their copies. They
+ * change nothing on the responding node. Feature `record-repair`.
  *
- *     call     msgpack list of partition, hashes or null, keys
- *     answer   msgpack of `RangeDifferences` for hashes, else of `RepairData`
+ *     call       msgpack list of partition, hashes or null, keys
+ *     response   msgpack of `RangeDifferences` if the call has hashes, otherwise of `RepairData`
  */
 import { Packr } from 'msgpackr'
 import type { NodeId, PartitionId } from '../../../base/ids.ts'
@@ -47,21 +47,21 @@ export type RepairCallsOptions = {
   readonly network: PeerNetwork
   readonly host: ReplicaHost
   readonly engine: Engine
-  /** Whether this node is a replica of the partition. */
+  /** Reports whether this node is a replica of the partition. */
   readonly isHeld: (partition: PartitionId) => boolean
 }
 
-/** An answer takes one scan of a window, on a disk that may be busy. */
+/** Call timeout. A response needs one window scan, on a disk that may be busy. */
 const TIMEOUT_MS = 3_000
 
-/** Open calls with one node; each holds a window in memory there. */
+/** Maximum number of open calls per peer. Each call holds a window in the peer's memory. */
 const CALLS_MAX = 16
 
 export class RepairCalls {
   readonly #options: RepairCallsOptions
   readonly #calls: Calls
 
-  /** Answers the calls of other nodes from now on. */
+  /** Starts serving the calls of other nodes. */
   constructor(options: RepairCallsOptions) {
     this.#options = options
     this.#calls = new Calls({
@@ -70,42 +70,45 @@ export class RepairCalls {
       limits: { asked: CALLS_MAX, served: CALLS_MAX },
       serve: (_from, bytes) => {
         const call = decode(CALL, bytes)
-        return call && this.#answer(call)
+        return call && this.#respond(call)
       },
     })
   }
 
-  /** Undefined when the node does not answer, or is catching up. */
+  /** Compares ranges with a peer. Returns undefined if it does not respond or is catching up. */
   async compare(
     peer: NodeId,
     partition: PartitionId,
     hashes: RangeHashes,
   ): Promise<RangeDifferences | undefined> {
-    const answer = await this.#call(peer, { partition, hashes, keys: [] }, RANGE_DIFFERENCES)
-    return answer && areDifferencesOf(partition, answer) ? answer : undefined
+    const response = await this.#call(peer, { partition, hashes, keys: [] }, RANGE_DIFFERENCES)
+    return response && areDifferencesOf(partition, response) ? response : undefined
   }
 
-  /** The same for the values of engine keys. */
+  /** Reads values from a peer. Returns undefined if it does not respond or is catching up. */
   async read(
     peer: NodeId,
     partition: PartitionId,
     keys: readonly Uint8Array[],
   ): Promise<RepairData | undefined> {
-    const answer = await this.#call(peer, { partition, hashes: undefined, keys }, REPAIR_DATA)
-    return answer?.values.every(({ key }) => isKeyOf(partition, key)) ? answer : undefined
+    const response = await this.#call(peer, { partition, hashes: undefined, keys }, REPAIR_DATA)
+    return response?.values.every(({ key }) => isKeyOf(partition, key)) ? response : undefined
   }
 
   close(): void {
     this.#calls.close()
   }
 
-  async #call<T>(peer: NodeId, call: RepairCall, answer: Field<T>): Promise<T | undefined> {
-    const options = { timeoutMs: TIMEOUT_MS, decode: (bytes: Uint8Array) => decode(answer, bytes) }
+  async #call<T>(peer: NodeId, call: RepairCall, responseField: Field<T>): Promise<T | undefined> {
+    const options = {
+      timeoutMs: TIMEOUT_MS,
+      decode: (bytes: Uint8Array) => decode(responseField, bytes),
+    }
     const called = await this.#calls.call(peer, packr.pack(CALL.pack(call)), options)
     return called.ok ? called.value : undefined
   }
 
-  async #answer({ partition, hashes, keys }: RepairCall): Promise<Uint8Array> {
+  async #respond({ partition, hashes, keys }: RepairCall): Promise<Uint8Array> {
     const { host, engine, isHeld } = this.#options
     const replica = isHeld(partition) ? await host.replica(partition) : undefined
     const data = host.refusal() === undefined ? replica?.repairs.readForRepair(keys) : undefined
@@ -129,8 +132,10 @@ const engineKey = blob(ENGINE_KEY_BYTES_MAX)
 
 const CALL = record<RepairCall>(
   { partition: PARTITION, hashes: maybe(RANGE_HASHES, undefined), keys: list(engineKey) },
-  ({ partition, hashes, keys }) =>
-    keys.every((key) => isKeyOf(partition, key)) && (!hashes || areHashesOf(partition, hashes)),
+  ({ partition, hashes, keys }) => {
+    if (!keys.every((key) => isKeyOf(partition, key))) return false
+    return !hashes || areHashesOf(partition, hashes)
+  },
 )
 
 type StoredValue = RepairData['values'][number]
@@ -145,10 +150,14 @@ const REPAIR_DATA = record<RepairData>({
   ),
 })
 
-/** Throws for a value that is neither absent, damaged, nor what its key is for. */
+/**
+ * Reports whether the value is absent, marked as damaged, or a valid record or entry as its key
+ * requires. Throws if it cannot be decoded.
+ */
 function isWellFormed({ key, value }: StoredValue): boolean {
   if (value === undefined || value.length === 0) return true
-  return (key[0] === RECORD ? decodeRecord(value) : decodeEntry(value)).version.seq > 0
+  const { version } = key[0] === RECORD ? decodeRecord(value) : decodeEntry(value)
+  return version.seq > 0
 }
 
 function decode<T>(field: Field<T>, bytes: Uint8Array): T | undefined {

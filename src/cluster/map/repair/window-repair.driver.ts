@@ -1,4 +1,4 @@
-/** Repairs a part of this node's replica of a partition from the other replicas. */
+/** Repairs part of this node's replica of a partition from the other replicas. */
 import { compareBytes } from '../../../base/bytes.ts'
 import type { NodeId, PartitionId } from '../../../base/ids.ts'
 import { compareWriteVersions, VERSION_NONE } from '../../../base/write-version.ts'
@@ -27,14 +27,14 @@ export type WindowRepairOptions = {
   readonly peers: readonly NodeId[]
 }
 
-/** The other replica may be a few writes ahead; they arrive here within this many pauses. */
+/** Number of pauses to wait for missing writes, because a peer may be a few writes ahead. */
 const PAUSES_MAX = 10
 const PAUSE_MS = 20
 
 export class WindowRepair {
-  /** Values that were replaced, added or removed here. */
+  /** Number of local values that were replaced, added or removed. */
   repaired = 0
-  /** Whether every other replica has answered every call, and its answer could be used. */
+  /** Whether every other replica has sent a usable response to every call. */
   isCompared = true
   readonly #options: WindowRepairOptions
 
@@ -42,7 +42,7 @@ export class WindowRepair {
     this.#options = options
   }
 
-  /** Takes the entries of the window that another replica has in a newer version, or alone. */
+  /** Copies the entries in the window that are newer on another replica or missing locally. */
   async compare(own: KeyWindow): Promise<void> {
     for (const peer of this.#options.peers) {
       if (!(await this.#compareWith(peer, own))) this.isCompared = false
@@ -53,35 +53,42 @@ export class WindowRepair {
   async replace(key: Uint8Array): Promise<boolean> {
     const { partition, calls, peers } = this.#options
     if (!this.#isDamaged(key)) return true
-    const answers = await Promise.all(peers.map((peer) => calls.read(peer, partition, [key])))
-    const found = answers.filter((data) => data !== undefined)
+    const responses = await Promise.all(peers.map((peer) => calls.read(peer, partition, [key])))
+    const found = responses.filter((data) => data !== undefined)
     for (const data of found) await this.#apply({ ...data, isAbsentEverywhere: false })
-    // The damage may be in the key itself, which then names nothing.
+    // The key itself may be damaged, in which case no other replica has it.
     const [first] = found
-    const isAbsent = found.length === peers.length && found.every((data) => this.#lacks(data))
+    const isAbsent =
+      found.length === peers.length && found.every((data) => this.#confirmsAbsence(data))
     if (first !== undefined && isAbsent) await this.#apply({ ...first, isAbsentEverywhere: true })
     return !this.#isDamaged(key)
   }
 
   async #compareWith(peer: NodeId, own: KeyWindow): Promise<boolean> {
     const { partition, calls } = this.#options
-    // The other replica ends early when it has more entries here than fit its window.
-    for (let start = own.start; compareBytes(start, own.end) < 0; ) {
+    // The peer covers only part of the range if it has more entries than fit in its window.
+    let start = own.start
+    while (compareBytes(start, own.end) < 0) {
       const rest = { start, end: own.end, entries: entriesIn(own, { start, end: own.end }) }
-      const answer = await calls.compare(peer, partition, hashRanges(rest, BOUNDS.rangeEntries))
-      if (answer === undefined || compareBytes(answer.end, start) <= 0) return false
-      const newer = answer.windows.flatMap((theirs) => differencesOf(own, theirs)).filter(isNewer)
+      const response = await calls.compare(peer, partition, hashRanges(rest, BOUNDS.rangeEntries))
+      if (response === undefined || compareBytes(response.end, start) <= 0) return false
+      const newer = response.windows.flatMap((theirs) => differencesOf(own, theirs)).filter(isNewer)
       while (newer.length > 0) {
         const keys = takeBatch(newer, BOUNDS.pageBytes).map(({ key }) => key)
         const data = await calls.read(peer, partition, keys)
-        if (!data || !(await this.#apply({ ...data, isAbsentEverywhere: false }))) return false
+        if (!data) return false
+        const isApplied = await this.#apply({ ...data, isAbsentEverywhere: false })
+        if (!isApplied) return false
       }
-      start = answer.end
+      start = response.end
     }
     return true
   }
 
-  /** False when the two logs do not meet, or the disk is full. */
+  /**
+   * Applies a peer's data. Returns false if the local log does not have the peer's version, or if
+   * the disk is full.
+   */
   async #apply(request: RepairRequest): Promise<boolean> {
     const { partition, host } = this.#options
     for (let pauses = 0; pauses <= PAUSES_MAX; pauses++) {
@@ -97,9 +104,12 @@ export class WindowRepair {
     return false
   }
 
-  /** Whether the replica that sent `data` lacks the damaged key, and not just because it lags. */
-  #lacks(data: RepairData): boolean {
-    return this.#plan({ ...data, isAbsentEverywhere: true })?.[0]?.kind === 'delete'
+  /**
+   * Reports whether the damaged key is absent from the peer, and not just because the peer lags.
+   */
+  #confirmsAbsence(data: RepairData): boolean {
+    const operations = this.#plan({ ...data, isAbsentEverywhere: true })
+    return operations?.[0]?.kind === 'delete'
   }
 
   #plan(request: RepairRequest) {

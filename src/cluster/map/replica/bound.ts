@@ -1,37 +1,36 @@
 import { RECORDS_RETAINED } from './history.ts'
 
 /**
- * The limits of a replica's memory, messages and waiting times. Tests use smaller ones to reach
- * them often.
+ * Limits on a replica's memory, messages and timeouts. Tests use smaller limits to hit them often.
  */
 export type ReplicaBounds = {
-  /** Writes whose records are kept. */
+  /** Number of latest writes whose records are kept. */
   readonly retained: number
   /**
-   * Writes that wait for other replicas, per partition. Fewer than are retained, so that every
-   * write that a replica may have to drop is in its records.
+   * Maximum number of writes per partition that wait for other replicas. Less than `retained`, so a
+   * replica still has the record of every write that it may have to roll back.
    */
   readonly inFlight: number
   /**
-   * The most bytes of records and entries in a page of a transfer, unless one record and what it
-   * wrote are more. Heartbeats wait behind a page: on a slow link a large one makes its sender look
-   * dead.
+   * Maximum size of the records and entries in a transfer page, unless a single record with its
+   * entries is larger. Heartbeats queue behind a page, so on a slow link a large page makes its
+   * sender look dead.
    */
   readonly pageBytes: number
-  /** Entries read at a time, if they are no more than a page. */
+  /** Number of entries read per scan, unless they exceed `pageBytes`. */
   readonly scanEntries: number
-  /** The most entries and bytes that a replica reads for one comparison with another. */
+  /** Maximum entries and bytes that a replica reads for one comparison with another replica. */
   readonly windowEntries: number
   readonly windowBytes: number
-  /** Entries under one hash. Fewer make the hashes larger, more the lists of those that differ. */
+  /** Entries per range hash. Fewer means more hashes; more means longer lists of differences. */
   readonly rangeEntries: number
-  /** Ticks after which a write ends with an unknown outcome. */
+  /** Ticks after which a write fails with an unknown outcome. */
   readonly outcomeTicks: number
-  /** Ticks after which an unanswered request is repeated, or sent to another replica. */
+  /** Ticks after which a request without a response is resent, or sent to another replica. */
   readonly repeatTicks: number
 }
 
-/** For ticks of about 100 ms. */
+/** Default bounds, for ticks of about 100 ms. */
 export const BOUNDS: ReplicaBounds = {
   retained: RECORDS_RETAINED,
   inFlight: RECORDS_RETAINED / 2,
@@ -45,13 +44,13 @@ export const BOUNDS: ReplicaBounds = {
 }
 
 /**
- * Keys in one request of a fetch, and the entries that answer them: with the largest write they
- * fit a page.
+ * Size limit for the keys in one fetch request, and for the entries in its response. Together with
+ * the largest write they fit in a page.
  */
 export const PULLED_BYTES_MAX = 4 * 1_024 * 1_024
 
 /**
- * The most bytes of records and entries in any page: with what msgpack adds they fit a frame. A
- * larger page would never arrive.
+ * Hard limit on the size of the records and entries in a page. With the msgpack overhead they still
+ * fit in a frame. A larger page could never be delivered.
  */
 export const PAGE_BYTES_MAX = 8.5 * 1_024 * 1_024

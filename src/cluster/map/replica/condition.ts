@@ -1,17 +1,17 @@
-/** Compare-and-swap: whether the conditions of a write hold, also against the writes in flight. */
+/** Compare-and-swap: checks a write's conditions against the engine and the writes in flight. */
 import type { Condition, Conflict, Version } from '../../../base/port.ts'
 import { decodeEntry } from '../entry.ts'
 import { entryKey, entryName } from '../key.ts'
 import type { MapWrite } from './effect.ts'
 import type { View } from './view.ts'
 
-/** The effect of a write in flight on an entry: its `live` version, or none if it is deleted. */
+/** The effect of an in-flight write on an entry. `live` is undefined if the write deletes it. */
 export type Pending = { readonly version: Version; readonly live: Version | undefined }
 
 /**
- * The first condition of a write that does not hold, given the writes in flight by `entryName` and
- * the engine below them. `basis` is the write in flight that made it fail; without one, the
- * engine's state did.
+ * Returns the first condition of the write that fails, if any. The in-flight writes, keyed by
+ * `entryName`, take precedence over the engine. `basis` is the in-flight write that caused the
+ * failure, or undefined if the engine's state caused it.
  */
 export function failedCondition(
   { space, partitionKey, operations }: MapWrite,
@@ -22,14 +22,14 @@ export function failedCondition(
   for (const { condition, sortKey } of operations) {
     if (condition === undefined) continue
     const pending = inFlight.get(entryName(space, partitionKey, sortKey))
-    const current = pending === undefined ? shown(entryKey(prefix, sortKey), view) : pending.live
+    const current = pending ? pending.live : storedVersion(entryKey(prefix, sortKey), view)
     if (holds(condition, current)) continue
     return { basis: pending?.version, conflict: { kind: 'conflict', key: sortKey, current } }
   }
   return undefined
 }
 
-function shown(key: Uint8Array, view: View): Version | undefined {
+function storedVersion(key: Uint8Array, view: View): Version | undefined {
   const bytes = view(key)
   if (bytes === undefined) return undefined
   const { version, value } = decodeEntry(bytes)

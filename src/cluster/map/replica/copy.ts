@@ -25,34 +25,37 @@ import { Source } from './source.ts'
 import { readOrEmpty, type View } from './view.ts'
 
 /**
- * This node's data of a partition, whatever its role: the log, the promise to accept nothing of
- * earlier epochs, and whether it is complete. Follows a primary, and fetches what it lacks.
+ * This node's copy of a partition, in any role: the log, the promise to reject earlier epochs, and
+ * whether the copy is complete. It follows a primary, and fetches missing writes.
  *
- * Everything that it reports to others is durable before.
+ * State is always durable before it is reported to other nodes.
  */
 export class Copy {
   readonly log: Log
   readonly #options: CopyOptions
   readonly #out: EffectList<Pending>
   readonly #source: Source
-  /** Nothing of an earlier epoch is accepted, and the part of this promise that is durable. */
+  /**
+   * The highest promised epoch, and the highest whose promise is durable. Messages from earlier
+   * epochs are rejected.
+   */
   #promised: number
   #promisedDurably: number
   /**
-   * The version up to which this replica had everything, or `HAD_UNKNOWN`, while it is incomplete;
-   * else undefined.
+   * While the replica is incomplete, the version up to which it had every write, or `HAD_UNKNOWN`.
+   * Undefined while it is complete.
    */
-  #had: Version | undefined
+  #completeUpTo: Version | undefined
   readonly #lostLogEpoch: number | undefined
   #fetch: Fetch | undefined
   /**
-   * A primary's request from before this node knew the table, without which a new disk cannot know
-   * whether it replaces a lost one.
+   * A primary's request that arrived before this node had the partition table. Without the table, a
+   * node with a new disk cannot tell whether that disk replaces a lost disk.
    */
-  #early: { readonly from: NodeId; readonly request: Append } | undefined
+  #deferredAppend: { readonly from: NodeId; readonly request: Append } | undefined
   #committed: Version = VERSION_NONE
-  /** The committed version at the replica that is fetched from, as reported. */
-  #committedThere: Version = VERSION_NONE
+  /** The committed version that the source of the current fetch has reported. */
+  #sourceCommitted: Version = VERSION_NONE
 
   constructor(options: CopyOptions, history: readonly Retained[]) {
     const { partition, view, bounds, out } = options
@@ -63,9 +66,9 @@ export class Copy {
       const record = findRecord(view, partition, version, bounds.retained)
       return record && decodeRecord(record).requestId
     })
-    this.#had = promise.had
-    this.#lostLogEpoch =
-      promise.had && isSameVersion(promise.had, HAD_UNKNOWN) ? promise.epoch : undefined
+    this.#completeUpTo = promise.had
+    const hasLostLog = promise.had !== undefined && isSameVersion(promise.had, HAD_UNKNOWN)
+    this.#lostLogEpoch = hasLostLog ? promise.epoch : undefined
     this.#promisedDurably = Math.max(promise.epoch, this.log.durable.epoch)
     this.#promised = this.#promisedDurably
     this.#source = new Source({
@@ -82,7 +85,7 @@ export class Copy {
     return this.#promised
   }
 
-  /** The version that a primary has reported as committed, as far as it is durable here. */
+  /** The latest version that a primary has reported as committed and that is durable here. */
   get committed(): Version {
     return this.#committed
   }
@@ -94,45 +97,46 @@ export class Copy {
   /** Whether this replica has every write up to its last one. */
   get isComplete(): boolean {
     const { self, placement } = this.#options
-    const known = placement()
-    // Without a table, an empty replica may be a new one that has not got its data yet.
-    const mayLack = known === undefined || (known.origin !== undefined && known.origin !== self)
-    return this.#had === undefined && !(mayLack && this.log.durable.seq === 0)
+    const row = placement()
+    // Without a table, an empty replica may be a new replica that has not received its data yet.
+    const mayBeNew = row === undefined || (row.origin !== undefined && row.origin !== self)
+    const awaitsData = mayBeNew && this.log.durable.seq === 0
+    return this.#completeUpTo === undefined && !awaitsData
   }
 
-  /** Whether it may have written in this epoch before a restart, and no longer knows what. */
+  /** Reports whether this replica may have written in this epoch and then lost its log. */
   hasLostLogOf(epoch: number): boolean {
     return epoch === this.#lostLogEpoch
   }
 
-  /** Promises a later epoch, not durably yet. Everything under way in an earlier one ends. */
+  /** Promises a later epoch, in memory only. Cancels all work from earlier epochs. */
   promise(epoch: number): void {
     this.#promised = epoch
     this.#fetch = undefined
     this.#source.forget()
   }
 
-  /** The next write of the log, entries and record in one commit. */
+  /** Appends a write to the log, and persists its entries and record in one commit. */
   order(
     write: Retained,
     record: Uint8Array,
     entries: readonly EngineOperation[],
-    then: Then,
+    followUp: FollowUp,
   ): void {
     const { partition, bounds } = this.#options
     const { version } = write
     const key = recordKey(partition, version.seq, bounds.retained)
     const operations = [...entries, { kind: 'put', key, value: record } as const]
     this.log.push(write)
-    this.#out.persist(operations, version, { kind: 'write', version, operations, ...then })
+    this.#out.persist(operations, version, { kind: 'write', version, operations, ...followUp })
   }
 
-  /** The commit of `token` is durable; returns its purpose. */
+  /** Handles the completion of the commit with this token, and returns the commit's purpose. */
   persisted(token: number): Pending {
     const item = this.#out.persisted(token)
     assert(item !== undefined, 'a disk commit completed out of order, or was never requested')
     if (item.kind === 'write') this.log.settle(item.version)
-    if (item.kind === 'fetch' && item.change !== undefined) this.#change(item.change)
+    if (item.kind === 'fetch' && item.change !== undefined) this.#applyLogChange(item.change)
     const epoch = item.kind === 'seal' ? item.epoch : this.log.durable.epoch
     this.#promisedDurably = Math.max(this.#promisedDurably, epoch)
     if (item.kind === 'write' && item.ackTo !== undefined) {
@@ -140,16 +144,19 @@ export class Copy {
       this.learn(committed)
       this.#out.send(node, { kind: 'appended', epoch, version: item.version })
     }
-    if (item.kind === 'fetch' && item.fetch === this.#fetch) this.#proceed(item.fetch)
+    if (item.kind === 'fetch' && item.fetch === this.#fetch) this.#continueFetch(item.fetch)
     if (item.kind === 'repair')
       this.#out.reply({ client: item.client, result: ok(this.log.durable) })
     return item
   }
 
-  /** The commit of `token` and all later ones failed; returns the first write among them. */
+  /**
+   * Handles the failure of the commit with this token and all later commits. Returns the version of
+   * the first failed write, if any.
+   */
   refused(token: number): Version | undefined {
     const items = this.#out.refused(token)
-    // Starts over when the primary asks again.
+    // A cancelled fetch starts over with the primary's next `append`.
     const isFetch = items.some((item) => item.kind === 'fetch' && item.fetch === this.#fetch)
     if (isFetch) this.#fetch = undefined
     for (const item of items) {
@@ -161,45 +168,45 @@ export class Copy {
     return first
   }
 
-  /** A primary of the promised epoch has written, or asks how far this replica has come. */
+  /** Handles an `append` from the promised epoch's primary: a new write or a progress query. */
   follow(from: NodeId, { epoch, history, committed, write }: Append): void {
     if (this.#fetch !== undefined) {
-      // The write itself comes with the pages.
-      this.#committedThere = laterOf(this.#committedThere, committed)
+      // The fetch will deliver the write itself.
+      this.#sourceCommitted = laterOf(this.#sourceCommitted, committed)
       return
     }
-    if (this.#isBlank && this.#options.placement() === undefined) {
-      this.#early = {
+    if (this.#mayBeReplacedDisk && this.#options.placement() === undefined) {
+      this.#deferredAppend = {
         from,
         request: { kind: 'append', epoch, history, committed, write: undefined },
       }
       return
     }
-    // A page of an earlier epoch's fetch may still be on its way to the disk, and changes what is
-    // here.
+    // A page from an earlier epoch's fetch may still be waiting for the disk, and will change the
+    // local state.
     if (this.#out.awaits(({ kind }) => kind === 'fetch')) return
     const end = endOf(history)
     const isFull = this.log.last.seq - this.log.durable.seq >= this.#options.bounds.inFlight
-    // Writes that a slow disk cannot take now are fetched later, so that they do not pile up.
+    // If the disk is too slow, skip the write and fetch it later, so that writes do not pile up.
     const mayAppend = this.isComplete && write !== undefined && !isFull
     if (mayAppend && isSameVersion(write.previous, this.log.last)) {
       this.#accept(write, { epoch, node: from, committed })
     } else if (this.isComplete && compareWriteVersions(end, this.log.durable) <= 0) {
-      // A log that ends in the epoch of its primary is the beginning of the primary's log. A
-      // request that comes late finds more here than it asks for, and may name an end that is no
-      // longer retained.
+      // A log that ends in its primary's epoch is a prefix of the primary's log. A delayed request
+      // finds this replica further ahead, and its `end` may already have left the retained records.
       this.learn(committed)
       this.#out.send(from, { kind: 'appended', epoch, version: end })
     } else if (this.#out.isDurable) {
-      // The missing writes may be among those that wait for the disk.
+      // Fetch only when all is durable, because the missing writes may still be waiting for the
+      // disk.
       this.fetch(from, epoch, history, committed)
     }
   }
 
-  /** This node knows the partition's row now. */
+  /** Processes the deferred `append`, if any. Call it once the partition's row is known. */
   placed(): void {
-    const { from, request } = this.#early ?? {}
-    this.#early = undefined
+    const { from, request } = this.#deferredAppend ?? {}
+    this.#deferredAppend = undefined
     if (from !== undefined && request?.epoch === this.#promised) this.follow(from, request)
   }
 
@@ -212,7 +219,7 @@ export class Copy {
     this.#committed = laterOf(this.#committed, committed)
   }
 
-  /** Makes the promise durable. `persisted` reports when it is; returns true if it is already. */
+  /** Makes the promise durable. Returns true if it already is; otherwise `persisted` follows. */
   seal(epoch: number, to: NodeId): boolean {
     if (this.#promisedDurably >= epoch) return true
     const operations = [sealOperation(this.#options.partition, epoch)]
@@ -220,18 +227,18 @@ export class Copy {
     return false
   }
 
-  /** The answer to `seal`, when the promise is durable. */
+  /** Returns the response to `seal`. Call it only when the promise is durable. */
   sealed(epoch: number): Sealed {
     const history = this.isComplete ? this.log.runs() : undefined
-    const isKnown =
-      !isSameVersion(this.#had ?? VERSION_NONE, HAD_UNKNOWN) && !(epoch > 1 && this.#isBlank)
-    const had = isKnown ? (this.#had ?? this.log.durable) : undefined
+    const isMarkedUnknown = isSameVersion(this.#completeUpTo ?? VERSION_NONE, HAD_UNKNOWN)
+    const isUnknown = isMarkedUnknown || (epoch > 1 && this.#mayBeReplacedDisk)
+    const had = isUnknown ? undefined : (this.#completeUpTo ?? this.log.durable)
     return { kind: 'sealed', epoch, history, had }
   }
 
   /**
-   * Becomes equal to `from`, which has `history`, committed up to `committed`. Everything here must
-   * be durable.
+   * Starts catching up with the replica `from`, which has `history` and is committed up to
+   * `committed`. All local writes must be durable.
    */
   fetch(
     from: NodeId,
@@ -249,7 +256,7 @@ export class Copy {
       log: this.log,
       view,
       isComplete: () => this.isComplete,
-      had: this.#isBlank ? HAD_UNKNOWN : this.#had,
+      had: this.#mayBeReplacedDisk ? HAD_UNKNOWN : this.#completeUpTo,
       promised: () => this.#promised,
       canCompare,
       nextTurn,
@@ -259,7 +266,7 @@ export class Copy {
         this.#out.persist(operations, version, { kind: 'fetch', fetch, change }),
     })
     this.#fetch = fetch
-    this.#committedThere = committed
+    this.#sourceCommitted = committed
     fetch.begin()
   }
 
@@ -267,19 +274,19 @@ export class Copy {
     this.#fetch?.page(from, page)
   }
 
-  /** Answers another replica that asks for what it lacks. */
-  answer(from: NodeId, request: FetchRequest): void {
+  /** Responds to another replica's fetch request. */
+  respond(from: NodeId, request: FetchRequest): void {
     if (request.epoch === this.#promised && this.isComplete) this.#source.answer(from, request)
   }
 
-  /** The values of engine keys for the repair of another replica; undefined while catching up. */
+  /** Reads values for another replica's repair. Returns undefined while catching up. */
   readForRepair(keys: readonly Uint8Array[]): RepairData | undefined {
     if (!this.#isConsistent) return undefined
     const values = keys.map((key) => ({ key, value: readOrEmpty(this.#options.view, key) }))
     return { at: this.#source.storedVersion, values }
   }
 
-  /** As `planRepair`; undefined too while catching up. */
+  /** Calls `planRepair` for this replica. Also returns undefined while catching up. */
   planRepair(request: RepairRequest): readonly EngineOperation[] | undefined {
     if (!this.#isConsistent) return undefined
     const { partition, view, bounds } = this.#options
@@ -304,33 +311,36 @@ export class Copy {
     if (!this.#fetch?.scanned(token, entries)) this.#source.scanned(token, entries)
   }
 
-  /** The replica that has asked gets no answer, and asks again. */
-  unreadable(token: number, fault: Error): void {
-    if (this.#fetch?.hasScan(token)) throw fault
+  /**
+   * Handles a scan that hit damaged data. Throws if the scan belongs to this replica's fetch.
+   * Otherwise the requesting replica gets no response, and retries.
+   */
+  unreadable(token: number, error: Error): void {
+    if (this.#fetch?.hasScan(token)) throw error
     this.#source.unreadable(token)
   }
 
-  /** Returns for how many ticks a fetch has made no progress. */
+  /** Advances the fetch's timer, and returns the number of ticks since the fetch made progress. */
   tick(): number {
     return this.#fetch?.tick() ?? 0
   }
 
-  /** Stops a fetch; its changes stay. */
+  /** Stops the current fetch, and keeps the changes that it has made. */
   abandon(): void {
     this.#fetch = undefined
   }
 
   /**
-   * Whether this disk may have replaced a lost one. Every primary begins with a write: a replica
-   * without any after epoch 1 was never given data, or has lost what it once acknowledged.
+   * Whether this disk may have replaced a lost disk. Every primary begins with a write, so a
+   * replica without writes after epoch 1 either never received data or has lost acknowledged data.
    */
-  get #isBlank(): boolean {
+  get #mayBeReplacedDisk(): boolean {
     const { placement, isFirstDisk } = this.#options
-    const isEmpty = this.#had === undefined && this.log.durable.seq === 0
+    const isEmpty = this.#completeUpTo === undefined && this.log.durable.seq === 0
     return isEmpty && !isFirstDisk && placement()?.origin === undefined
   }
 
-  /** Whether the entries are those of one version of the log. */
+  /** Whether the stored entries all reflect the same version of the log. */
   get #isConsistent(): boolean {
     const isFetching = this.isFetching || this.#out.awaits(({ kind }) => kind === 'fetch')
     return this.isComplete && !isFetching
@@ -346,18 +356,18 @@ export class Copy {
     this.order(retained, record, entries, { append: undefined, ackTo })
   }
 
-  #change({ common, older, newer, had }: LogChange): void {
+  #applyLogChange({ common, older, newer, had }: LogChange): void {
     this.log.replace(common, older, newer)
-    this.#had = had
+    this.#completeUpTo = had
   }
 
-  #proceed(fetch: Fetch): void {
+  #continueFetch(fetch: Fetch): void {
     if (!fetch.isDone) {
       fetch.persisted()
       return
     }
     this.#fetch = undefined
-    this.learn(this.#committedThere)
+    this.learn(this.#sourceCommitted)
     const { from, epoch } = fetch
     this.#out.send(from, { kind: 'appended', epoch, version: this.log.durable })
   }
@@ -368,7 +378,7 @@ export type CopyOptions = {
   readonly self: NodeId
   readonly view: View
   readonly bounds: ReplicaBounds
-  /** As in `ReplicaOptions`. */
+  /** See `ReplicaOptions.isFirstDisk`. */
   readonly isFirstDisk: boolean
   readonly out: EffectList<Pending>
   readonly placement: () => Placement | undefined
@@ -377,26 +387,27 @@ export type CopyOptions = {
 }
 
 /**
- * The node that gets the acknowledgement when a write is durable here, and what is committed then.
+ * The node to which a write is acknowledged once it is durable here, and the version that is
+ * committed at that point.
  */
 type AckTo = { readonly node: NodeId; readonly epoch: number; readonly committed: Version }
 
 /**
- * What happens when a write is durable: the primary sends it on, another replica says so to the
- * primary.
+ * Follow-up for a durable write: a primary sends `append` to its followers, and a follower sends an
+ * acknowledgement to `ackTo`.
  */
-type Then = {
+type FollowUp = {
   readonly append: AppendedWrite | undefined
   readonly ackTo: AckTo | undefined
 }
 
-/** What a commit is for. */
+/** The purpose of a commit that is waiting for the disk. */
 export type Pending =
   | ({
       readonly kind: 'write'
       readonly version: Version
       readonly operations: readonly EngineOperation[]
-    } & Then)
+    } & FollowUp)
   | { readonly kind: 'repair'; readonly client: number }
   | { readonly kind: 'seal'; readonly epoch: number; readonly to: NodeId }
   | { readonly kind: 'fetch'; readonly fetch: Fetch; readonly change: LogChange | undefined }

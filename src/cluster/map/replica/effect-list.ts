@@ -5,48 +5,52 @@ import type { ClientReply, ReplicaEffect, Role } from './effect.ts'
 import type { ReplicaMessage } from './message.ts'
 
 /**
- * The effects of one step, in order, and the commits that wait for the disk, each with its purpose
- * (`Pending`).
+ * Collects the effects of one step in order, and tracks the commits that are waiting for the disk.
+ * `Purpose` describes what a commit is for.
  */
-export class EffectList<Pending> {
+export class EffectList<Purpose> {
   #effects: ReplicaEffect[] = []
-  readonly #pending: { readonly token: number; readonly item: Pending }[] = []
-  #tokenLast = 0
+  readonly #pending: { readonly token: number; readonly item: Purpose }[] = []
+  #lastToken = 0
 
-  /** Whether everything persisted is durable. */
+  /** Whether all requested commits are durable. */
   get isDurable(): boolean {
     return this.#pending.length === 0
   }
 
-  /** The purposes of the commits that wait for the disk. */
-  get items(): readonly Pending[] {
+  /** The purposes of the commits that are waiting for the disk. */
+  get items(): readonly Purpose[] {
     return this.#pending.map(({ item }) => item)
   }
 
-  /** Whether such a commit waits for the disk. */
-  awaits(isOfSort: (item: Pending) => boolean): boolean {
-    return this.#pending.some(({ item }) => isOfSort(item))
+  /** Reports whether a matching commit is waiting for the disk. */
+  awaits(matches: (item: Purpose) => boolean): boolean {
+    return this.#pending.some(({ item }) => matches(item))
   }
 
-  persist(operations: readonly EngineOperation[], version: Version | undefined, item: Pending) {
-    const token = ++this.#tokenLast
+  persist(operations: readonly EngineOperation[], version: Version | undefined, item: Purpose) {
+    const token = ++this.#lastToken
     this.#pending.push({ token, item })
     this.#effects.push({ kind: 'persist', operations, token, version })
   }
 
-  /** The purpose of the oldest commit; undefined if `token` is not its token. */
-  persisted(token: number): Pending | undefined {
+  /**
+   * Removes the oldest commit and returns its purpose. Returns undefined if it has another token.
+   */
+  persisted(token: number): Purpose | undefined {
     return this.#pending[0]?.token === token ? this.#pending.shift()?.item : undefined
   }
 
-  /** The purposes of the commit of `token` and all later ones, oldest first. */
-  refused(token: number): readonly Pending[] {
+  /**
+   * Removes the commit with this token and all later commits, and returns their purposes in order.
+   */
+  refused(token: number): readonly Purpose[] {
     const index = this.#pending.findIndex((pending) => pending.token === token)
     return index === -1 ? [] : this.#pending.splice(index).map(({ item }) => item)
   }
 
-  reply(answer: ClientReply): void {
-    this.#effects.push({ kind: 'reply', ...answer })
+  reply(reply: ClientReply): void {
+    this.#effects.push({ kind: 'reply', ...reply })
   }
 
   send(to: NodeId, message: ReplicaMessage): void {
@@ -54,7 +58,7 @@ export class EffectList<Pending> {
   }
 
   scan(range: EngineRange): number {
-    const token = ++this.#tokenLast
+    const token = ++this.#lastToken
     this.#effects.push({ kind: 'scan', range, token })
     return token
   }
@@ -63,7 +67,7 @@ export class EffectList<Pending> {
     this.#effects.push({ kind: 'role', role, epoch })
   }
 
-  /** Everything since the last call. */
+  /** Returns and clears the effects collected since the last call. */
   drain(): readonly ReplicaEffect[] {
     const effects = this.#effects
     this.#effects = []

@@ -16,45 +16,46 @@ export type Placement = {
   readonly epoch: number
   readonly primary: NodeId
   readonly replicas: readonly NodeId[]
-  /** Learners get every write, and count in no quorum. */
+  /** Learners receive every write, but do not count towards any quorum. */
   readonly learners?: readonly NodeId[] | undefined
   /**
-   * The node that had the data when the set first grew. An empty replica on another node proves
-   * nothing until it has fetched the data. Absent when the partition began empty everywhere.
+   * The node that held the data when the replica set first grew. An empty replica on any other node
+   * is incomplete until it has fetched the data. Absent if the partition started empty everywhere.
    */
   readonly origin?: NodeId | undefined
 }
 
-/** A write of `MapSpace`, its limits checked. */
+/** A `MapSpace` write whose limits have been checked. */
 export type MapWrite = {
   readonly space: string
   readonly partitionKey: string
   readonly operations: readonly MapOperation[]
   readonly requestId: RequestId
   /**
-   * A version that the partition had before the first attempt to make this write; all attempts name
-   * the same. The write is made only while the records after that version are kept, since these
-   * show whether an earlier attempt was made. Absent when there is only one attempt.
+   * A version that the partition had before the first attempt of this write. All attempts carry the
+   * same version. The write is executed only while the records after that version are retained,
+   * because they show whether an earlier attempt succeeded. Absent if the write is never retried.
    */
   readonly since?: Version
 }
 
-/** The target of a read: one entry, or without `sortKey` all of the partition key. */
+/** The target of a read: one entry, or all entries of the partition key if `sortKey` is absent. */
 export type MapRead = {
   readonly space: string
   readonly partitionKey: string
   readonly sortKey?: string
 }
 
-/** The read of all entries of the partition. No space has this name. */
+/** A read of all entries in the partition. `*` is not a valid space name. */
 export const WHOLE_PARTITION: MapRead = { space: '*', partitionKey: '' }
 
 /**
- * `client` names the receiver of the reply. `persisted` and `refused` answer a `persist`, in order;
- * after `refused`, later ones are dropped and get no answer of their own.
+ * An input to `Replica.step`. `client` identifies the receiver of the reply. `persisted` and
+ * `refused` report the results of `persist` effects, in order. After `refused`, all later commits
+ * are dropped without a result of their own.
  *
- * A read has three steps: this input; then, before any other input, reading the engine; and
- * returning the result when the reply is ok.
+ * A read takes three steps: pass the `read` input; read the engine before passing any other input;
+ * and return the result if the reply is ok.
  */
 export type ReplicaInput =
   | { readonly kind: 'write'; readonly write: MapWrite; readonly client: number }
@@ -63,38 +64,40 @@ export type ReplicaInput =
   | { readonly kind: 'persisted'; readonly token: number }
   | { readonly kind: 'refused'; readonly token: number }
   | { readonly kind: 'scanned'; readonly token: number; readonly entries: readonly EngineEntry[] }
-  /** The scan has met damaged data. Throws `fault` when the replica cannot go on without it. */
+  /** The scan hit damaged data. `step` throws `fault` if the replica cannot do without the data. */
   | { readonly kind: 'unreadable'; readonly token: number; readonly fault: Error }
   | { readonly kind: 'configure'; readonly placement: Placement }
   | { readonly kind: 'message'; readonly from: NodeId; readonly message: ReplicaMessage }
   /**
-   * Messages reach the node from now on; what was sent to it before may be lost, and it may have
-   * been restarted.
+   * A connection to the peer is established. Earlier messages to it may have been lost, and it may
+   * have restarted.
    */
   | { readonly kind: 'reached'; readonly peer: NodeId }
-  /** At regular intervals; repeats lost messages and gives up what takes too long. */
+  /** Periodic input that resends lost messages and times out requests. */
   | { readonly kind: 'tick' }
 
 /**
- * Answered like a write.
+ * A maintenance request, which gets a reply like a write.
  *
- * - `purge`: removes the tombstones among these engine keys, at a primary.
- * - `repair`: commits what `planRepair` has returned, with no other input in between.
+ * - `purge`: removes the tombstones among these engine keys. Only a primary accepts it.
+ * - `repair`: commits the result of `planRepair`. No other input may come between the two.
  */
 export type Maintenance =
   | { readonly kind: 'purge'; readonly keys: readonly Uint8Array[] }
   | { readonly kind: 'repair'; readonly operations: readonly EngineOperation[] }
 
-/** Whether the input reads stored data before it changes anything. */
+/** Reports whether the input reads stored data before it changes anything. */
 export function readsBeforeChanging(input: ReplicaInput): boolean {
   return input.kind === 'write' || (input.kind === 'message' && input.message.kind === 'pull')
 }
 
 /**
- * - `persist`: commit these operations as one, none of them before those of earlier tokens.
- *   Afterwards the partition's last version is `version`; undefined if that does not change.
- * - `scan`: answer with `scanned` or `unreadable`; any state from now on is fine.
- * - `role`: the replica's role from here on.
+ * An effect that the driver must perform.
+ *
+ * - `persist`: commit these operations atomically, and not before those of earlier tokens.
+ *   `version` is the partition's last version afterwards, or undefined if that does not change.
+ * - `scan`: scan the current or any later state, and respond with `scanned` or `unreadable`.
+ * - `role`: the replica has a new role.
  */
 export type ReplicaEffect =
   | {
@@ -108,17 +111,17 @@ export type ReplicaEffect =
   | { readonly kind: 'scan'; readonly range: EngineRange; readonly token: number }
   | { readonly kind: 'role'; readonly role: Role; readonly epoch: number }
 
-/** `primary` serves, `taking-over` does not yet. */
+/** A replica's role. `primary` serves clients; `taking-over` does not serve them yet. */
 export type Role = 'replica' | 'taking-over' | 'primary'
 
 /**
- * To a write: its version, or why there is none. To a read: ok with the version it rests on, or
- * `unavailable`.
+ * The reply to a client. A write gets its version or an error. A read gets the version that it
+ * depends on, or `unavailable`.
  *
- * - `no-space`: nothing was written, nor was anything that it rests on.
+ * - `no-space`: neither this write nor the writes that it depends on were stored.
  * - `unavailable`: nothing was written.
- * - `not-primary`, `taking-over`: the same; another replica may serve, or this one soon.
- * - `forgotten`: by this attempt nothing was written.
+ * - `not-primary`, `taking-over`: nothing was written; try another replica, or retry shortly.
+ * - `forgotten`: this attempt wrote nothing.
  */
 export type ClientReply = {
   readonly client: number
@@ -128,16 +131,16 @@ export type ClientReply = {
   >
 }
 
-/** Another node is the primary as far as this one knows, or this one is taking over. */
+/** Error of a replica that is not the primary as far as it knows, or is still taking over. */
 export type NotServing = { readonly kind: 'not-primary' | 'taking-over' }
 
 /**
- * The retained records do not reach back to the `since` of the write, so the outcome of earlier
- * attempts is unknown. They do reach back to `committed`.
+ * Error for a write whose `since` is older than the retained records, so the outcome of earlier
+ * attempts is unknown. The records do reach back to `committed`.
  */
 export type Forgotten = { readonly kind: 'forgotten'; readonly committed: Version }
 
-/** `isComplete`: whether it has every write up to `last`. */
+/** A replica's status. `isComplete` means that it has every write up to `last`. */
 export type ReplicaStatus = {
   readonly last: Version
   readonly promised: number

@@ -30,53 +30,56 @@ import { decodeRecord, keysWrittenBy } from './record.ts'
 import type { View } from './view.ts'
 
 /**
- * Makes this replica equal to another, the source: undoes writes that the source lacks, and fetches
- * those that it has.
+ * Makes this replica identical to another replica, the source: rolls back writes that the source
+ * does not have, and fetches the missing writes.
  *
- * 1. Both agree up to the last version that both logs have. Entries that this replica wrote after
- *    it are replaced by those of the source, or removed if it has none. So no old values have to be
- *    kept for undoing a write.
- * 2. Records come in pages, each with the entries as they are now, each page one commit. While
- *    entries are newer than the last record, this replica is durably marked *incomplete* and serves
- *    no other replica. It remembers the version up to which it had everything: of the later writes
- *    that it acknowledged, none is committed that the source lacks.
- * 3. Without a common version, or when it starts incomplete, it resyncs: it keeps its entries,
- *    takes over the source's log, compares all keys window by window (`range-hash.ts`) and fetches
- *    those that differ. It follows the log between windows, so a resync ends under steady writes.
- * 4. A window is copied instead of compared where this replica has no entries, and while older
- *    nodes are in the cluster.
+ * 1. Both replicas agree up to the last version that is in both logs. Entries that this replica
+ *    wrote after that version are replaced by the source's entries, or removed if the source has
+ *    none. A rollback therefore needs no old values.
+ * 2. Records arrive in pages, together with the current state of their entries. Each page is one
+ *    commit. While entries are newer than the last record, this replica is durably marked
+ *    *incomplete* and serves no other replica. It remembers the version up to which it had every
+ *    write. Any later write that it acknowledged is either on the source or not committed.
+ * 3. If there is no common version, or the replica starts incomplete, it resyncs: it keeps its
+ *    entries, adopts the source's log, compares all keys window by window (`range-hash.ts`) and
+ *    fetches the keys that differ. It follows the log between windows, so a resync finishes even
+ *    under constant writes.
+ * 4. A window is copied instead of compared if this replica has no entries in it, or if the cluster
+ *    has nodes of an older release.
  *
- * Used by a replica that has fallen behind and by a primary that takes over. Begins when everything
- * here is durable, and nothing else changes the log until it ends.
+ * Used by a replica that has fallen behind and by a primary that is taking over. A fetch begins
+ * when all local writes are durable, and nothing else changes the log until it finishes.
  */
 export class Fetch {
   readonly #options: FetchOptions
-  /** The source's records after this version are needed. */
+  /** The version after which the source's records are needed. */
   #since: Version = VERSION_NONE
   /**
-   * The replica stays incomplete until its records reach this version: the newest state of the
-   * source that its entries may show and, when it is not known what this disk had, at least the end
-   * of the source's log.
+   * The version that the records must reach before the replica is complete: the newest source state
+   * that its entries may reflect. If it is unknown what this disk had, at least the end of the
+   * source's log.
    */
   #until: Version = VERSION_NONE
-  #had: Version = VERSION_NONE
+  #completeUpTo: Version = VERSION_NONE
   #resync: Resync | undefined
   #isDone = false
-  /** What the fetch waits for: a page, a scan of its own entries, or (neither) the disk. */
+  /**
+   * The page or local scan that the fetch is waiting for. If neither is set, it awaits a commit.
+   */
   #pending: PendingRequest | undefined
   #scan: { readonly token: number; readonly range: EngineRange } | undefined
-  #age = 0
+  #ageTicks = 0
 
   constructor(options: FetchOptions) {
     this.#options = options
   }
 
-  /** Call it once, first. */
+  /** Starts the fetch. Call it once, before any other method. */
   begin(): void {
     const { log, history, partition, view, isComplete, bounds } = this.#options
     const common = isComplete() ? log.commonWith(history) : undefined
-    this.#had = this.#options.had ?? common ?? log.durable
-    if (isSameVersion(this.#had, HAD_UNKNOWN)) this.#until = endOf(history)
+    this.#completeUpTo = this.#options.had ?? common ?? log.durable
+    if (isSameVersion(this.#completeUpTo, HAD_UNKNOWN)) this.#until = endOf(history)
     const keys = common && keysWrittenBy(view, partition, log.after(common), bounds.retained)
     const keysBytes = keys?.reduce((sum, key) => sum + key.length, 0) ?? 0
     if (common === undefined || keys === undefined || keysBytes > PULLED_BYTES_MAX) {
@@ -95,29 +98,29 @@ export class Fetch {
     return this.#options.epoch
   }
 
-  /** Whether this replica is complete and has reached the source's version at the beginning. */
+  /** Whether this replica is complete and has all that the source had when the fetch began. */
   get isDone(): boolean {
     return this.#isDone
   }
 
-  /** A page for an earlier request is ignored. */
+  /** Handles a page from the source. Pages for earlier requests are ignored. */
   page(from: NodeId, page: Page): void {
     if (from !== this.#options.from || page.turn !== this.#pending?.request.turn) return
     const { window } = this.#pending
     this.#pending = undefined
-    if (page.kind === 'records') this.#takeRecords(page)
-    // The source was asked for records and could not send them: its log has moved on.
+    if (page.kind === 'records') this.#applyRecords(page)
+    // The source could not send the requested records, because its log has moved past them.
     else if (window === undefined) this.#beginResync(page.at)
-    else if (page.kind === 'entries') this.#takeEntries(page, window)
-    else this.#takeDifferences(page, window)
+    else if (page.kind === 'entries') this.#applyEntries(page, window)
+    else this.#applyDifferences(page, window)
   }
 
-  /** Whether it waits for this scan. */
+  /** Reports whether the fetch is waiting for this scan. */
   hasScan(token: number): boolean {
     return token === this.#scan?.token
   }
 
-  /** Returns whether the scan was one of this fetch. */
+  /** Handles a scan result. Returns false if the scan does not belong to this fetch. */
   scanned(token: number, found: readonly EngineEntry[]): boolean {
     if (token !== this.#scan?.token) return false
     const { epoch, partition, bounds, canCompare, nextTurn } = this.#options
@@ -129,26 +132,26 @@ export class Fetch {
       this.#send({ kind: 'compare', epoch, turn, hashes }, window)
       return true
     }
-    // Every window but the first begins at `keyAfter` some key.
+    // Every window except the first starts at `keyAfter(key)`, so dropping a byte yields that key.
     const isFirst = compareBytes(window.start, partitionPrefix(partition)) === 0
     const after = isFirst ? undefined : window.start.subarray(0, -1)
     this.#send({ kind: 'pull', epoch, turn, since: undefined, keys: [], oldest: 1, after }, window)
     return true
   }
 
-  /** The last page is durable and in the log. */
+  /** Continues the fetch after the last page has become durable and is in the log. */
   persisted(): void {
     this.#requestNext()
   }
 
-  /** Repeats the request after a while. Returns for how many ticks the source has not answered. */
+  /** Resends the request periodically. Returns the number of ticks without a response. */
   tick(): number {
     const { bounds, send, from } = this.#options
-    // The fetch waits for the disk here, so another source would not help.
+    // The fetch is waiting for the local disk, so another source would not help.
     if (this.#pending === undefined) return 0
-    this.#age++
-    if (this.#age % bounds.repeatTicks === 0) send(from, this.#pending.request)
-    return this.#age
+    this.#ageTicks++
+    if (this.#ageTicks % bounds.repeatTicks === 0) send(from, this.#pending.request)
+    return this.#ageTicks
   }
 
   #requestNext(): void {
@@ -156,39 +159,39 @@ export class Fetch {
     const { start, differences = [] } = this.#resync ?? {}
     const isLogBehind = compareWriteVersions(log.durable, this.#until) < 0
     if (start === undefined || differences.length > 0 || isLogBehind) {
-      // The other half of the page is for the records.
+      // Leave half of the page for the records.
       this.#pullRecords(takeBatch(differences, bounds.pageBytes / 2).map(({ key }) => key))
       return
     }
-    const whole = windowScan({ start, end: partitionRange(partition).end }, bounds)
-    const copied = { ...whole, limit: bounds.scanEntries, bytesMax: bounds.pageBytes }
-    const range = this.#options.canCompare() ? whole : copied
+    const compareScan = windowScan({ start, end: partitionRange(partition).end }, bounds)
+    const copyScan = { ...compareScan, limit: bounds.scanEntries, bytesMax: bounds.pageBytes }
+    const range = this.#options.canCompare() ? compareScan : copyScan
     this.#scan = { token: scan(range), range }
   }
 
-  /** Drops the log, to follow that of the source from `since` on. The entries stay. */
+  /** Drops the local log, in order to follow the source's log from `since`. Keeps the entries. */
   #beginResync(since: Version): void {
     const { partition, log, promised } = this.#options
     this.#resync = { start: partitionPrefix(partition), differences: [] }
     this.#since = since
-    this.#see(since)
+    this.#raiseUntil(since)
     const operations = [
       sealOperation(partition, promised()),
-      incompleteOperation(partition, this.#had),
-      ...log.after(VERSION_NONE).map((version) => this.#removal(version)),
+      incompleteOperation(partition, this.#completeUpTo),
+      ...log.after(VERSION_NONE).map((version) => this.#recordDeletion(version)),
     ]
-    const change = { common: VERSION_NONE, older: [], newer: [], had: this.#had }
+    const change = { common: VERSION_NONE, older: [], newer: [], had: this.#completeUpTo }
     this.#options.persist(operations, undefined, change)
   }
 
-  #takeDifferences({ at, differences }: DifferencePage, own: KeyWindow): void {
+  #applyDifferences({ at, differences }: DifferencePage, own: KeyWindow): void {
     const differing = differences.windows.flatMap((theirs) => differencesOf(own, theirs))
-    this.#see(at)
+    this.#raiseUntil(at)
     this.#advance(differences.end, differing)
     this.#requestNext()
   }
 
-  #takeEntries({ at, entries, next }: EntryPage, own: KeyWindow): void {
+  #applyEntries({ at, entries, next }: EntryPage, own: KeyWindow): void {
     const end = next === undefined ? own.end : earlierOf(keyAfter(next), own.end)
     const kept = new Set(entries.map(({ key }) => hex(key)))
     const operations: EngineOperation[] = entriesIn(own, { start: own.start, end })
@@ -196,63 +199,64 @@ export class Fetch {
       .map(({ key }) => ({ kind: 'delete', key }))
     for (const { key, value } of entries) {
       operations.push({ kind: 'put', key, value })
-      this.#see(decodeEntry(value).version)
+      this.#raiseUntil(decodeEntry(value).version)
     }
-    this.#see(at)
+    this.#raiseUntil(at)
     this.#advance(end, [])
     if (operations.length === 0) this.#requestNext()
     else this.#options.persist(operations, undefined, undefined)
   }
 
-  /** The keys before `end` are equal to the source's, but for `differences`. */
+  /** Records that all keys before `end` match the source, except for `differences`. */
   #advance(end: Uint8Array, differences: Difference[]): void {
     const isLast = compareBytes(end, partitionRange(this.#options.partition).end) >= 0
     this.#resync = { start: isLast ? undefined : end, differences }
   }
 
-  #takeRecords({ older, newer, entries, purged }: RecordPage): void {
+  #applyRecords({ older, newer, entries, purged }: RecordPage): void {
     const { partition, log, history, isComplete, promised, bounds } = this.#options
     const common = this.#since
-    const operations = log.after(common).map((version) => this.#removal(version))
+    const operations = log.after(common).map((version) => this.#recordDeletion(version))
     for (const { key, value } of entries) {
       operations.push(value === undefined ? { kind: 'delete', key } : { kind: 'put', key, value })
-      if (value !== undefined) this.#see(decodeEntry(value).version)
+      if (value !== undefined) this.#raiseUntil(decodeEntry(value).version)
     }
-    if (purged !== undefined) this.#see(purged)
+    if (purged !== undefined) this.#raiseUntil(purged)
     const change = { common, older: older.map(decodeRecord), newer: newer.map(decodeRecord) }
     const last = change.newer.at(-1)?.version ?? common
     for (const value of [...older, ...newer]) {
       const { seq } = decodeRecord(value).version
-      // An older record shares its key with a later one, which stays.
+      // Skip an older record whose key is taken by a later record.
       if (seq <= last.seq - bounds.retained) continue
       operations.push({ kind: 'put', key: recordKey(partition, seq, bounds.retained), value })
     }
     const { start, differences = [] } = this.#resync ?? {}
     if (start === undefined && differences.length === 0) this.#resync = undefined
-    // With fewer records than a replica retains it stays incomplete, since more will come.
+    // The replica stays incomplete until it has the full number of retained records.
     const count = older.length + log.before(common.seq + 1).length + newer.length
-    const isFull = this.#resync === undefined && count >= Math.min(last.seq, bounds.retained)
-    const had = isFull && compareWriteVersions(last, this.#until) >= 0 ? undefined : this.#had
-    // The removed records may have implied the promise of their epoch, so it is written again.
+    const hasAllRecords = this.#resync === undefined && count >= Math.min(last.seq, bounds.retained)
+    const becomesComplete = hasAllRecords && compareWriteVersions(last, this.#until) >= 0
+    const had = becomesComplete ? undefined : this.#completeUpTo
+    // The removed records may have implied the promise for their epoch, so write it explicitly.
     if (last.epoch < promised()) operations.push(sealOperation(partition, promised()))
-    if (isComplete() !== (had === undefined)) operations.push(incompleteOperation(partition, had))
+    if (isComplete() !== becomesComplete) operations.push(incompleteOperation(partition, had))
     const isAtEnd = compareWriteVersions(last, endOf(history)) >= 0 || newer.length === 0
-    this.#isDone = had === undefined && isAtEnd
+    this.#isDone = becomesComplete && isAtEnd
     this.#since = last
     this.#options.persist(operations, last, { ...change, had })
   }
 
-  #removal({ seq }: Version): EngineOperation {
+  #recordDeletion({ seq }: Version): EngineOperation {
     const { partition, bounds } = this.#options
     return { kind: 'delete', key: recordKey(partition, seq, bounds.retained) }
   }
 
-  /** Entries here may show the source's state at this version. */
-  #see(version: Version): void {
+  /** Records that local entries may reflect the source's state at this version. */
+  #raiseUntil(version: Version): void {
     this.#until = laterOf(this.#until, version)
   }
 
-  /** Asks for the next records, and for the entries of `keys`. */
+  /** Requests the next records, and the entries of `keys`. */
   #pullRecords(keys: readonly Uint8Array[]): void {
     const { epoch, log, nextTurn } = this.#options
     const since = this.#since
@@ -261,28 +265,30 @@ export class Fetch {
   }
 
   #send(request: FetchRequest, window?: KeyWindow): void {
-    this.#age = 0
+    this.#ageTicks = 0
     this.#pending = { request, window }
     this.#options.send(this.#options.from, request)
   }
 }
 
 type Resync = {
-  /** The first key that has not been compared; undefined when all have. */
+  /** The first key that has not been compared; undefined when all keys have been compared. */
   readonly start: Uint8Array | undefined
-  /** Compared and not requested yet. */
+  /** Differing keys that have not been requested yet. */
   readonly differences: Difference[]
 }
 
-/** `window`: this replica's entries in the range that it asks about, unless it asks for records. */
+/**
+ * A request in flight. `window` has the local entries in its range; undefined for record requests.
+ */
 type PendingRequest = { readonly request: FetchRequest; readonly window: KeyWindow | undefined }
 
-/** How a commit of a fetch changes the log: see `Log.replace`. */
+/** The change that a fetch's commit makes to the log. See `Log.replace`. */
 export type LogChange = {
   readonly common: Version
   readonly older: readonly Retained[]
   readonly newer: readonly Retained[]
-  /** Undefined when the replica is complete with that. */
+  /** Version up to which the replica had every write; undefined if this commit completes it. */
   readonly had: Version | undefined
 }
 
@@ -290,24 +296,24 @@ export type FetchOptions = {
   readonly partition: PartitionId
   readonly from: NodeId
   readonly epoch: number
-  /** The writes that the log of `from` holds. */
+  /** The writes in the source's log. */
   readonly history: readonly Run[]
   readonly bounds: ReplicaBounds
   readonly log: Log
   readonly view: View
-  /** Whether this replica has every write up to its last. */
+  /** Reports whether this replica has every write up to its last version. */
   readonly isComplete: () => boolean
-  /** If this replica was incomplete before: up to where it had everything, or `HAD_UNKNOWN`. */
+  /** If the replica is incomplete: the version up to which it had every write, or `HAD_UNKNOWN`. */
   readonly had: Version | undefined
-  /** The epoch that this replica has promised. */
+  /** Returns the epoch that this replica has promised. */
   readonly promised: () => number
-  /** Whether all nodes answer `compare`. */
+  /** Reports whether all nodes support `compare` requests. */
   readonly canCompare: () => boolean
   readonly nextTurn: () => number
   readonly send: (to: NodeId, request: FetchRequest) => void
-  /** Returns the token of the answer. */
+  /** Starts a scan, and returns the token that identifies its result. */
   readonly scan: (range: EngineRange) => number
-  /** `change` happens to the log when the operations are durable; then comes `persisted`. */
+  /** Commits the operations. Once they are durable, applies `change` and calls `persisted`. */
   readonly persist: (
     operations: readonly EngineOperation[],
     version: Version | undefined,

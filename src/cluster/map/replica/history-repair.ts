@@ -1,4 +1,6 @@
-/** Lets the only replica of a partition serve again after its engine has lost data. */
+/**
+ * Repairs the history of a partition's only replica, so that it can serve again after data loss.
+ */
 import { hex } from '../../../base/bytes.ts'
 import { isDamage } from '../../../base/fault.ts'
 import type { PartitionId } from '../../../base/ids.ts'
@@ -13,22 +15,25 @@ import { readHistory } from './recovery.ts'
 import { emptyHistory } from './salvage.ts'
 
 export type HistoryRepair = {
-  /** The commit after which the history is complete; empty if it is. */
+  /** Operations that make the history complete; empty if it already is. */
   readonly operations: readonly EngineOperation[]
-  /** Entries that a retained record names, and that are absent. */
+  /** Keys that a retained record has written, but that are missing from the engine. */
   readonly lostKeys: readonly Uint8Array[]
-  /** Such entries that have an earlier value. */
+  /** Keys whose stored value is older than a retained record says. */
   readonly outdatedKeys: readonly Uint8Array[]
-  /** The last acknowledged writes, of which neither a record nor an entry is left. */
+  /** Number of latest acknowledged writes that have left neither a record nor an entry. */
   readonly lostWrites: number
 }
 
-/** The mark lags by a second, so more versions may have been given out. None is used again. */
+/**
+ * Sequence numbers to skip so that none is reused. The high-water mark lags by a second, so later
+ * versions may have been issued.
+ */
 const SEQ_GAP = 1_000_000
 
 const STEP_ENTRIES = 64
 
-/** `mark`: a version known to have been durable. */
+/** Plans the repair of a partition's history. `mark` is a version known to have been durable. */
 export async function repairHistory(
   engine: Engine,
   partition: PartitionId,
@@ -40,9 +45,9 @@ export async function repairHistory(
     .map(({ value }) => ({ ...decodeRecord(value), keys: keysOf(partition, value) }))
     .sort((a, b) => compareWriteVersions(a.version, b.version))
   const recorded = records.at(-1)?.version ?? VERSION_NONE
-  const left = later(recorded, await newestEntry(engine, partition))
-  const { epoch, seq } = later(left, mark)
-  const isComplete = seq === recorded.seq && (await isProvable(engine, partition))
+  const surviving = laterVersion(recorded, await newestEntry(engine, partition))
+  const { epoch, seq } = laterVersion(surviving, mark)
+  const isComplete = seq === recorded.seq && (await isHistoryIntact(engine, partition))
   const written = new Map<string, { key: Uint8Array; version: Version }>()
   for (const { keys, version, purged } of records) {
     for (const key of keys) {
@@ -61,7 +66,7 @@ export async function repairHistory(
     operations: isComplete ? [] : emptyHistory(partition, { epoch, seq: seq + SEQ_GAP }),
     lostKeys,
     outdatedKeys,
-    lostWrites: seq - left.seq,
+    lostWrites: seq - surviving.seq,
   }
 }
 
@@ -72,12 +77,12 @@ async function newestEntry(engine: Engine, partition: PartitionId): Promise<Vers
     const entries = await engine.scan({ gte, lt: end, limit: STEP_ENTRIES })
     const last = entries.at(-1)
     if (last === undefined) return newest
-    for (const { value } of entries) newest = later(newest, decodeEntry(value).version)
+    for (const { value } of entries) newest = laterVersion(newest, decodeEntry(value).version)
     gte = keyAfter(last.key)
   }
 }
 
-async function isProvable(engine: Engine, partition: PartitionId): Promise<boolean> {
+async function isHistoryIntact(engine: Engine, partition: PartitionId): Promise<boolean> {
   try {
     await readHistory(engine, partition, undefined)
     return true
@@ -87,6 +92,6 @@ async function isProvable(engine: Engine, partition: PartitionId): Promise<boole
   }
 }
 
-function later(a: Version, b: Version): Version {
+function laterVersion(a: Version, b: Version): Version {
   return compareWriteVersions(a, b) >= 0 ? a : b
 }

@@ -6,9 +6,9 @@ import type { EngineEntry } from '../../../storage/index.ts'
 import { decodeRecord, type WriteRecord } from './record.ts'
 
 /**
- * How many of its latest records a partition keeps. With them it recognises retries, and updates a
- * replica that is behind by at most as many writes. Some numbers of each are in memory, so they are
- * few.
+ * Number of latest records that a partition keeps. They are used to detect retries, and to update a
+ * replica that is at most this many writes behind. The number is small because each record takes
+ * some memory.
  */
 export const RECORDS_RETAINED = 128
 
@@ -16,12 +16,16 @@ export const RECORDS_RETAINED = 128
 export type Retained = Omit<WriteRecord, 'sortKeys' | 'purged'>
 
 /**
- * The records of a partition in the engine, oldest first. A storage engine may lose what it had
- * made durable and say nothing (LevelDB skips damaged parts of its log), so they are proved
- * complete before the partition serves: consecutive, exactly as many as are kept, and reaching
- * `mark`, a version known to have been durable, unless a later epoch has been `promised`: then the
- * marked write may have been replaced by a better history. Throws an AetherError `data-damaged`
- * otherwise. The records of an incomplete replica need only be consecutive.
+ * Decodes a partition's stored records, verifies them, and returns them oldest first. An engine can
+ * silently lose durable data (LevelDB skips damaged parts of its log), so the records are checked
+ * before the partition serves. Throws an AetherError `data-damaged` unless:
+ *
+ * - the records are consecutive;
+ * - there are exactly as many as should be retained;
+ * - they reach `mark`, a version known to have been durable. This is not required if a later epoch
+ *   has been `promised`, because a newer history may have replaced the marked write.
+ *
+ * The records of an incomplete replica only have to be consecutive.
  */
 export function recoverHistory(
   partition: PartitionId,
@@ -33,22 +37,22 @@ export function recoverHistory(
     .map(({ value }) => decodeRecord(value))
     .sort((a, b) => compareWriteVersions(a.version, b.version))
   for (const [index, { version }] of retained.entries()) {
-    const before = retained[index - 1]?.version
-    if (before === undefined) continue
-    if (version.seq !== before.seq + 1 || version.epoch < before.epoch) {
-      throw damaged(partition, `the write after ${format(before)} is ${format(version)}`)
+    const previous = retained[index - 1]?.version
+    if (previous === undefined) continue
+    if (version.seq !== previous.seq + 1 || version.epoch < previous.epoch) {
+      throw damageError(partition, `the write after ${format(previous)} is ${format(version)}`)
     }
   }
   if (!isComplete) return retained
   const last = retained.at(-1)?.version ?? VERSION_NONE
   if (promised <= mark.epoch && compareWriteVersions(last, mark) < 0) {
-    throw damaged(
+    throw damageError(
       partition,
       `writes are missing: the log ends at ${format(last)}, but it had already been saved to disk up to ${format(mark)}`,
     )
   }
   if (retained.length !== Math.min(last.seq, count)) {
-    throw damaged(
+    throw damageError(
       partition,
       `its log should have ${Math.min(last.seq, count)} records, but has ${retained.length} (last write: ${format(last)})`,
     )
@@ -56,14 +60,17 @@ export function recoverHistory(
   return retained
 }
 
-/** `count`: the number of retained records, `RECORDS_RETAINED` if absent. */
+/**
+ * Options of `recoverHistory`. `count` is the number of retained records, by default
+ * `RECORDS_RETAINED`.
+ */
 export type HistoryOptions = {
   readonly isComplete?: boolean
   readonly promised?: number
   readonly count?: number
 }
 
-function damaged(partition: PartitionId, detail: string): AetherError {
+function damageError(partition: PartitionId, detail: string): AetherError {
   return new AetherError(
     'data-damaged',
     `partition ${partition} has lost acknowledged writes: ${detail}`,

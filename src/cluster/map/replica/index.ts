@@ -1,6 +1,6 @@
 /**
- * The replica as the rest of the map uses it: its steps, their inputs and effects, and the reading
- * of its records.
+ * The replica's interface to the rest of the map: its state machine, inputs and effects, and
+ * functions that read its records.
  */
 export { BOUNDS } from './bound.ts'
 export type {

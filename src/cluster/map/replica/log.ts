@@ -5,38 +5,39 @@ import { digestText } from '../../../base/text-digest.ts'
 import { VERSION_NONE } from '../../../base/write-version.ts'
 import type { Retained } from './history.ts'
 
-/** Consecutive writes of one epoch, by the seq of the first and of the last. */
+/** Consecutive writes of one epoch, given by their first and last seq. */
 export type Run = { readonly epoch: number; readonly first: number; readonly last: number }
 
 /**
- * The latest writes of a partition as this replica has them: consecutive, durable up to a point and
- * ordered beyond it.
+ * This replica's latest writes of a partition. They are consecutive: durable up to some version,
+ * and only ordered after it.
  *
- * A version stands for everything before it: each epoch has one primary, which sends a write only
- * when it is durable there. So two replicas that have the same version agree up to it.
+ * A version identifies the whole history up to it, because each epoch has one primary, which sends
+ * a write only once it is durable there. Two replicas that share a version therefore agree up to
+ * it.
  *
  * A busy node keeps 100,000 writes for about 30 s. As objects they would slow down garbage
- * collection, so durable writes are kept as numbers; the rest is in the engine.
+ * collection, so durable writes are kept in typed arrays, and their details stay in the engine.
  */
 export class Log {
   readonly #retained: number
   readonly #requestOf: RequestOf
   /**
-   * The epoch of each durable write kept and, in the next two, the digests of its request id and
-   * its partition key. A write has the slot `seq % retained` in all three.
+   * Ring buffers with the epoch, the request id digest and the partition key digest of each
+   * retained durable write. A write has the slot `seq % retained` in all three.
    */
   readonly #epochs: Uint32Array
   readonly #requests: Uint32Array
   readonly #keys: Uint32Array
-  /** The seq of the first that is kept. */
-  #first = 1
+  /** The seq of the oldest retained write. */
+  #firstSeq = 1
   #durable: Version = VERSION_NONE
-  /** Not durable yet, oldest first. */
+  /** Writes that are ordered but not yet durable, oldest first. */
   readonly #ordered: Retained[] = []
 
   /**
-   * All of `history` is durable. At most `retained` durable writes are kept. `requestOf` returns
-   * the request of a durable write, undefined when the engine no longer retains it.
+   * Creates a log from `history`, all of which is durable. At most `retained` durable writes are
+   * kept.
    */
   constructor(history: readonly Retained[], retained: number, requestOf: RequestOf) {
     this.#retained = retained
@@ -44,7 +45,7 @@ export class Log {
     this.#epochs = new Uint32Array(retained)
     this.#requests = new Uint32Array(retained)
     this.#keys = new Uint32Array(retained)
-    this.#keep(history.map(digestOf))
+    this.#reset(history.map(digestOf))
   }
 
   /** The last write that has been ordered here. */
@@ -56,26 +57,28 @@ export class Log {
     return this.#durable
   }
 
-  /** The writes that are not known to be durable, oldest first. The engine may show some. */
+  /**
+   * The writes that are not known to be durable, oldest first. Some may be in the engine already.
+   */
   get pending(): readonly Version[] {
     return this.#ordered.map(({ version }) => version)
   }
 
-  /** The seq of the first retained write; infinite without any. */
+  /** The seq of the oldest retained write, or infinity if the log is empty. */
   get oldest(): number {
     return this.#oldest?.seq ?? Number.POSITIVE_INFINITY
   }
 
   /**
-   * The version that a request was given, if it is among those kept; `gone` when it may be one that
-   * the engine, which is ahead of this log, no longer retains.
+   * Returns the version of the retained write with this request id, if any. Returns `gone` if a
+   * write may match but the engine, which can be ahead of this log, has overwritten its record.
    */
   find(requestId: RequestId): Version | 'gone' | undefined {
     const ordered = this.#ordered.find((write) => write.requestId === requestId)
     if (ordered !== undefined) return ordered.version
     const digest = digestText(requestId)
     if (!this.#requests.includes(digest)) return undefined
-    for (let seq = this.#durable.seq; seq >= this.#first; seq--) {
+    for (let seq = this.#durable.seq; seq >= this.#firstSeq; seq--) {
       if (this.#requests[seq % this.#retained] !== digest) continue
       const version = this.#version(seq)
       const found = this.#requestOf(version)
@@ -85,13 +88,13 @@ export class Log {
     return undefined
   }
 
-  /** Orders a write. */
+  /** Appends a write that is not durable yet. */
   push(record: Retained): void {
     assert(record.version.seq === this.last.seq + 1, 'write sequence numbers are not consecutive')
     this.#ordered.push(record)
   }
 
-  /** The next write is durable. */
+  /** Marks the next write as durable. */
   settle(version: Version): void {
     assert(version.seq === this.#durable.seq + 1, 'a write became durable out of order')
     const write = this.#ordered.shift()
@@ -99,55 +102,57 @@ export class Log {
     this.#add(digestOf(write))
   }
 
-  /** The writes from this one on never happen. None of them is durable. */
+  /** Discards this write and all later writes. None of them may be durable. */
   cancel({ seq }: Version): void {
     assert(seq > this.#durable.seq, 'cannot cancel a write that is already durable')
     this.#ordered.splice(seq - this.#durable.seq - 1)
   }
 
   /**
-   * Replaces the writes after `common` by `newer`, and adds `older` at the front. Everything here
+   * Replaces the writes after `common` with `newer`, and prepends `older`. All writes in the log
    * must be durable.
    */
   replace(common: Version, older: readonly Retained[], newer: readonly Retained[]): void {
     const kept = this.after(VERSION_NONE)
       .filter(({ seq }) => seq <= common.seq)
       .map((version) => this.#digest(version))
-    this.#keep([...older.map(digestOf), ...kept, ...newer.map(digestOf)])
+    this.#reset([...older.map(digestOf), ...kept, ...newer.map(digestOf)])
   }
 
-  /** Whether this write is durable here, as far as it is kept. */
+  /** Reports whether this write is durable and still retained. */
   has({ epoch, seq }: Version): boolean {
-    return this.#isKept(seq) && this.#epochs[seq % this.#retained] === epoch
+    return this.#isRetained(seq) && this.#epochs[seq % this.#retained] === epoch
   }
 
-  /** The durable writes after this one, oldest first. */
+  /** Returns the durable writes after this version, oldest first. */
   after({ seq }: Version): readonly Version[] {
-    return this.#versions(Math.max(this.#first, seq + 1), this.#durable.seq)
+    return this.#versions(Math.max(this.#firstSeq, seq + 1), this.#durable.seq)
   }
 
-  /** The durable writes before the one with this seq. */
+  /** Returns the durable writes before this seq, oldest first. */
   before(seq: number): readonly Version[] {
-    return this.#versions(this.#first, Math.min(seq - 1, this.#durable.seq))
+    return this.#versions(this.#firstSeq, Math.min(seq - 1, this.#durable.seq))
   }
 
-  /** Whether all writes after `version` are retained here. */
+  /** Reports whether all writes after `version` are retained. */
   reachesBackTo(version: Version): boolean {
-    return version.seq === 0 ? this.#durable.seq === 0 || this.oldest === 1 : this.has(version)
+    if (version.seq === 0) return this.#durable.seq === 0 || this.oldest === 1
+    return this.has(version)
   }
 
-  /** The retained durable writes as runs. */
+  /** Returns the retained durable writes as runs. */
   runs(): readonly Run[] {
     const { epoch, seq } = this.#durable
-    // Epochs only grow, so writes that begin and end in one epoch are one run. That is the usual
-    // case, and needed for each write.
-    if (this.#isKept(this.#first) && this.#epochs[this.#first % this.#retained] === epoch)
-      return [{ epoch, first: this.#first, last: seq }]
+    // Fast path, because every write needs this: epochs only grow, so if the first and the last
+    // write have the same epoch, there is a single run.
+    if (this.#isRetained(this.#firstSeq) && this.#epochs[this.#firstSeq % this.#retained] === epoch)
+      return [{ epoch, first: this.#firstSeq, last: seq }]
     return runsOf(this.after(VERSION_NONE))
   }
 
   /**
-   * The last version in common with the log of these runs; undefined when it is no longer retained.
+   * Returns the last version that this log shares with the log that `runs` describes, or undefined
+   * if that version is not retained.
    */
   commonWith(runs: readonly Run[]): Version | undefined {
     const common = this.after(VERSION_NONE).findLast((version) => isWithin(runs, version))
@@ -157,8 +162,8 @@ export class Log {
   }
 
   /**
-   * The last write to a partition key, or an upper bound if it is no longer retained. Two keys may
-   * have the same digest; then a write to one counts for both.
+   * Returns the version of the last write to a partition key, or an upper bound if that write is
+   * not retained. If two keys have the same digest, a write to either counts for both.
    */
   lastWrite(space: string, partitionKey: string, seqMax: number): Version {
     const digest = digestText(partitionKey, digestText(space))
@@ -166,20 +171,20 @@ export class Log {
       key === partitionKey && other === space && version.seq <= seqMax
     const ordered = this.#ordered.findLast(isOfKey)
     if (ordered !== undefined) return ordered.version
-    for (let seq = Math.min(this.#durable.seq, seqMax); seq >= this.#first; seq--) {
+    for (let seq = Math.min(this.#durable.seq, seqMax); seq >= this.#firstSeq; seq--) {
       if (this.#keys[seq % this.#retained] === digest) return this.#version(seq)
     }
     const oldest = this.#oldest
     if (oldest === undefined || oldest.seq === 1) return VERSION_NONE
-    // Rounded up to a step, so that an unchanged key keeps its version for a while when others are
-    // written. A step is less than what is kept, so that no later write gets this version.
+    // Round up to a step, so that an unchanged key keeps its version for a while as other keys are
+    // written. A step is smaller than the retained window, so no later write gets this version.
     const step = this.#retained / 2
     return { epoch: oldest.epoch, seq: Math.ceil((oldest.seq - 1) / step) * step }
   }
 
   /**
-   * Returns the writes after `from` and up to `to` that may concern a partition key. Undefined
-   * unless all writes between these committed versions are kept.
+   * Returns the writes after `from` and up to `to` that may affect a partition key. Returns
+   * undefined unless all writes between these committed versions are retained.
    */
   writesBetween(
     space: string,
@@ -187,23 +192,25 @@ export class Log {
     from: Version,
     to: Version,
   ): readonly Version[] | undefined {
-    if (from.seq >= to.seq || !this.has(to) || !this.#isKept(from.seq + 1)) return undefined
+    if (from.seq >= to.seq || !this.has(to) || !this.#isRetained(from.seq + 1)) return undefined
     const digest = digestText(partitionKey, digestText(space))
     const isOfKey = ({ seq }: Version) => this.#keys[seq % this.#retained] === digest
     return this.#versions(from.seq + 1, to.seq).filter(isOfKey)
   }
 
   get #oldest(): Version | undefined {
-    return this.#isKept(this.#first) ? this.#version(this.#first) : this.#ordered[0]?.version
+    return this.#isRetained(this.#firstSeq)
+      ? this.#version(this.#firstSeq)
+      : this.#ordered[0]?.version
   }
 
-  /** Keeps only these. */
-  #keep(writes: readonly Digest[]): void {
+  /** Replaces the durable writes with the last `retained` of these writes. */
+  #reset(writes: readonly Digest[]): void {
     const kept = writes.slice(-this.#retained)
-    this.#first = kept[0]?.version.seq ?? 1
+    this.#firstSeq = kept[0]?.version.seq ?? 1
     this.#durable = VERSION_NONE
     for (const [offset, write] of kept.entries()) {
-      const isNext = write.version.seq === this.#first + offset
+      const isNext = write.version.seq === this.#firstSeq + offset
       assert(isNext, 'write sequence numbers are not consecutive')
       this.#add(write)
     }
@@ -215,12 +222,13 @@ export class Log {
     this.#requests[slot] = request
     this.#keys[slot] = key
     this.#durable = version
-    this.#first = Math.max(this.#first, version.seq - this.#retained + 1)
+    this.#firstSeq = Math.max(this.#firstSeq, version.seq - this.#retained + 1)
   }
 
   #digest(version: Version): Digest {
     const slot = version.seq % this.#retained
-    const [request, key] = [this.#requests[slot], this.#keys[slot]]
+    const request = this.#requests[slot]
+    const key = this.#keys[slot]
     assert(
       request !== undefined && key !== undefined,
       'a retained write is missing from the replica log',
@@ -228,8 +236,8 @@ export class Log {
     return { version, request, key }
   }
 
-  #isKept(seq: number): boolean {
-    return seq >= this.#first && seq <= this.#durable.seq
+  #isRetained(seq: number): boolean {
+    return seq >= this.#firstSeq && seq <= this.#durable.seq
   }
 
   #version(seq: number): Version {
@@ -242,10 +250,10 @@ export class Log {
   }
 }
 
-/** The request of a durable write. */
+/** Returns the request id of a durable write, or undefined if the engine has dropped its record. */
 export type RequestOf = (version: Version) => RequestId | undefined
 
-/** The retained numbers of a durable write. */
+/** The numbers that are kept in memory for a durable write. */
 type Digest = { readonly version: Version; readonly request: number; readonly key: number }
 
 function digestOf({ version, requestId, space, partitionKey }: Retained): Digest {
@@ -261,7 +269,7 @@ export function endOf(runs: readonly Run[]): Version {
   return last === undefined ? VERSION_NONE : { epoch: last.epoch, seq: last.last }
 }
 
-/** Whether a log with these runs has this write, as far as it is kept. */
+/** Reports whether the runs contain this write. */
 export function isWithin(runs: readonly Run[], { epoch, seq }: Version): boolean {
   return runs.some((run) => run.epoch === epoch && run.first <= seq && seq <= run.last)
 }

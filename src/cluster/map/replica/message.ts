@@ -1,6 +1,7 @@
 /**
- * The messages between the replicas of one partition. Every message carries the epoch of the asking
- * primary; an answer repeats it.
+ * The messages between the replicas of one partition. Every request carries the primary's epoch,
+ * and its response repeats that epoch. `turn` is a request number that pairs a response with its
+ * request.
  */
 import type { Version } from '../../../base/port.ts'
 import type { EngineEntry } from '../../../storage/index.ts'
@@ -20,9 +21,9 @@ export type ReplicaMessage =
   | Fenced
 
 /**
- * From the primary: `history` describes its sequence including the last write, which is committed
- * up to `committed` as soon as the receiver has that much. Without `write` it asks how far the
- * replica has come.
+ * A primary's request to append a write. `history` describes the primary's log, including this
+ * write. The log is committed up to `committed` as soon as the receiver has that version. Without
+ * `write`, the message only queries the replica's progress.
  */
 export type Append = {
   readonly kind: 'append'
@@ -32,45 +33,42 @@ export type Append = {
   readonly write: AppendedWrite | undefined
 }
 
-/** One write, to be made durable only right after the write `previous`. */
+/** A write that may be stored only directly after the write `previous`. */
 export type AppendedWrite = {
   readonly previous: Version
-  /** As `record.ts` encodes `written`. */
+  /** The encoding of `written`, as defined in `record.ts`. */
   readonly record: Uint8Array
   readonly written: WriteRecord
   readonly entries: readonly EngineEntry[]
 }
 
-/** The replica has durably every write of that primary's sequence up to `version`. */
+/** Acknowledges that the replica has durably stored the primary's log up to `version`. */
 export type Appended = {
   readonly kind: 'appended'
   readonly epoch: number
   readonly version: Version
 }
 
-/**
- * From a primary that takes over: asks the replica to accept nothing more of earlier epochs, and
- * for its history.
- */
+/** A new primary's request that the replica reject earlier epochs and report its history. */
 export type Seal = { readonly kind: 'seal'; readonly epoch: number }
 
-/** The replica has promised durably to accept nothing of earlier epochs. */
+/** The response to `Seal`: the replica has durably promised to reject earlier epochs. */
 export type Sealed = {
   readonly kind: 'sealed'
   readonly epoch: number
-  /** Undefined when the replica is incomplete, so that no other can fetch from it. */
+  /** Undefined if the replica is incomplete, in which case no other replica can fetch from it. */
   readonly history: readonly Run[] | undefined
   /**
-   * Every history that ends here or later has everything that this replica ever acknowledged.
-   * Undefined when unknown, because its disk may have been lost.
+   * A version such that any history that reaches it has every write that this replica ever
+   * acknowledged. Undefined if unknown, because the replica's disk may have been lost.
    */
   readonly had: Version | undefined
 }
 
-/** From the primary, for a read: asks whether a later epoch has been promised. */
+/** A primary's check before it completes a read: has the replica promised a later epoch? */
 export type Confirm = { readonly kind: 'confirm'; readonly epoch: number; readonly turn: number }
 
-/** No later epoch has been promised. */
+/** The response to `Confirm`: the replica has not promised a later epoch. */
 export type Confirmed = {
   readonly kind: 'confirmed'
   readonly epoch: number
@@ -78,9 +76,9 @@ export type Confirmed = {
 }
 
 /**
- * The request of a replica that lacks writes. `since` is the last version that both have, and
- * `keys` are the engine keys of entries that the asker wrote after it: it needs the receiver's
- * state of them. Without `since` it has nothing and asks for every entry.
+ * A replica's request for missing writes. `since` is the last version that both replicas have.
+ * `keys` are the engine keys that the requester wrote after that version, and for which it needs
+ * the receiver's values. Without `since`, it requests all entries.
  */
 export type Pull = {
   readonly kind: 'pull'
@@ -89,14 +87,15 @@ export type Pull = {
   readonly since: Version | undefined
   readonly keys: readonly Uint8Array[]
   /**
-   * The first record of the asker's window; it is sent those before it that the sender still has.
+   * The seq of the requester's oldest record. The response includes any older records that the
+   * source still has.
    */
   readonly oldest: number
-  /** While a scan is under way, the last key of the page before; else undefined. */
+  /** During a scan of all entries, the last key of the previous page; otherwise undefined. */
   readonly after: Uint8Array | undefined
 }
 
-/** From a replica that resyncs: asks in which of these ranges the receiver has other entries. */
+/** A resyncing replica's request for the ranges in which the receiver's entries differ. */
 export type Compare = {
   readonly kind: 'compare'
   readonly epoch: number
@@ -108,7 +107,7 @@ export type FetchRequest = Pull | Compare
 
 export type Page = RecordPage | EntryPage | DifferencePage
 
-/** The answer to `compare`. What was compared is no newer than `at`. */
+/** The response to `Compare`. The compared entries are no newer than `at`. */
 export type DifferencePage = {
   readonly kind: 'differences'
   readonly epoch: number
@@ -118,8 +117,8 @@ export type DifferencePage = {
 }
 
 /**
- * Records from `since` on and the entries that they wrote, as they are now: some may be newer than
- * the last record. An entry without a value was never written, or has been purged.
+ * The records after `since`, and the current state of the entries that they wrote. Some entries may
+ * be newer than the last record. An entry without a value was never written, or has been purged.
  */
 export type RecordPage = {
   readonly kind: 'records'
@@ -128,26 +127,30 @@ export type RecordPage = {
   readonly older: readonly Uint8Array[]
   readonly newer: readonly Uint8Array[]
   readonly entries: readonly { readonly key: Uint8Array; readonly value: Uint8Array | undefined }[]
-  /** The last purge after these records, if any: the absence of a key may be as new as that. */
+  /** The last purge after these records, if any. A key may be absent because of that purge. */
   readonly purged?: Version | undefined
 }
 
-/** Entries in the order of their keys. `at` had been reached when this page was read. */
+/** A page of entries in key order. The source had reached `at` when it read the page. */
 export type EntryPage = {
   readonly kind: 'entries'
   readonly epoch: number
   readonly turn: number
   readonly at: Version
   readonly entries: readonly EngineEntry[]
-  /** The `after` of the next pull; undefined when this was the last page. */
+  /** The `after` of the next pull; undefined on the last page. */
   readonly next: Uint8Array | undefined
 }
 
-/** A later epoch has been promised: a primary that gets this for its epoch has lost the role. */
+/**
+ * Rejection of a request because the later epoch `by` has been promised. A primary that receives
+ * this for its own epoch steps down.
+ */
 export type Fenced = { readonly kind: 'fenced'; readonly epoch: number; readonly by: number }
 
-/** Whether its content has to be made durable. */
+/** Reports whether the message carries data that the receiver has to store. */
 export function isForDisk(message: ReplicaMessage): boolean {
   const { kind } = message
-  return kind === 'append' ? message.write !== undefined : kind === 'records' || kind === 'entries'
+  if (kind === 'append') return message.write !== undefined
+  return kind === 'records' || kind === 'entries'
 }

@@ -8,36 +8,36 @@ import type { Log } from './log.ts'
 import type { AppendedWrite, ReplicaMessage } from './message.ts'
 import type { View } from './view.ts'
 
-/** Fixed for the life of the process. */
+/** A replica's options, which are fixed for the life of the process. */
 export type ReplicaOptions = {
   readonly partition: PartitionId
   readonly self: NodeId
-  /** The engine's `get`. */
+  /** Reads a value from the engine. */
   readonly view: View
-  /** 'strong' if absent. */
+  /** Defaults to 'strong'. */
   readonly consistency?: Consistency
   /**
-   * Whether this node's disk is as old as its partitions, so that an empty replica means that there
-   * never was data.
+   * Whether this node has had the same disk since its partitions were created. If so, an empty
+   * replica means that there never was any data.
    */
   readonly isFirstDisk?: boolean
   /**
-   * Greater than any number in a request from before the restart, so that no old answer matches a
-   * new request.
+   * Start of the request numbers. Must differ from all numbers used before a restart, so that no
+   * old response matches a new request.
    */
   readonly turnFirst?: number
-  /** Whether all nodes answer `compare`; always if absent. */
+  /** Reports whether all nodes support `compare` requests. Assumed true if absent. */
   readonly canCompare?: (() => boolean) | undefined
   readonly bounds?: ReplicaBounds
 }
 
-/** Fixed for the epoch. */
+/** A primary's options, which are fixed for its epoch. */
 export type PrimaryOptions = {
   readonly partition: PartitionId
   readonly epoch: number
-  /** The replicas besides this one. */
+  /** The other replicas. */
   readonly others: readonly NodeId[]
-  /** Learners get every write, and count in no quorum. */
+  /** Learners receive every write, but do not count towards any quorum. */
   readonly learners: readonly NodeId[]
   readonly writeQuorum: number
   readonly readQuorum: number
@@ -49,7 +49,7 @@ export type PrimaryOptions = {
 }
 
 type PrimaryHost = {
-  /** Orders the write in the log and persists it. */
+  /** Appends the write to the log and persists it. */
   order(
     write: Retained,
     record: Uint8Array,
@@ -57,7 +57,7 @@ type PrimaryHost = {
     append: AppendedWrite | undefined,
   ): void
   send(to: NodeId, message: ReplicaMessage): void
-  reply(answer: ClientReply): void
-  /** From here on it serves. */
+  reply(response: ClientReply): void
+  /** Called when the primary starts serving clients. */
   serving(epoch: number): void
 }

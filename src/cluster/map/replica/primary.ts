@@ -1,23 +1,22 @@
 /**
- * A partition's primary for one epoch: orders the writes, decides their conditions, sends them to
- * the other replicas, and answers.
+ * A partition's primary for one epoch. It orders writes, checks their conditions, replicates them
+ * and replies to clients.
  *
- * 1. Writes are ordered as (epoch, seq). Seq grows by one with each write and goes on across
- *    epochs, so a gap shows.
- * 2. A condition sees all writes ordered before, also those in flight.
- * 3. An answer is sent when everything it depends on is committed: the write itself, the first
- *    write of a repeated request id, or the write in flight that made a condition fail. A write
- *    that was refused or lost in a crash is never reported.
- * 4. A write is sent to others when it is durable here, so that no version is ever given twice. It
- *    is committed when `writeQuorum` replicas have it, this one included, and all before it are
- *    committed.
- * 5. A request id within the retained records gets its first answer and changes nothing. Failed
- *    conditions are not recorded. A write that may be repeated names a version older than all its
- *    attempts, and is made only while that version is retained. A successful attempt, here or at an
- *    earlier primary, is then among the records, however late another one arrives.
- * 6. A committed write of this epoch commits all before it, including those of earlier primaries;
- *    nothing else does. So a primary that takes over begins with an empty write, and serves when
- *    that is committed.
+ * 1. Writes are ordered by (epoch, seq). Seq increases by one with each write and continues across
+ *    epochs, so gaps are detectable.
+ * 2. A condition sees all earlier writes, including writes in flight.
+ * 3. A reply is sent once everything it depends on is committed: the write itself, the original
+ *    write of a retried request id, or the in-flight write that made a condition fail. No reply
+ *    reveals a write that was rejected or lost in a crash.
+ * 4. A write is sent to the followers only once it is durable here, so no version is ever issued
+ *    twice. It is committed when `writeQuorum` replicas have it, including this replica, and all
+ *    earlier writes are committed.
+ * 5. A retry whose request id is in the retained records gets the original reply and changes
+ *    nothing. Failed conditions are not recorded. A retryable write carries a version that is older
+ *    than all its attempts, and is executed only while that version is retained. Any successful
+ *    attempt, here or on an earlier primary, is then in the records, however late a retry arrives.
+ * 6. Writes of earlier primaries become committed only when a write of this epoch is committed. A
+ *    new primary therefore begins with an empty write, and serves once that write is committed.
  */
 import { assert } from '../../../base/assert.ts'
 import type { NodeId } from '../../../base/ids.ts'
@@ -36,30 +35,30 @@ import { purgeable, purgeOperations } from './purge.ts'
 import { Reads } from './reads.ts'
 import { encodeRecord, findRecord, type WriteRecord } from './record.ts'
 
-/** The rules are at the head of this file. */
+/** A partition's primary. See the rules at the top of this file. */
 export class Primary {
   readonly #options: PrimaryOptions
   readonly #log: Log
-  /** The other replicas and the learners: all who get the writes. */
+  /** The nodes that receive the writes: the other replicas and the learners. */
   readonly #followers: readonly NodeId[]
   readonly #inFlight: InFlight[] = []
-  /** The effect of the writes in flight on each entry. */
+  /** The latest in-flight write to each entry, by `entryName`. */
   readonly #overlay = new Map<string, Pending>()
-  /** How far each other replica is known to have come in this epoch. */
+  /** The highest seq that each follower has acknowledged in this epoch. */
   readonly #acks = new Map<NodeId, number>()
   /**
-   * The same at the last tick, and for how many ticks it has not changed: a replica without
-   * progress has missed something.
+   * Each follower's acknowledged seq at the last tick, and the number of ticks since it changed. A
+   * follower that makes no progress has missed a message.
    */
   readonly #ackProgress = new Map<NodeId, AckProgress>()
-  /** The last durable write at the last tick, and at the one before it. */
+  /** The durable seq at the last tick, and at the tick before that. */
   #durableLast = 0
   #durableBefore = 0
   readonly #reads: Reads
   #committed: Version
   #isServing: boolean
 
-  /** Everything in the log is durable. */
+  /** Creates the primary. All writes in the log must be durable. */
   constructor(options: PrimaryOptions) {
     const { log, epoch, others, readQuorum, nextTurn, host } = options
     this.#options = options
@@ -78,21 +77,21 @@ export class Primary {
         for (const other of others) host.send(other, { kind: 'confirm', epoch, turn })
       },
       committed: () => this.#committed.seq,
-      reply: (answer) => host.reply(answer),
+      reply: (clientReply) => host.reply(clientReply),
     })
-    if (!this.#isServing) this.#orderNothing()
+    if (!this.#isServing) this.#orderEmptyWrite()
   }
 
   get isServing(): boolean {
     return this.#isServing
   }
 
-  /** Whether it has neither other replicas nor learners. */
+  /** Whether the partition has neither other replicas nor learners. */
   get isAlone(): boolean {
     return this.#followers.length === 0
   }
 
-  /** The followers that have acknowledged no write of this epoch. */
+  /** Returns the followers that have not acknowledged any write of this epoch. */
   unacknowledged(): readonly NodeId[] {
     return this.#followers.filter((follower) => !this.#acks.has(follower))
   }
@@ -102,16 +101,16 @@ export class Primary {
     return this.#isServing ? this.#committed : undefined
   }
 
-  /** Whether ticks have something to do. */
+  /** Whether the primary has pending work and needs ticks. */
   get isBusy(): boolean {
-    // The write that begins its epoch may have found no space.
+    // The epoch's first write may have failed on a full disk, and is then retried on a tick.
     if (!this.#isServing) return true
     if (this.#inFlight.length > 0 || this.#reads.isBusy) return true
     const durable = this.#log.durable.seq
     return this.#followers.some((other) => (this.#acks.get(other) ?? 0) < durable)
   }
 
-  /** The replicas that lack a write that was here a tick ago. */
+  /** Returns the replicas that are missing a write that was already durable here a tick ago. */
   lagging(): readonly NodeId[] {
     return this.#options.others.filter(
       (other) => (this.#acks.get(other) ?? 0) < this.#durableBefore,
@@ -120,13 +119,15 @@ export class Primary {
 
   write(write: MapWrite, client: number): void {
     const { host, bounds, writeQuorum, partition, view } = this.#options
-    const first = this.#log.find(write.requestId)
-    if (typeof first === 'object') {
-      this.#answerAfter(first, { client, result: ok(first) })
+    const original = this.#log.find(write.requestId)
+    if (typeof original === 'object') {
+      this.#replyWhenCommitted(original, { client, result: ok(original) })
       return
     }
     const { since } = write
-    if (first === 'gone' || (since !== undefined && !this.#log.reachesBackTo(since))) {
+    const isForgotten =
+      original === 'gone' || (since !== undefined && !this.#log.reachesBackTo(since))
+    if (isForgotten) {
       host.reply({ client, result: err({ kind: 'forgotten', committed: this.#committed }) })
       return
     }
@@ -136,9 +137,11 @@ export class Primary {
     }
     const prefix = entryPrefix(partition, write.space, write.partitionKey)
     const refusal = failedCondition(write, prefix, this.#overlay, view)
-    if (refusal === undefined) this.#order(write, prefix, client)
-    else
+    if (refusal === undefined) {
+      this.#order(write, prefix, client)
+    } else {
       this.#reads.add({ client, result: err(refusal.conflict) }, refusal.basis ?? this.#committed)
+    }
   }
 
   /** Orders a write that removes the tombstones among these engine keys. */
@@ -154,32 +157,34 @@ export class Primary {
       return
     }
     const record = { ...this.#emptyRecord(), purged }
-    const answers = [{ client, result: ok(record.version) }]
-    this.#inFlight.push({ ...record, pending: [], answers, age: 0 })
+    const replies = [{ client, result: ok(record.version) }]
+    this.#inFlight.push({ ...record, pending: [], replies, age: 0 })
     this.#persist(record, [], purgeOperations(partition, purged, view))
   }
 
   /**
-   * Replies when the engine's current state is committed, and no other primary can have answered
-   * anything before this call.
+   * Replies once the engine's current state is committed, and it is certain that no later primary
+   * has replied to a client before this call.
    */
   read({ space, partitionKey, sortKey }: MapRead, client: number): void {
-    const isSeen = (write: InFlight) =>
-      space === WHOLE_PARTITION.space ||
-      (sortKey === undefined
-        ? write.space === space && write.partitionKey === partitionKey
-        : write.pending.some(([name]) => name === entryName(space, partitionKey, sortKey)))
-    const basis = this.#inFlight.findLast(isSeen)?.version ?? this.#committed
+    const affectsRead = (write: InFlight) => {
+      if (space === WHOLE_PARTITION.space) return true
+      if (sortKey === undefined) return write.space === space && write.partitionKey === partitionKey
+      return write.pending.some(([name]) => name === entryName(space, partitionKey, sortKey))
+    }
+    const basis = this.#inFlight.findLast(affectsRead)?.version ?? this.#committed
     this.#reads.add({ client, result: ok(basis) }, basis)
   }
 
-  /** The next write is durable here. `append` is for the others, if there are any. */
+  /**
+   * Handles the next write becoming durable. `append` is sent to the followers, if there are any.
+   */
   persisted(append: AppendedWrite | undefined): void {
     this.#append(this.#followers, append)
     this.#commit()
   }
 
-  /** The writes from this one on found no space here, so they never happen. */
+  /** Discards this write and all later writes, which failed because the disk is full. */
   refused({ seq }: Version): void {
     const dropped = this.#inFlight.splice(seq - this.#committed.seq - 1)
     this.#overlay.clear()
@@ -187,16 +192,16 @@ export class Primary {
       for (const [name, entry] of pending) this.#overlay.set(name, entry)
     }
     const noSpace = err({ kind: 'no-space' as const })
-    for (const { client } of dropped.flatMap(({ answers }) => answers)) {
+    for (const { client } of dropped.flatMap(({ replies }) => replies)) {
       this.#options.host.reply({ client, result: noSpace })
     }
     this.#reads.cancelAfter(this.#inFlight.at(-1)?.version ?? this.#committed)
   }
 
-  /** The replica `from` has durably everything up to this write. */
+  /** Records that the follower `from` has durably stored all writes up to `version`. */
   appended(from: NodeId, version: Version): void {
-    // A version of an earlier epoch proves nothing, since another primary may still drop it. See
-    // rule 6.
+    // Ignore a version from an earlier epoch, because another primary may still roll it back (rule
+    // 6).
     if (version.epoch !== this.#options.epoch) return
     if (version.seq <= (this.#acks.get(from) ?? 0)) return
     assert(
@@ -212,8 +217,9 @@ export class Primary {
   }
 
   /**
-   * Asks how far that replica has come, so that it hears how far it should have. It may be another
-   * process or disk by now, so its acknowledgements are void, and ticks ask until it answers.
+   * Queries a reconnected follower's progress, which also tells it where the log ends. It may have
+   * restarted or have a new disk, so its acknowledgements are discarded, and ticks repeat the query
+   * until it responds.
    */
   reached(peer: NodeId): void {
     if (!this.#followers.includes(peer)) return
@@ -223,53 +229,54 @@ export class Primary {
 
   tick(): void {
     const { bounds } = this.#options
-    if (!this.#isServing && this.#inFlight.length === 0) this.#orderNothing()
+    if (!this.#isServing && this.#inFlight.length === 0) this.#orderEmptyWrite()
     for (const other of this.#followers) {
       const acked = this.#acks.get(other) ?? 0
-      const quietTicks = this.#quietTicks(other, acked)
+      const stalledTicks = this.#countStalledTicks(other, acked)
       const isBehind = acked < this.#log.durable.seq
-      // A slow disk is no reason to ask, which would only add to its work.
-      const isDue = quietTicks > 0 && quietTicks % bounds.repeatTicks === 0
+      // Query only stalled followers. For a follower that is just slow, a query would add load.
+      const isDue = stalledTicks > 0 && stalledTicks % bounds.repeatTicks === 0
       if (isBehind && isDue) this.#append([other], undefined)
     }
     this.#durableBefore = this.#durableLast
     this.#durableLast = this.#log.durable.seq
     for (const write of this.#inFlight) {
-      if (++write.age >= bounds.outcomeTicks) this.#giveUp(write, 'too few replicas are responding')
+      write.age++
+      if (write.age >= bounds.outcomeTicks) this.#giveUp(write, 'too few replicas are responding')
     }
     this.#reads.tick(bounds.outcomeTicks)
   }
 
-  /** This node has lost the role: answers all waiting clients. */
+  /** Fails all waiting requests. Call it when this node has lost the primary role. */
   close(): void {
     for (const write of this.#inFlight) this.#giveUp(write, 'another node has become the primary')
     this.#reads.close()
   }
 
-  /** The version of the state that the view shows at this moment. */
+  /** Returns the version of the state that is currently visible in the engine. */
   version(): Version {
     const { partition, view, bounds } = this.#options
-    let shown = this.#committed
+    let visible = this.#committed
     for (let index = 0; index < this.#inFlight.length; ) {
       const { version } = this.#inFlight[index] as InFlight
-      const isThere = findRecord(view, partition, version, bounds.retained) !== undefined
-      if (isThere) shown = version
-      // A missing record has not come yet, or was overwritten by the one `retained` writes later,
-      // which is checked next.
-      index += isThere ? 1 : bounds.retained
+      const isStored = findRecord(view, partition, version, bounds.retained) !== undefined
+      if (isStored) visible = version
+      // A missing record is either not stored yet, or was overwritten by the write `retained`
+      // positions later, which is checked next.
+      index += isStored ? 1 : bounds.retained
     }
-    return shown
+    return visible
   }
 
-  /** Whether a write in flight puts or deletes the entry of this `entryName`. */
+  /** Reports whether an in-flight write puts or deletes the entry with this `entryName`. */
   isPending(name: string): boolean {
     return this.#overlay.has(name)
   }
 
-  /** Orders the write: from here on every later condition sees it. */
+  /** Gives the write its version and persists it. All later conditions see it. */
   #order(write: MapWrite, prefix: Uint8Array, client: number): void {
     const { requestId, space, partitionKey } = write
-    const version = this.#next()
+    const version = this.#nextVersion()
     const entries: Put[] = []
     const sortKeys: string[] = []
     const pending: [string, Pending][] = []
@@ -283,21 +290,21 @@ export class Primary {
       const live = value === undefined ? undefined : version
       pending.push([entryName(space, partitionKey, sortKey), { version, live }])
     }
-    const answers = [{ client, result: ok(version) }]
-    this.#inFlight.push({ version, space, partitionKey, pending, answers, age: 0 })
+    const replies = [{ client, result: ok(version) }]
+    this.#inFlight.push({ version, space, partitionKey, pending, replies, age: 0 })
     for (const [name, entry] of pending) this.#overlay.set(name, entry)
     this.#persist({ version, requestId, space, partitionKey, sortKeys }, entries)
   }
 
-  #orderNothing(): void {
+  #orderEmptyWrite(): void {
     const record = this.#emptyRecord()
-    this.#inFlight.push({ ...record, pending: [], answers: [], age: 0 })
+    this.#inFlight.push({ ...record, pending: [], replies: [], age: 0 })
     this.#persist(record, [])
   }
 
   #emptyRecord(): WriteRecord {
     return {
-      version: this.#next(),
+      version: this.#nextVersion(),
       requestId: NO_REQUEST,
       space: '',
       partitionKey: '',
@@ -305,11 +312,13 @@ export class Primary {
     }
   }
 
-  #next(): Version {
+  #nextVersion(): Version {
     return { epoch: this.#options.epoch, seq: this.#log.last.seq + 1 }
   }
 
-  /** `entries` go to the followers, which derive the `operations` of a purge themselves. */
+  /**
+   * Persists a write. Only `entries` are sent: followers derive a purge's `operations` themselves.
+   */
   #persist(
     record: WriteRecord,
     entries: readonly Put[],
@@ -323,34 +332,43 @@ export class Primary {
     host.order(record, bytes, operations, append)
   }
 
-  #quietTicks(other: NodeId, acked: number): number {
+  #countStalledTicks(other: NodeId, acked: number): number {
     const progress = this.#ackProgress.get(other)
     const ticks = progress?.acked === acked ? progress.ticks + 1 : 0
     this.#ackProgress.set(other, { acked, ticks })
     return ticks
   }
 
-  /** The same message for all replicas. That a learner has a write commits nothing. */
+  /**
+   * Sends an `append`. Learners get only the version that is already committed, because their copy
+   * of a write does not commit it.
+   */
   #append(peers: readonly NodeId[], write: AppendedWrite | undefined): void {
     if (peers.length === 0) return
     const { epoch, host, learners } = this.#options
     const history = this.#log.runs()
-    const message = { kind: 'append', epoch, history, committed: this.#settled(), write } as const
+    const message = {
+      kind: 'append',
+      epoch,
+      history,
+      committed: this.#committedWithOneAck(),
+      write,
+    } as const
     const committed = this.committed ?? VERSION_NONE
     for (const to of peers)
       host.send(to, learners.includes(to) ? { ...message, committed } : message)
   }
 
-  /** The version that is committed as soon as one more replica has everything durable here. */
-  #settled(): Version {
+  /** Returns the version that is committed once one more replica has all locally durable writes. */
+  #committedWithOneAck(): Version {
     const { epoch, writeQuorum } = this.#options
     const { durable } = this.#log
-    // By rule 6, only for writes of this epoch.
-    const isSettled = writeQuorum <= 2 && durable.epoch === epoch
-    return isSettled ? durable : (this.committed ?? VERSION_NONE)
+    // By rule 6, this holds only for writes of this epoch.
+    const isOneAckEnough = writeQuorum <= 2 && durable.epoch === epoch
+    return isOneAckEnough ? durable : (this.committed ?? VERSION_NONE)
   }
 
-  /** Commits what enough replicas have, in the order of the sequence. */
+  /** Commits, in order, the writes that a quorum has stored. */
   #commit(): void {
     const { epoch, host } = this.#options
     const seq = this.#quorumSeq()
@@ -363,12 +381,12 @@ export class Primary {
       }
       if (!this.#isServing) host.serving(epoch)
       this.#isServing = true
-      for (const answer of head.answers) host.reply(answer)
+      for (const clientReply of head.replies) host.reply(clientReply)
     }
     this.#reads.release()
   }
 
-  /** The seq up to which a quorum, this replica included, has the writes. */
+  /** Returns the highest seq that a write quorum has stored, counting this replica. */
   #quorumSeq(): number {
     const { others, writeQuorum } = this.#options
     if (writeQuorum === 1) return this.#log.durable.seq
@@ -376,24 +394,26 @@ export class Primary {
     for (const candidate of others) {
       const seq = this.#acks.get(candidate) ?? 0
       let count = 1
-      for (const other of others) if ((this.#acks.get(other) ?? 0) >= seq) count++
+      for (const other of others) {
+        if ((this.#acks.get(other) ?? 0) >= seq) count++
+      }
       if (count >= writeQuorum && seq > best) best = seq
     }
     return best
   }
 
-  #answerAfter(first: Version, answer: ClientReply): void {
-    if (first.seq <= this.#committed.seq) {
-      this.#options.host.reply(answer)
+  #replyWhenCommitted(original: Version, clientReply: ClientReply): void {
+    if (original.seq <= this.#committed.seq) {
+      this.#options.host.reply(clientReply)
       return
     }
-    const write = this.#inFlight[first.seq - this.#committed.seq - 1]
-    assert(write !== undefined, `no write ${first.seq} is in flight`)
-    write.answers.push(answer)
+    const write = this.#inFlight[original.seq - this.#committed.seq - 1]
+    assert(write !== undefined, `no write ${original.seq} is in flight`)
+    write.replies.push(clientReply)
   }
 
   #giveUp(write: InFlight, reason: string): void {
-    for (const { client } of write.answers.splice(0)) {
+    for (const { client } of write.replies.splice(0)) {
       this.#options.host.reply({ client, result: err({ kind: 'outcome-unknown', reason }) })
     }
   }
@@ -408,7 +428,7 @@ type InFlight = {
   readonly space: string
   readonly partitionKey: string
   readonly pending: readonly (readonly [string, Pending])[]
-  readonly answers: ClientReply[]
+  readonly replies: ClientReply[]
   age: number
 }
 

@@ -1,5 +1,5 @@
 /**
- * The promise and the *incomplete* mark of a replica, each under its own key so that they can be
+ * Storage of a replica's promise and its *incomplete* mark. Each has its own key, so they can be
  * written independently. A partition that has only ever been on one node has neither.
  *
  *     sealed      03 partition → format, epoch in 4 bytes
@@ -17,19 +17,22 @@ const INCOMPLETE = 0x04
 const FORMAT = 1
 
 /**
- * Replaces the version up to which an incomplete replica had everything, when its disk may have
- * replaced a lost one: it may have acknowledged more than any other replica has. No write has this
- * version.
+ * Sentinel for the version up to which an incomplete replica had every write. Used when its disk
+ * may have replaced a lost disk, so it may have acknowledged more than any other replica has. No
+ * write has this version.
  */
 export const HAD_UNKNOWN: Version = { epoch: 2 ** 32 - 1, seq: 0 }
 
-/** The promise to accept nothing of epochs before this one. */
+/** Returns the operation that stores the promise to reject all epochs before `epoch`. */
 export function sealOperation(partition: PartitionId, epoch: number): EngineOperation {
   const value = encodeBinary((writer) => writer.uint8(FORMAT).uint32(epoch))
   return { kind: 'put', key: sealedKey(partition), value }
 }
 
-/** Marks this replica as incomplete, with everything up to `had`; undefined removes the mark. */
+/**
+ * Returns the operation that marks the replica as incomplete, with every write up to `had`. If
+ * `had` is undefined, the operation removes the mark.
+ */
 export function incompleteOperation(
   partition: PartitionId,
   had: Version | undefined,
@@ -40,7 +43,7 @@ export function incompleteOperation(
   return { kind: 'put', key, value }
 }
 
-/** Reads both from the engine. */
+/** Reads the promise and the incomplete mark from the engine. */
 export function readPromise(
   partition: PartitionId,
   view: (key: Uint8Array) => Uint8Array | undefined,
@@ -53,7 +56,7 @@ export function readPromise(
   }
 }
 
-/** `epoch` is 0 when none was promised. Without `had` the replica is complete. */
+/** The stored promise. `epoch` is 0 if there is none. `had` is undefined for a complete replica. */
 export type Promised = { readonly epoch: number; readonly had: Version | undefined }
 
 function readerOf(bytes: Uint8Array): BinaryReader {

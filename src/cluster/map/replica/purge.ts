@@ -1,9 +1,9 @@
 /**
- * A purge is a write that removes tombstones from the engine. Its record names them, so it reaches
- * every replica like any other write, and one that misses it drops them when it catches up.
+ * A purge is a write that removes tombstones from the engine. Its record lists them, so it reaches
+ * every replica like any other write, and a replica that misses it removes them when it catches up.
  *
- * Conditions treat a tombstone as absent and no version is issued twice, so a purge changes the
- * outcome of no write. Only repair needs tombstones: they tell a deleted key from a lost one.
+ * Conditions treat a tombstone as absent and no version is issued twice, so a purge never changes
+ * the outcome of a write. Only repair needs tombstones, to distinguish deleted keys from lost keys.
  */
 import type { PartitionId } from '../../../base/ids.ts'
 import { compareWriteVersions } from '../../../base/write-version.ts'
@@ -13,7 +13,7 @@ import { entryName, keyInPartition, keySuffix, parseEntryKey } from '../key.ts'
 import type { Purged } from './record.ts'
 import { readOrEmpty, type View } from './view.ts'
 
-/** The engine keys that have a tombstone which no write in flight changes. */
+/** Returns the tombstones among `keys` that no in-flight write changes. */
 export function purgeable(
   keys: readonly Uint8Array[],
   view: View,
@@ -28,7 +28,10 @@ export function purgeable(
   })
 }
 
-/** A replica keeps an entry that is newer than the purged one: the primary has lost that write. */
+/**
+ * Returns the deletions for a purge. An entry that is newer than the purged tombstone is kept,
+ * because the primary has lost that write.
+ */
 export function purgeOperations(
   partition: PartitionId,
   purged: readonly Purged[],
@@ -36,8 +39,8 @@ export function purgeOperations(
 ): EngineOperation[] {
   return purged.flatMap(({ suffix, version }) => {
     const key = keyInPartition(partition, suffix)
-    const own = readOrEmpty(view, key)
-    const isNewer = own?.length && compareWriteVersions(decodeEntry(own).version, version) > 0
+    const stored = readOrEmpty(view, key)
+    const isNewer = stored?.length && compareWriteVersions(decodeEntry(stored).version, version) > 0
     return isNewer ? [] : [{ kind: 'delete', key }]
   })
 }

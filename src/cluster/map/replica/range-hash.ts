@@ -1,8 +1,9 @@
 /**
- * Anti-entropy: finds the entries in which two replicas differ, without sending them. One replica
- * reads a window of its keys and sends a hash for each range of it. The other reads the same window
- * and lists the keys and versions of the ranges whose hashes differ. Hashes are computed on demand,
- * so they cost writes nothing, and every comparison reads and checks the stored bytes.
+ * Anti-entropy: finds the entries in which two replicas differ, without sending the entries. One
+ * replica reads a window of its keys, splits it into ranges and sends a hash of each range. The
+ * other replica reads the same window, and lists the keys and versions of the ranges whose hashes
+ * differ. Hashes are computed on demand, so they add no cost to writes, and every comparison reads
+ * and verifies the stored bytes.
  */
 import { encodeBinary } from '../../../base/binary.ts'
 import { compareBytes, hex } from '../../../base/bytes.ts'
@@ -14,7 +15,7 @@ import { decodeEntry } from '../entry.ts'
 import { type KeyRange, keyAfter } from '../key.ts'
 import type { ReplicaBounds } from './bound.ts'
 
-/** An entry without its value. The version of a damaged one is `VERSION_NONE`. */
+/** An entry without its value. A damaged entry has the version `VERSION_NONE`. */
 export type EntrySummary = {
   readonly key: Uint8Array
   readonly version: Version
@@ -24,32 +25,37 @@ export type EntrySummary = {
 /** All entries that a replica has in a range. */
 export type KeyWindow = KeyRange & { readonly entries: readonly EntrySummary[] }
 
-/** Adjacent ranges: the first begins at `start`, each other one at the end of the one before. */
+/**
+ * Hashes of adjacent ranges. The first range begins at `start`, and each ends where the next
+ * begins.
+ */
 export type RangeHashes = {
   readonly start: Uint8Array
   readonly ranges: readonly { readonly end: Uint8Array; readonly hash: Uint8Array }[]
 }
 
-/** The ranges that differ, with the answering replica's entries. It has compared up to `end`. */
+/**
+ * The ranges that differ, with the responder's entries. The comparison covered keys up to `end`.
+ */
 export type RangeDifferences = { readonly end: Uint8Array; readonly windows: readonly KeyWindow[] }
 
-/** A key of which the replicas have different versions, or which one of them lacks. */
+/** A key that has different versions on the two replicas, or is missing on one of them. */
 export type Difference = {
   readonly key: Uint8Array
   readonly ours: EntrySummary | undefined
   readonly theirs: EntrySummary | undefined
 }
 
-/** Half a SHA-256: nobody finds a collision by choosing keys. */
+/** Hash length: half a SHA-256, which is enough to prevent collisions from chosen keys. */
 export const RANGE_HASH_BYTES = 16
 
-/** The scan that reads the first window of a range. */
+/** Returns the engine scan that reads the first window of a range. */
 export function windowScan({ start, end }: KeyRange, bounds: ReplicaBounds): EngineRange {
   const { windowEntries: limit, windowBytes: bytesMax } = bounds
   return { gte: start, lt: end, limit, bytesMax, includesDamaged: true }
 }
 
-/** The window that `scan` has read. It does not refer to the values. */
+/** Returns the window that `scan` has read. The window holds no references to the values. */
 export function windowOf(scan: EngineRange, found: readonly EngineEntry[]): KeyWindow {
   const entries = found.map(({ key, value }) => {
     const version = value.length === 0 ? VERSION_NONE : decodeEntry(value).version
@@ -58,13 +64,13 @@ export function windowOf(scan: EngineRange, found: readonly EngineEntry[]): KeyW
   return { start: scan.gte, end: endOfScan(scan, found), entries }
 }
 
-/** The first key that the scan has not covered. */
+/** Returns the first key that the scan did not cover. */
 export function endOfScan(scan: EngineRange, found: readonly EngineEntry[]): Uint8Array {
   const last = isCut(scan, found) ? found.at(-1) : undefined
   return last === undefined ? scan.lt : keyAfter(last.key)
 }
 
-/** Splits a window into ranges of `rangeEntries` entries, at least one, and hashes each. */
+/** Splits a window into one or more ranges of `rangeEntries` entries, and hashes each range. */
 export function hashRanges(window: KeyWindow, rangeEntries: number): RangeHashes {
   const { start, end, entries } = window
   const count = Math.max(1, Math.ceil(entries.length / rangeEntries))
@@ -76,12 +82,12 @@ export function hashRanges(window: KeyWindow, rangeEntries: number): RangeHashes
   return { start, ranges }
 }
 
-/** All keys that the hashes cover. */
+/** Returns the key range that the hashes cover. */
 export function coveredBy({ start, ranges }: RangeHashes): KeyRange {
   return { start, end: ranges.at(-1)?.end ?? start }
 }
 
-/** Compares another replica's hashes with `own`, which begins where they do and may end earlier. */
+/** Compares a peer's hashes with the window `own`, which has the same start but may end earlier. */
 export function compareRanges({ start, ranges }: RangeHashes, own: KeyWindow): RangeDifferences {
   const windows: KeyWindow[] = []
   let from = start
@@ -98,7 +104,7 @@ export function compareRanges({ start, ranges }: RangeHashes, own: KeyWindow): R
   return { end: own.end, windows }
 }
 
-/** The keys in which `theirs` differs from `ours`, which covers its range. */
+/** Returns the keys that differ between two windows. `ours` must cover the range of `theirs`. */
 export function differencesOf(ours: KeyWindow, theirs: KeyWindow): Difference[] {
   const own = new Map(entriesIn(ours, theirs).map((entry) => [hex(entry.key), entry]))
   const differences: Difference[] = []
@@ -115,14 +121,14 @@ export function differencesOf(ours: KeyWindow, theirs: KeyWindow): Difference[] 
   return differences
 }
 
-/** Removes and returns the first differences: one, or as many as `bytesMax` has room for. */
+/** Removes and returns as many leading differences as fit in `bytesMax`, but at least one. */
 export function takeBatch(differences: Difference[], bytesMax: number): Difference[] {
   let sizeBytes = 0
-  const beyond = differences.findIndex(({ key, theirs }, index) => {
+  const firstExcess = differences.findIndex(({ key, theirs }, index) => {
     sizeBytes += key.length + (theirs?.sizeBytes ?? 0)
     return index > 0 && sizeBytes > bytesMax
   })
-  return differences.splice(0, beyond < 0 ? differences.length : beyond)
+  return differences.splice(0, firstExcess < 0 ? differences.length : firstExcess)
 }
 
 export function entriesIn({ entries }: KeyWindow, { start, end }: KeyRange): EntrySummary[] {
@@ -133,7 +139,7 @@ export function earlierOf(a: Uint8Array, b: Uint8Array): Uint8Array {
   return compareBytes(a, b) <= 0 ? a : b
 }
 
-/** The index of the first entry that is not before `key`. */
+/** Returns the index of the first entry whose key is not less than `key`. */
 function indexOfKey(entries: readonly EntrySummary[], key: Uint8Array): number {
   let [low, high] = [0, entries.length]
   while (low < high) {
@@ -144,7 +150,10 @@ function indexOfKey(entries: readonly EntrySummary[], key: Uint8Array): number {
   return low
 }
 
-/** A version identifies its value, and the engine has checked the value's checksum. */
+/**
+ * Hashes keys and versions. Values can be left out, because a version identifies its value and the
+ * engine has verified the value's checksum.
+ */
 function hashOf(entries: readonly EntrySummary[]): Uint8Array {
   const bytes = encodeBinary((writer) => {
     for (const { key, version } of entries) writeVersion(writer.sizedBytes(key), version)

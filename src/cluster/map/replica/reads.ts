@@ -4,133 +4,139 @@ import { err } from '../../../base/result.ts'
 import type { ClientReply, NotServing } from './effect.ts'
 
 /**
- * Holds back the answers of reads until two things are certain: everything that they may have seen
- * is committed, and this node was still the primary after the read came.
+ * Delays the reply to a read until two things are certain: every write that the read may have seen
+ * is committed, and this node was still the primary after the read arrived.
  *
- * Before a later primary answers anything, `writeQuorum` replicas have promised its epoch. Of any
- * `readQuorum` = N − W + 1 at least one is among them and would refuse to confirm. One round of
- * requests serves all reads that came before it began; later ones share the next round.
+ * Before a later primary replies to anything, `writeQuorum` replicas have promised its epoch. Any
+ * `readQuorum` = N − W + 1 replicas include at least one of them, which would not confirm. One
+ * round of confirmations serves all reads that arrived before it began. Later reads share the next
+ * round.
  */
 export class Reads {
   readonly #options: ReadsOptions
-  /** In the order in which they came. */
-  #waiting: Waiting[] = []
+  /** Waiting reads, in arrival order. */
+  #waiting: WaitingRead[] = []
   #round: Round | undefined
 
   constructor(options: ReadsOptions) {
     this.#options = options
   }
 
-  /** `basis` is the last write whose effect the answer may have seen. */
-  add(answer: ClientReply, basis: Version): void {
+  /** Queues a read's reply. `basis` is the last write that the read may have seen. */
+  add(response: ClientReply, basis: Version): void {
     if (this.#waiting.length >= WAITING_MAX) {
       const reason = 'too many reads are waiting for other replicas'
-      this.#options.reply({ client: answer.client, result: err({ kind: 'unavailable', reason }) })
+      this.#options.reply({ client: response.client, result: err({ kind: 'unavailable', reason }) })
       return
     }
-    this.#waiting.push({ answer, basis, age: 0, round: undefined, isConfirmed: false })
-    this.#ask()
+    this.#waiting.push({ response, basis, age: 0, round: undefined, isConfirmed: false })
+    this.#startRound()
     this.release()
   }
 
   confirmed(from: NodeId, turn: number): void {
     if (this.#round?.turn !== turn) return
     this.#round.voters.add(from)
-    this.#count(this.#round)
-    this.#ask()
+    this.#completeIfQuorum(this.#round)
+    this.#startRound()
     this.release()
   }
 
-  /** Whether ticks have something to do. */
+  /** Whether reads are pending, so that ticks are needed. */
   get isBusy(): boolean {
     return this.#waiting.length > 0 || this.#round !== undefined
   }
 
-  /** Sends the answers that are due. */
+  /** Sends the replies of all reads that are confirmed and whose basis is committed. */
   release(): void {
     if (this.#waiting.length === 0) return
     const { committed, reply } = this.#options
     const seq = committed()
-    const isDue = (read: Waiting) => read.isConfirmed && read.basis.seq <= seq
+    const isDue = (read: WaitingRead) => read.isConfirmed && read.basis.seq <= seq
     const due = this.#waiting.filter(isDue)
     if (due.length === 0) return
     this.#waiting = this.#waiting.filter((read) => !isDue(read))
-    for (const { answer } of due) reply(answer)
+    for (const { response } of due) reply(response)
   }
 
   /**
-   * The writes after `last` never happen. They were never in the engine, so no read has seen them;
-   * but a condition that failed because of one must not be reported.
+   * Handles the cancellation of the writes after `last`. They never reached the engine, so no read
+   * has seen them. However, a conflict with a cancelled write must not be reported.
    */
   cancelAfter(last: Version): void {
     for (const read of this.#waiting.filter(({ basis }) => basis.seq > last.seq)) {
       read.basis = last
-      if (!read.answer.result.ok) {
-        read.answer = { client: read.answer.client, result: err({ kind: 'no-space' }) }
+      if (!read.response.result.ok) {
+        read.response = { client: read.response.client, result: err({ kind: 'no-space' }) }
       }
     }
     this.release()
   }
 
-  /** Repeats the request, and gives up reads that have waited for `ageMax` ticks. */
+  /** Resends the confirmation request, and fails reads that have waited for `ageMax` ticks. */
   tick(ageMax: number): void {
     if (this.#round !== undefined) this.#options.ask(this.#round.turn)
     for (const read of this.#waiting) read.age++
     const reason = 'a quorum of replicas is not responding'
-    this.#refuse((read) => read.age >= ageMax, { kind: 'unavailable', reason })
+    this.#reject((read) => read.age >= ageMax, { kind: 'unavailable', reason })
   }
 
-  /** This node has lost the role: refuses all waiting reads. */
+  /** Fails all waiting reads. Call it when this node has lost the primary role. */
   close(): void {
-    this.#refuse(() => true, { kind: 'not-primary' })
+    this.#reject(() => true, { kind: 'not-primary' })
   }
 
-  #refuse(isOver: (read: Waiting) => boolean, refusal: Unavailable | NotServing): void {
-    const over = this.#waiting.filter(isOver)
-    this.#waiting = this.#waiting.filter((read) => !isOver(read))
-    for (const { answer } of over) {
-      this.#options.reply({ client: answer.client, result: err(refusal) })
+  #reject(shouldReject: (read: WaitingRead) => boolean, refusal: Unavailable | NotServing): void {
+    const rejected = this.#waiting.filter(shouldReject)
+    this.#waiting = this.#waiting.filter((read) => !shouldReject(read))
+    for (const { response } of rejected) {
+      this.#options.reply({ client: response.client, result: err(refusal) })
     }
   }
 
-  /** Begins a round if one is needed and none is under way. */
-  #ask(): void {
+  /** Starts a confirmation round if reads need one and none is in progress. */
+  #startRound(): void {
     while (this.#round === undefined) {
-      const asking = this.#waiting.filter(({ round }) => round === undefined)
-      if (asking.length === 0) return
+      const unassigned = this.#waiting.filter(({ round }) => round === undefined)
+      if (unassigned.length === 0) return
       const round = { turn: this.#options.nextTurn(), voters: new Set<NodeId>() }
-      for (const read of asking) read.round = round
+      for (const read of unassigned) read.round = round
       this.#round = round
       this.#options.ask(round.turn)
-      this.#count(round)
+      this.#completeIfQuorum(round)
     }
   }
 
-  /** The primary itself is one of the quorum. */
-  #count(round: Round): void {
+  /** Completes the round if a quorum has confirmed it. The primary counts towards the quorum. */
+  #completeIfQuorum(round: Round): void {
     if (round.voters.size + 1 < this.#options.readQuorum) return
-    for (const read of this.#waiting) if (read.round === round) read.isConfirmed = true
+    for (const read of this.#waiting) {
+      if (read.round === round) read.isConfirmed = true
+    }
     this.#round = undefined
   }
 }
 
-/** Far more than come within a round; without a quorum they would pile up for seconds. */
+/**
+ * Maximum number of waiting reads, far more than arrive during a round. Without a quorum, reads
+ * would otherwise pile up for seconds.
+ */
 const WAITING_MAX = 1_024
 
 export type ReadsOptions = {
   readonly readQuorum: number
-  /** Sends the request to all other replicas. */
+  /** Sends a confirmation request to all other replicas. */
   readonly ask: (turn: number) => void
   readonly nextTurn: () => number
-  /** The seq up to which all is committed. */
+  /** Returns the seq of the last committed write. */
   readonly committed: () => number
-  readonly reply: (answer: ClientReply) => void
+  readonly reply: (response: ClientReply) => void
 }
 
 type Round = { readonly turn: number; readonly voters: Set<NodeId> }
 
-type Waiting = {
-  answer: ClientReply
+type WaitingRead = {
+  response: ClientReply
   basis: Version
   age: number
   round: Round | undefined

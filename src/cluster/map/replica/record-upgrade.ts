@@ -1,7 +1,7 @@
 /**
- * Upgrades records from before format 2, when each had a key of its own.
+ * Upgrades records from format 1, in which each record had its own key.
  *
- *     02 partition epoch seq → format 1, then what follows the version in format 2
+ *     02 partition epoch seq → format 1, then the fields that follow the version in format 2
  */
 import { assert } from '../../../base/assert.ts'
 import { BinaryReader, encodeBinary } from '../../../base/binary.ts'
@@ -14,17 +14,21 @@ import { RECORDS_RETAINED } from './history.ts'
 import { RECORD_FORMAT } from './record.ts'
 
 /**
- * Moves the records of an older Aether in this engine to their new keys; nothing else may use the
- * engine meanwhile. The next call continues after a crash. Rejects with `no-space` when the disk is
- * full.
+ * Moves the records of an older Aether to their new keys. Nothing else may use the engine in the
+ * meantime. After a crash, the next call continues the upgrade. Rejects with `no-space` if the disk
+ * is full.
  */
 export async function upgradeRecords(engine: Engine): Promise<void> {
-  const range = { gte: Uint8Array.of(OLD_RECORD), lt: Uint8Array.of(OLD_RECORD + 1), limit: STEP }
+  const range = {
+    gte: Uint8Array.of(OLD_RECORD),
+    lt: Uint8Array.of(OLD_RECORD + 1),
+    limit: BATCH_RECORDS,
+  }
   for (;;) {
     const found = await engine.scan(range)
     if (found.length === 0) return
-    // In the order of their versions, so that the later one of two with the same key stays.
-    const committed = await engine.commit(found.flatMap(upgraded))
+    // Records are in version order, so if two map to the same new key, the later record wins.
+    const committed = await engine.commit(found.flatMap(upgradeOperations))
     if (committed.ok) continue
     throw new AetherError(
       'no-space',
@@ -34,7 +38,7 @@ export async function upgradeRecords(engine: Engine): Promise<void> {
   }
 }
 
-function upgraded({ key, value }: EngineEntry): readonly EngineOperation[] {
+function upgradeOperations({ key, value }: EngineEntry): readonly EngineOperation[] {
   const reader = new BinaryReader(key.subarray(1))
   const partition = reader.uint16() as PartitionId
   const version = readVersion(reader)
@@ -54,5 +58,5 @@ function upgraded({ key, value }: EngineEntry): readonly EngineOperation[] {
 const OLD_RECORD = 0x02
 const OLD_FORMAT = 1
 
-/** A few partitions. */
-const STEP = 500
+/** Records per commit, which covers a few partitions. */
+const BATCH_RECORDS = 500

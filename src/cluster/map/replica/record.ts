@@ -7,13 +7,14 @@ import { entryKey, entryPrefix, keyInPartition, recordKey } from '../key.ts'
 import { readOrEmpty, type View } from './view.ts'
 
 /**
- * One write of a partition. A record names the entries that the write put or deleted; values and
- * tombstones are in the entries, so no value is stored twice. Both are one engine commit.
+ * The log record of one write to a partition. It lists the keys that the write put or deleted.
+ * Values and tombstones are in the entries, so no value is stored twice. A record and its entries
+ * are written in one engine commit.
  *
- * A partition keeps its latest records under as many keys: a new record takes the key of the one
- * that leaves the window. The request id is in no index: opening a partition reads the window
- * anyway, and keeps a digest of each id in memory. Seq goes on across epochs, so a gap shows
- * without knowing where epochs began.
+ * A partition keeps its latest records in a fixed set of keys: a new record overwrites the oldest
+ * record. Request ids are not indexed, because opening a partition reads all its records anyway and
+ * keeps a digest of each id in memory. Seq continues across epochs, so gaps are detectable without
+ * knowing where each epoch began.
  */
 export type WriteRecord = {
   readonly version: Version
@@ -21,17 +22,17 @@ export type WriteRecord = {
   readonly space: string
   readonly partitionKey: string
   readonly sortKeys: readonly string[]
-  /** Present in a purge, which writes nothing else. */
+  /** The tombstones that a purge removes. Present only in a purge, which writes nothing else. */
   readonly purged?: readonly Purged[]
 }
 
-/** A tombstone that a purge removes, by the `keySuffix` of its key. */
+/** A tombstone that a purge removes, identified by its `keySuffix`. */
 export type Purged = { readonly suffix: Uint8Array; readonly version: Version }
 
 /**
- * Layout: format, version, sized request id, sized space, sized partition key, count in 2 bytes,
- * sized sort keys. A purge goes on with sized suffixes and their versions; older programs ignore
- * that.
+ * Encodes a record. Layout: format, version, sized request id, sized space, sized partition key,
+ * count (2 bytes), sized sort keys. A purge appends sized key suffixes with their versions, which
+ * older releases ignore.
  */
 export function encodeRecord(record: WriteRecord): Uint8Array {
   const { version, requestId, space, partitionKey, sortKeys } = record
@@ -46,7 +47,7 @@ export function encodeRecord(record: WriteRecord): Uint8Array {
   })
 }
 
-/** Throws `data-format-newer` when a newer Aether wrote it. */
+/** Decodes a record. Throws `data-format-newer` if a newer Aether wrote it. */
 export function decodeRecord(bytes: Uint8Array): WriteRecord {
   const reader = new BinaryReader(bytes)
   const version = readHead(reader)
@@ -61,7 +62,7 @@ export function decodeRecord(bytes: Uint8Array): WriteRecord {
   return { ...record, purged }
 }
 
-/** The engine keys of the entries that a record names. */
+/** Returns the engine keys of the entries that a record lists. */
 export function keysOf(partition: PartitionId, record: Uint8Array): readonly Uint8Array[] {
   const { space, partitionKey, sortKeys, purged } = decodeRecord(record)
   if (purged !== undefined) return purged.map(({ suffix }) => keyInPartition(partition, suffix))
@@ -69,7 +70,7 @@ export function keysOf(partition: PartitionId, record: Uint8Array): readonly Uin
   return sortKeys.map((sortKey) => entryKey(prefix, sortKey))
 }
 
-/** The engine keys that these writes name; undefined when a record is gone or damaged. */
+/** Returns the engine keys that these writes changed; undefined if a record is gone or damaged. */
 export function keysWrittenBy(
   view: View,
   partition: PartitionId,
@@ -98,7 +99,7 @@ export function readRecords(
   return found.every((record) => record !== undefined) ? found.map(decodeRecord) : undefined
 }
 
-/** The record of a write in the engine, unless a later one has overwritten it. */
+/** Returns a write's record from the engine, or undefined if it is missing or was overwritten. */
 export function findRecord(
   view: View,
   partition: PartitionId,
@@ -106,8 +107,9 @@ export function findRecord(
   retained: number,
 ): Uint8Array | undefined {
   const record = view(recordKey(partition, version.seq, retained))
-  if (record?.length === 0) return undefined
-  return record && isSameVersion(readHead(new BinaryReader(record)), version) ? record : undefined
+  if (record === undefined || record.length === 0) return undefined
+  const storedVersion = readHead(new BinaryReader(record))
+  return isSameVersion(storedVersion, version) ? record : undefined
 }
 
 function readHead(reader: BinaryReader): Version {

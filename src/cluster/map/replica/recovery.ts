@@ -7,8 +7,8 @@ import { HAD_UNKNOWN, incompleteOperation, readPromise, sealOperation } from './
 import { decodeRecord } from './record.ts'
 
 /**
- * The history of a partition from the engine, proved complete; rejects with `data-damaged` when it
- * is not. `mark`: a version known to have been durable.
+ * Reads a partition's history from the engine. Rejects with `data-damaged` if writes are missing.
+ * `mark` is a version known to have been durable.
  */
 export async function readHistory(
   engine: Engine,
@@ -23,9 +23,9 @@ export async function readHistory(
 }
 
 /**
- * The commit that drops a damaged history, so that the replica resyncs from the others. It keeps
- * its entries and its promise, and counts like one on a replaced disk until it has caught up.
- * Rejects with `data-damaged` when the promise itself is damaged.
+ * Returns the operations that drop a damaged history, so that the replica resyncs from the other
+ * replicas. The replica keeps its entries and its promise, and is treated like a replica on a
+ * replaced disk until it has caught up. Rejects with `data-damaged` if the promise is damaged.
  */
 export async function dropHistory(
   engine: Engine,

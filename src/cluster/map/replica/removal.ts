@@ -1,6 +1,6 @@
 /**
- * The commits with which a node deletes its copy of a partition that has moved away. Between the
- * first and the last it deletes the entries; meanwhile the replica is marked as incomplete.
+ * The first and last commit with which a node deletes its copy of a partition that has moved away.
+ * The entries are deleted between the two, while the replica is marked as incomplete.
  */
 import type { PartitionId } from '../../../base/ids.ts'
 import type { EngineEntry, EngineOperation } from '../../../storage/index.ts'
@@ -10,8 +10,8 @@ import { decodeRecord } from './record.ts'
 import type { View } from './view.ts'
 
 /**
- * Whether there is a copy, with these records, that a row of `epoch` without this node has made
- * obsolete. A copy of a later epoch stays: a node may start with an older table than it once had.
+ * Reports whether this node has a copy that is obsolete, given a row of `epoch` that excludes this
+ * node. A copy from a later epoch is kept, because a node can start with an outdated table.
  */
 export function mayRemove(
   partition: PartitionId,
@@ -21,11 +21,14 @@ export function mayRemove(
 ): boolean {
   const promise = readPromise(partition, view)
   if (records.length === 0 && promise.had === undefined) return false
-  const written = records.map(({ value }) => decodeRecord(value).version.epoch)
-  return epoch >= Math.max(promise.epoch, ...written)
+  const writtenEpochs = records.map(({ value }) => decodeRecord(value).version.epoch)
+  return epoch >= Math.max(promise.epoch, ...writtenEpochs)
 }
 
-/** The promise stays for good, so that the empty replica cannot vote in an earlier row. */
+/**
+ * Returns the operations that start a removal. They store a permanent promise, so that the empty
+ * replica cannot vote in an earlier epoch.
+ */
 export function beginRemoval(
   partition: PartitionId,
   epoch: number,

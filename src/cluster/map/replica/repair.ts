@@ -1,10 +1,10 @@
 /**
- * Decides what a replica may take from another to mend damaged, outdated or missing data.
+ * Decides what a replica may copy from a peer to fix damaged, outdated or missing data.
  *
- * The other replica reads its values at one version. If that version is in the log here and no
- * later write names a key, both must have the same value for it, and any difference is damage. The
- * engine only loses writes, it invents none: so the newer value is right, and a missing key never
- * removes an intact one.
+ * The peer reads its values at one version. If the local log has that version and no later write
+ * touches a key, both replicas must have the same value for the key, so any difference is damage.
+ * An engine can lose writes but never invents them. The newer value is therefore correct, and a key
+ * that is missing on the peer never removes an intact local entry.
  */
 import { hex } from '../../../base/bytes.ts'
 import type { PartitionId } from '../../../base/ids.ts'
@@ -17,18 +17,18 @@ import type { Log } from './log.ts'
 import { decodeRecord, keysWrittenBy } from './record.ts'
 import { readOrEmpty, type View } from './view.ts'
 
-/** Entries or records of a complete replica at `at`. An empty value is a damaged one. */
+/** Entries or records of a complete replica at the version `at`. An empty value means damage. */
 export type RepairData = {
   readonly at: Version
   readonly values: readonly { readonly key: Uint8Array; readonly value: Uint8Array | undefined }[]
 }
 
 export type RepairRequest = RepairData & {
-  /** No other replica has these keys either, so damaged values under them can go. */
+  /** Whether no other replica has these keys, so that damaged local values may be deleted. */
   readonly isAbsentEverywhere: boolean
 }
 
-/** The state of the replica that is repaired. */
+/** The state of the replica that is being repaired. */
 export type RepairTarget = {
   readonly partition: PartitionId
   readonly log: Log
@@ -38,13 +38,14 @@ export type RepairTarget = {
   readonly pending: readonly EngineOperation[]
 }
 
-/** The operations that mend the target; undefined when its log does not have `at`. */
+/** Returns the operations that repair the target, or undefined if its log does not have `at`. */
 export function planRepair(
   { at, values, isAbsentEverywhere }: RepairRequest,
   { partition, log, retained, view, pending }: RepairTarget,
 ): EngineOperation[] | undefined {
-  const written = log.reachesBackTo(at) && keysWrittenBy(view, partition, log.after(at), retained)
-  if (!written) return undefined
+  if (!log.reachesBackTo(at)) return undefined
+  const written = keysWrittenBy(view, partition, log.after(at), retained)
+  if (written === undefined) return undefined
   const changed = new Set([...written, ...pending.map(({ key }) => key)].map(hex))
   return values.flatMap(({ key, value }): EngineOperation[] => {
     if (changed.has(hex(key)) || value?.length === 0) return []
@@ -53,7 +54,8 @@ export function planRepair(
       return isAbsentEverywhere && own?.length === 0 ? [{ kind: 'delete', key }] : []
     }
     const isRecord = key[0] === RECORD
-    const versionOf = (bytes: Uint8Array) => (isRecord ? decodeRecord : decodeEntry)(bytes).version
+    const decode = isRecord ? decodeRecord : decodeEntry
+    const versionOf = (bytes: Uint8Array) => decode(bytes).version
     if (isRecord && !log.has(versionOf(value))) return []
     const isNewer = !own?.length || compareWriteVersions(versionOf(value), versionOf(own)) > 0
     return isNewer ? [{ kind: 'put', key, value }] : []

@@ -1,17 +1,17 @@
 /**
- * One partition on one node: as primary, as another replica, or changing between the two. Sans-IO:
- * synchronous, no clock, no randomness; equal inputs give equal effects.
+ * One partition on one node, as the primary, as a follower, or in transition between the two. It is
+ * sans-IO: synchronous and deterministic, with no clock and no randomness.
  *
- * 1. A replica promises the highest epoch that it knows and refuses everything of an earlier one,
- *    reads as well as writes. The promise is durable, in a record or by itself, before it is
+ * 1. A replica promises the highest epoch that it knows, and rejects all reads and writes from
+ *    earlier epochs. The promise is durable, in a record or under its own key, before it is
  *    reported.
- * 2. A replica accepts a write only right after the write that precedes it at the primary.
- *    Otherwise it fetches what it lacks and drops what the primary lacks.
- * 3. A new primary asks all replicas for their promise, adopts the most recent history of enough
- *    complete ones, and begins its epoch with an empty write (`takeover.ts`, `primary.ts`). It does
- *    the same after a restart in its own epoch.
- * 4. A partition with one replica needs none of this: everything durable is committed.
- * 5. A learner behaves like any other replica, but nobody asks for its promise or counts it.
+ * 2. A replica accepts a write only directly after the write that precedes it on the primary.
+ *    Otherwise it fetches the missing writes, and rolls back writes that the primary does not have.
+ * 3. A new primary requests a promise from all replicas, adopts the most recent complete history
+ *    once enough have responded, and begins its epoch with an empty write (`takeover.ts`,
+ *    `primary.ts`). It does the same after a restart within its own epoch.
+ * 4. A partition with a single replica skips these steps: every durable write is committed.
+ * 5. A learner behaves like any other replica, but is never sealed and counts in no quorum.
  */
 import { assert } from '../../../base/assert.ts'
 import type { NodeId } from '../../../base/ids.ts'
@@ -31,7 +31,7 @@ import { Primary } from './primary.ts'
 import { readRecords } from './record.ts'
 import { Takeover } from './takeover.ts'
 
-/** The rules are at the head of this file. */
+/** The state machine of one replica. See the rules at the top of this file. */
 export class Replica {
   readonly #options: ReplicaOptions
   readonly #bounds: ReplicaBounds
@@ -40,16 +40,16 @@ export class Replica {
   #placement: Placement | undefined
   #primary: Primary | undefined
   #takeover: Takeover | undefined
-  #turnLast: number
+  #lastTurn: number
 
-  /** `history` is what `recoverHistory` gives. */
+  /** Creates a replica from the `history` that `recoverHistory` has returned. */
   constructor(options: ReplicaOptions, history: readonly Retained[]) {
     const { partition, self, view, bounds = BOUNDS, isFirstDisk = false, turnFirst = 0 } = options
     this.#options = options
     this.#bounds = bounds
-    this.#turnLast = turnFirst
+    this.#lastTurn = turnFirst
     const placement = () => this.#placement
-    const nextTurn = () => ++this.#turnLast
+    const nextTurn = () => ++this.#lastTurn
     const { canCompare = () => true } = options
     this.#copy = new Copy(
       {
@@ -67,20 +67,20 @@ export class Replica {
     )
   }
 
-  /** The effects are in order and complete. */
+  /** Processes one input, and returns all its effects in order. */
   step(input: ReplicaInput): readonly ReplicaEffect[] {
     switch (input.kind) {
       case 'write':
         if (this.#primary?.isServing) this.#primary.write(input.write, input.client)
-        else this.#turnAway(input.client)
+        else this.#rejectNotServing(input.client)
         break
       case 'read':
         if (this.#primary?.isServing) this.#primary.read(input.read, input.client)
-        else this.#turnAway(input.client)
+        else this.#rejectNotServing(input.client)
         break
       case 'purge':
         if (this.#primary?.isServing) this.#primary.purge(input.keys, input.client)
-        else this.#turnAway(input.client)
+        else this.#rejectNotServing(input.client)
         break
       case 'repair':
         this.#copy.repair(input.operations, input.client)
@@ -105,7 +105,7 @@ export class Replica {
         break
       case 'reached':
         if (this.#takeover?.missing().includes(input.peer))
-          this.#askForPromise(this.#takeover, input.peer)
+          this.#requestPromise(this.#takeover, input.peer)
         this.#primary?.reached(input.peer)
         break
       case 'tick':
@@ -115,22 +115,22 @@ export class Replica {
     return this.#out.drain()
   }
 
-  /** The version of the state that the view shows at this moment. */
+  /** Returns the version of the state that is currently visible in the engine. */
   version(): Version {
     return this.#primary?.version() ?? this.#copy.log.durable
   }
 
-  /** `MapSpace.version` of a partition key, for the state in the engine. */
+  /** Returns a partition key's `MapSpace.version` for the engine's current state. */
   versionOf(space: string, partitionKey: string): Version {
     return this.#copy.log.lastWrite(space, partitionKey, this.version().seq)
   }
 
-  /** The same once all ordered writes are committed. */
+  /** Returns the version that a partition key will have once all ordered writes are committed. */
   orderedVersionOf(space: string, partitionKey: string): Version {
     return this.#copy.log.lastWrite(space, partitionKey, Number.POSITIVE_INFINITY)
   }
 
-  /** As `MapSpace.writtenBetween`. */
+  /** Implements `MapSpace.writtenBetween`. */
   writtenBetween(space: string, partitionKey: string, from: Version, to: Version) {
     const { view, partition } = this.#options
     const versions = this.#copy.log.writesBetween(space, partitionKey, from, to)
@@ -140,46 +140,47 @@ export class Replica {
       .flatMap(({ sortKeys }) => sortKeys)
   }
 
-  /** Whether a write in flight puts or deletes the entry of this `entryName`. */
+  /** Reports whether an in-flight write puts or deletes the entry with this `entryName`. */
   isPending(name: string): boolean {
     return this.#primary?.isPending(name) ?? false
   }
 
   /**
-   * Whether this write is known here to be committed. Then its entries may be returned where an
-   * outdated state is acceptable.
+   * Reports whether this replica knows the write to be committed. If so, its entries may be
+   * returned to callers that accept stale data.
    */
   isCommitted(version: Version): boolean {
     return compareWriteVersions(version, this.committed) <= 0
   }
 
-  /** The latest write that is known here to be committed. */
+  /** The latest version that this replica knows to be committed. */
   get committed(): Version {
     return this.#primary?.committed ?? this.#copy.committed
   }
 
-  /** Whether ticks have something to do. */
+  /** Whether the replica has pending work and needs ticks. */
   get isBusy(): boolean {
     const isFollowing = this.#primary === undefined && this.#takeover === undefined
-    return isFollowing ? this.#copy.isFetching : (this.#primary?.isBusy ?? true)
+    if (isFollowing) return this.#copy.isFetching
+    return this.#primary?.isBusy ?? true
   }
 
-  /** Whether it is being made equal to another replica, and may meanwhile have less than before. */
+  /** Whether the replica is catching up. Until it is done, it may have less data than before. */
   get isFetching(): boolean {
     return this.#copy.isFetching
   }
 
   /**
-   * The other replicas that lack a write that was here a tick ago; empty unless this is the
-   * primary.
+   * Returns the other replicas that are missing a write that was durable here a tick ago. Empty
+   * unless this replica is the primary.
    */
   lagging(): readonly NodeId[] {
     return this.#primary?.lagging() ?? []
   }
 
   /**
-   * Whether the first write of the row's epoch is durable here, and with it everything acknowledged
-   * in earlier epochs. A lone primary begins without such a write.
+   * Whether the first write of the row's epoch is durable here, and with it every write
+   * acknowledged in earlier epochs. A primary without followers needs no such write.
    */
   get hasReachedEpoch(): boolean {
     const { log, isComplete, isFetching } = this.#copy
@@ -187,22 +188,25 @@ export class Replica {
     return isComplete && !isFetching && log.durable.epoch === this.#epoch()
   }
 
-  /** The followers that have acknowledged no write of this epoch; undefined unless it leads. */
+  /**
+   * Returns the followers that have acknowledged no write of this epoch, or undefined if this
+   * replica is not the primary.
+   */
   unacknowledged(): readonly NodeId[] | undefined {
     return this.#primary?.unacknowledged()
   }
 
-  /** Whether nothing that it has persisted waits for the disk. */
+  /** Whether all of this replica's commits are durable. */
   get isDurable(): boolean {
     return this.#out.isDurable
   }
 
-  /** As in `Copy`. Neither changes anything. */
+  /** The read-only repair methods of `Copy`. */
   get repairs(): Pick<Copy, 'readForRepair' | 'planRepair'> {
     return this.#copy
   }
 
-  /** The state for operators and tests. */
+  /** Returns the replica's state, for operators and tests. */
   status(): ReplicaStatus {
     const { log, promised, isComplete, isFetching } = this.#copy
     return { last: log.durable, promised, isComplete, isFetching }
@@ -211,21 +215,21 @@ export class Replica {
   #configure(placement: Placement): void {
     if (placement.epoch <= (this.#placement?.epoch ?? 0)) return
     this.#placement = placement
-    this.#observe(placement.epoch)
+    this.#observeEpoch(placement.epoch)
     const { epoch, primary, replicas } = placement
     this.#copy.placed()
     if (epoch < this.#copy.promised || primary !== this.#options.self) return
     if (replicas.length === 1 && this.#copy.isComplete && this.#out.isDurable) {
-      this.#lead(placement)
+      this.#becomePrimary(placement)
       return
     }
     this.#takeover = new Takeover(epoch, replicas, this.#quorums(placement))
     this.#out.role('taking-over', epoch)
-    this.#askForPromises(this.#takeover)
+    this.#requestPromises(this.#takeover)
   }
 
-  /** A later epoch ends everything that this replica does in an earlier one. */
-  #observe(epoch: number): void {
+  /** Promises `epoch` if it is newer, which cancels all work from earlier epochs. */
+  #observeEpoch(epoch: number): void {
     if (epoch <= this.#copy.promised) return
     this.#stepDown()
     this.#copy.promise(epoch)
@@ -241,7 +245,7 @@ export class Replica {
     this.#out.role('replica', this.#copy.promised)
   }
 
-  #lead(placement: Placement): void {
+  #becomePrimary(placement: Placement): void {
     const { partition, self, view } = this.#options
     const { write, read } = this.#quorums(placement)
     assert(this.#out.isDurable, 'cannot become the primary before all writes are durable')
@@ -256,12 +260,12 @@ export class Replica {
       bounds: this.#bounds,
       log: this.#copy.log,
       view,
-      nextTurn: () => ++this.#turnLast,
+      nextTurn: () => ++this.#lastTurn,
       host: {
         order: (write, record, entries, append) =>
           this.#copy.order(write, record, entries, { append, ackTo: undefined }),
         send: (to, message) => this.#out.send(to, message),
-        reply: (answer) => this.#out.reply(answer),
+        reply: (response) => this.#out.reply(response),
         serving: (epoch) => this.#out.role('primary', epoch),
       },
     })
@@ -270,8 +274,8 @@ export class Replica {
 
   #persisted(token: number): void {
     const item = this.#copy.persisted(token)
-    if (item.kind === 'seal') this.#answerSeal(item.to, item.epoch)
-    else if (item.kind !== 'write') this.#adopt()
+    if (item.kind === 'seal') this.#respondToSeal(item.to, item.epoch)
+    else if (item.kind !== 'write') this.#tryTakeOver()
     else if (item.version.epoch === this.#epoch() && item.ackTo === undefined) {
       this.#primary?.persisted(item.append)
     }
@@ -300,7 +304,7 @@ export class Replica {
         break
       case 'sealed':
         this.#takeover?.sealed(from, message)
-        this.#adopt()
+        this.#tryTakeOver()
         break
       case 'records':
       case 'entries':
@@ -313,8 +317,8 @@ export class Replica {
     }
   }
 
-  /** Handles requests of a primary, and of a replica to its primary. */
-  #serve(from: NodeId, message: Extract<ReplicaMessage, { kind: Asking }>): void {
+  /** Handles a primary's request to a replica, or a replica's fetch request. */
+  #serve(from: NodeId, message: Extract<ReplicaMessage, { kind: RequestKind }>): void {
     const { promised } = this.#copy
     if (message.epoch < promised) {
       this.#out.send(from, { kind: 'fenced', epoch: message.epoch, by: promised })
@@ -322,63 +326,65 @@ export class Replica {
     }
     switch (message.kind) {
       case 'append':
-        this.#observe(message.epoch)
+        this.#observeEpoch(message.epoch)
         if (this.#primary === undefined) this.#copy.follow(from, message)
         break
       case 'seal':
-        this.#observe(message.epoch)
-        if (this.#copy.seal(message.epoch, from)) this.#answerSeal(from, message.epoch)
+        this.#observeEpoch(message.epoch)
+        if (this.#copy.seal(message.epoch, from)) this.#respondToSeal(from, message.epoch)
         break
       case 'confirm':
         this.#out.send(from, { ...message, kind: 'confirmed' })
         break
       case 'pull':
       case 'compare':
-        if (this.#takeover === undefined && this.#isSettled) this.#copy.answer(from, message)
+        if (this.#takeover === undefined && this.#isHistoryFinal) this.#copy.respond(from, message)
         break
     }
   }
 
   /**
-   * Whether a primary's history is final. Until the first write of its epoch is durable, it could
-   * restart, take over again and choose another history than the one it has given to others.
+   * Whether this replica's history is final. Until the first write of its epoch is durable, a
+   * primary could restart, take over again and choose a different history than it has sent out.
    */
-  get #isSettled(): boolean {
+  get #isHistoryFinal(): boolean {
     return this.#primary === undefined || this.#copy.log.durable.epoch === this.#epoch()
   }
 
-  #answerSeal(to: NodeId, epoch: number): void {
-    const answer = this.#copy.sealed(epoch)
-    if (to !== this.#options.self) this.#out.send(to, answer)
-    else {
-      this.#takeover?.sealed(to, answer)
-      this.#adopt()
+  #respondToSeal(to: NodeId, epoch: number): void {
+    const response = this.#copy.sealed(epoch)
+    if (to !== this.#options.self) {
+      this.#out.send(to, response)
+    } else {
+      this.#takeover?.sealed(to, response)
+      this.#tryTakeOver()
     }
   }
 
-  #askForPromises(takeover: Takeover): void {
-    for (const replica of takeover.missing()) this.#askForPromise(takeover, replica)
+  #requestPromises(takeover: Takeover): void {
+    for (const replica of takeover.missing()) this.#requestPromise(takeover, replica)
   }
 
-  #askForPromise({ epoch }: Takeover, replica: NodeId): void {
+  #requestPromise({ epoch }: Takeover, replica: NodeId): void {
     const { self } = this.#options
     if (replica !== self) this.#out.send(replica, { kind: 'seal', epoch })
-    else if (this.#copy.seal(epoch, self)) this.#answerSeal(self, epoch)
+    else if (this.#copy.seal(epoch, self)) this.#respondToSeal(self, epoch)
   }
 
-  /** Takes over as soon as enough replicas have answered and the chosen history is here. */
-  #adopt(): void {
+  /** Becomes the primary once enough replicas have responded and the chosen history is local. */
+  #tryTakeOver(): void {
     const takeover = this.#takeover
     if (takeover === undefined || this.#copy.isFetching || !this.#out.isDurable) return
-    // Having lost its log, it may have issued versions of this epoch that only one replica has.
-    const isUnsure = this.#copy.hasLostLogOf(takeover.epoch)
-    if (isUnsure && takeover.missing().some((replica) => replica !== this.#options.self)) return
+    // After losing its log, this node may have issued versions in this epoch that only one other
+    // replica has, so it must wait for all replicas.
+    const hasLostLog = this.#copy.hasLostLogOf(takeover.epoch)
+    if (hasLostLog && takeover.missing().some((replica) => replica !== this.#options.self)) return
     const best = takeover.choose(this.#options.self, this.#bounds.repeatTicks)
     if (best === undefined) return
     const { log, isComplete } = this.#copy
-    const isHere = isComplete && compareWriteVersions(log.durable, endOf(best.history)) >= 0
-    if (!isHere) this.#copy.fetch(best.from, takeover.epoch, best.history)
-    else if (this.#placement !== undefined) this.#lead(this.#placement)
+    const hasBestHistory = isComplete && compareWriteVersions(log.durable, endOf(best.history)) >= 0
+    if (!hasBestHistory) this.#copy.fetch(best.from, takeover.epoch, best.history)
+    else if (this.#placement !== undefined) this.#becomePrimary(this.#placement)
   }
 
   #tick(): void {
@@ -391,13 +397,15 @@ export class Replica {
       this.#copy.abandon()
       takeover.restart()
     }
-    if (takeover.age++ % repeatTicks === 0) this.#askForPromises(takeover)
-    this.#adopt()
+    const isResendDue = takeover.age % repeatTicks === 0
+    takeover.age++
+    if (isResendDue) this.#requestPromises(takeover)
+    this.#tryTakeOver()
   }
 
-  #turnAway(client: number): void {
-    const isNear = this.#takeover !== undefined || this.#primary !== undefined
-    this.#out.reply({ client, result: err({ kind: isNear ? 'taking-over' : 'not-primary' }) })
+  #rejectNotServing(client: number): void {
+    const isTakingOver = this.#takeover !== undefined || this.#primary !== undefined
+    this.#out.reply({ client, result: err({ kind: isTakingOver ? 'taking-over' : 'not-primary' }) })
   }
 
   #quorums({ replicas }: Placement): Quorums {
@@ -409,7 +417,7 @@ export class Replica {
   }
 }
 
-/** Then another replica is asked. */
+/** Number of retries after which a takeover abandons its fetch and chooses a source again. */
 const REPEATS_MAX = 4
 
-type Asking = 'append' | 'seal' | 'confirm' | 'pull' | 'compare'
+type RequestKind = 'append' | 'seal' | 'confirm' | 'pull' | 'compare'

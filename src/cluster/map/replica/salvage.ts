@@ -1,4 +1,4 @@
-/** What a stopped node has of a partition, for the recovery of its cluster. */
+/** Inspects and salvages the replicas of a stopped node, for cluster recovery. */
 import type { PartitionId } from '../../../base/ids.ts'
 import type { Version } from '../../../base/port.ts'
 import { VERSION_NONE } from '../../../base/write-version.ts'
@@ -11,24 +11,25 @@ import { encodeRecord } from './record.ts'
 import { readHistory } from './recovery.ts'
 
 export type StoredReplica = {
-  /** The replica has never had a write. */
+  /** Whether the replica has no writes. */
   readonly isEmpty: boolean
   /**
-   * The replica was catching up when the node stopped: its entries are of different states, some
-   * absent.
+   * Whether the replica was catching up when the node stopped. Its entries then reflect different
+   * versions, and some may be missing.
    */
   readonly isPartial: boolean
-  /** The highest epoch that it has promised or written in. */
+  /** The highest epoch that the replica has promised or written in. */
   readonly epoch: number
 }
 
-/** Rejects with `data-damaged` when the engine has lost some of its records. */
+/** Returns a stored replica's state. Rejects with `data-damaged` if the engine has lost records. */
 export async function inspectReplica(
   engine: Engine,
   partition: PartitionId,
 ): Promise<StoredReplica> {
   const { epoch, had } = readPromise(partition, (key) => engine.get(key))
-  const last = (await readHistory(engine, partition, undefined)).at(-1)?.version ?? VERSION_NONE
+  const history = await readHistory(engine, partition, undefined)
+  const last = history.at(-1)?.version ?? VERSION_NONE
   return {
     isEmpty: last.seq === 0,
     isPartial: had !== undefined,
@@ -37,8 +38,9 @@ export async function inspectReplica(
 }
 
 /**
- * The commit that declares a partial replica complete as it is. Its history becomes empty writes
- * that do not begin at 1, so a new replica fetches all entries instead of replaying the history.
+ * Returns the operations that mark a partial replica as complete in its current state. Its history
+ * becomes empty writes that do not start at seq 1, so a new replica fetches all entries instead of
+ * replaying the history.
  */
 export function salvageOperations(
   partition: PartitionId,
@@ -48,7 +50,7 @@ export function salvageOperations(
   return [...records, incompleteOperation(partition, undefined)]
 }
 
-/** Replaces all records by writes of nothing, which follow the version. */
+/** Returns the operations that replace all records with empty writes after the given version. */
 export function emptyHistory(partition: PartitionId, { epoch, seq }: Version): EngineOperation[] {
   return Array.from({ length: RECORDS_RETAINED }, (_, index): EngineOperation => {
     const version = { epoch, seq: seq + 1 + index }

@@ -13,21 +13,22 @@ import { decodeRecord, findRecord, keysOf } from './record.ts'
 import { readOrEmpty, type View } from './view.ts'
 
 /**
- * Answers the requests of a `Fetch` from the durable state here. Keeps nothing between two of them.
+ * Serves the requests of another replica's `Fetch` from the local durable state. It keeps no state
+ * between requests.
  *
  * The writes after `since` are sent as records with their entries. If the retained records do not
- * reach back that far, the answer is a page of entries, which makes the other replica resync.
+ * reach back that far, the response is a page of entries, which makes the other replica resync.
  */
 export class Source {
   readonly #options: SourceOptions
-  /** The latest of each replica. */
+  /** The scan in progress for each replica's latest request. */
   readonly #scans = new Map<NodeId, Scan>()
 
   constructor(options: SourceOptions) {
     this.#options = options
   }
 
-  /** The last write that the engine shows, which may be ahead of the log. */
+  /** The last write that is visible in the engine, which may be ahead of the log. */
   get storedVersion(): Version {
     const { log, view, partition, bounds } = this.#options
     const intact = (key: Uint8Array) => readOrEmpty(view, key)
@@ -35,13 +36,13 @@ export class Source {
     return log.pending.findLast(isStored) ?? log.durable
   }
 
-  /** Answers now, or after a scan. */
+  /** Responds to a request, either immediately or after a scan. */
   answer(from: NodeId, request: FetchRequest): void {
-    // Repeated while the answer is being made.
+    // Ignore a resent request whose scan is still running.
     if (this.#scans.get(from)?.request.turn === request.turn) return
     const { log, bounds, scan, send } = this.#options
     if (request.kind === 'pull' && request.since !== undefined && request.after === undefined) {
-      const page = log.reachesBackTo(request.since) && this.#records(request, request.since)
+      const page = log.reachesBackTo(request.since) && this.#recordPage(request, request.since)
       if (page === 'trimmed') return
       if (page && page !== 'too-large') {
         send(from, page)
@@ -55,30 +56,33 @@ export class Source {
     this.#scans.set(from, { token: scan(range), request, range, at: log.durable })
   }
 
-  /** Returns whether the scan belonged to a request, which is answered then. */
+  /** Responds to the request that started this scan. Returns false if there is no such request. */
   scanned(token: number, found: readonly EngineEntry[]): boolean {
-    const [from, scan] = [...this.#scans].find(([, scan]) => scan.token === token) ?? []
-    if (from === undefined || scan === undefined) return false
+    const pending = [...this.#scans].find(([, scan]) => scan.token === token)
+    if (pending === undefined) return false
+    const [from, scan] = pending
     this.#scans.delete(from)
     this.#options.send(from, this.#pageOf(scan, found))
     return true
   }
 
   unreadable(token: number): void {
-    for (const [from, scan] of this.#scans) if (scan.token === token) this.#scans.delete(from)
+    for (const [from, scan] of this.#scans) {
+      if (scan.token === token) this.#scans.delete(from)
+    }
   }
 
-  /** Drops requests of an earlier epoch. */
+  /** Drops all pending requests. Call it when a new epoch begins. */
   forget(): void {
     this.#scans.clear()
   }
 
   /**
-   * 'trimmed' when the engine is a commit ahead of the log and has dropped a record; the replica
-   * asks again. 'too-large' when the requested entries, or those of one record, no longer fit one
-   * page; then the replica resyncs.
+   * Builds a page of records. Returns 'trimmed' if the engine is a commit ahead of the log and has
+   * dropped a record; the requester then retries. Returns 'too-large' if the requested entries, or
+   * the entries of one record, do not fit in a page; the requester then resyncs.
    */
-  #records(
+  #recordPage(
     { epoch, turn, keys, oldest }: Pull,
     since: Version,
   ): RecordPage | 'trimmed' | 'too-large' {
@@ -86,7 +90,7 @@ export class Source {
     const entries = new Map<string, PulledEntry>()
     let bytes = 0
     for (const key of keys) {
-      const found = this.#lacking([key], entries)
+      const found = this.#readNewEntries([key], entries)
       bytes += bytesOf(found.values())
       if (bytes > PULLED_BYTES_MAX) return 'too-large'
       for (const [name, entry] of found) entries.set(name, entry)
@@ -95,14 +99,15 @@ export class Source {
     for (const version of log.after(since)) {
       const record = this.#record(version)
       if (record === undefined) return 'trimmed'
-      const found = this.#lacking(keysOf(partition, record), entries)
+      const found = this.#readNewEntries(keysOf(partition, record), entries)
       bytes += record.length + bytesOf(found.values())
       if (newer.length > 0 && bytes > bounds.pageBytes) break
       if (bytes > PAGE_BYTES_MAX) return 'too-large'
       newer.push(record)
       for (const [name, entry] of found) entries.set(name, entry)
     }
-    // Newest first, so that there is never a gap before later ones.
+    // Collect older records newest first, so that a full page leaves no gap before the later
+    // records.
     const older: Uint8Array[] = []
     for (const version of log.before(Math.min(oldest, since.seq + 1)).toReversed()) {
       const record = this.#record(version)
@@ -115,7 +120,7 @@ export class Source {
     return { kind: 'records', epoch, turn, older, newer, entries: [...entries.values()], purged }
   }
 
-  /** The last of these writes that is a purge and in the engine. */
+  /** Returns the last of these writes that is a purge and is stored in the engine. */
   #lastPurge(versions: readonly Version[]): Version | undefined {
     return versions.findLast((version) => {
       const record = this.#record(version)
@@ -123,8 +128,8 @@ export class Source {
     })
   }
 
-  /** The entries of these keys, as they are now and by name, that the page does not have yet. */
-  #lacking(
+  /** Reads the current entries of the keys that are not in `page` yet, keyed by hex key. */
+  #readNewEntries(
     keys: readonly Uint8Array[],
     page: ReadonlyMap<string, PulledEntry>,
   ): ReadonlyMap<string, PulledEntry> {
@@ -167,7 +172,7 @@ export type SourceOptions = {
   readonly bounds: ReplicaBounds
   readonly log: Log
   readonly view: View
-  /** Gives the token of the answer. */
+  /** Starts a scan, and returns the token that identifies its result. */
   readonly scan: (range: EngineRange) => number
   readonly send: (to: NodeId, page: Page) => void
 }

@@ -5,19 +5,23 @@ import { endOf, type Run } from './log.ts'
 import type { Sealed } from './message.ts'
 
 /**
- * The answers of replicas that a new primary has asked to promise its epoch. They accept nothing
- * more of earlier epochs. An acknowledged write is on `write` replicas, so at least one of any
- * `seal` replicas had it. The most recent history has it too, if none of these ever had more. An
- * incomplete replica counts, but its history is never chosen. A replica whose disk may have been
- * replaced counts only when all replicas have answered and none ever had more than the best
- * history. Otherwise acknowledged writes may be missing, and nobody leads until they are found.
+ * Collects the replicas' promises to a new primary, and chooses the history to adopt.
+ *
+ * A replica that has promised rejects earlier epochs. An acknowledged write is on a `write` quorum,
+ * so at least one replica of any `seal` quorum had it. The most recent history has it too, provided
+ * that none of these replicas ever had more than that history.
+ *
+ * An incomplete replica counts towards the quorum, but its history is never chosen. A replica whose
+ * disk may have been replaced counts only if all replicas have responded and none ever had more
+ * than the best history. Otherwise acknowledged writes may be missing, and the partition has no
+ * primary until they are found.
  */
 export class Takeover {
   readonly epoch: number
   readonly #replicas: readonly NodeId[]
   readonly #quorums: Quorums
-  readonly #answers = new Map<NodeId, Sealed>()
-  /** Ticks since it began. */
+  readonly #responses = new Map<NodeId, Sealed>()
+  /** Ticks since the takeover began. */
   age = 0
 
   constructor(epoch: number, replicas: readonly NodeId[], quorums: Quorums) {
@@ -26,52 +30,55 @@ export class Takeover {
     this.#quorums = quorums
   }
 
-  sealed(from: NodeId, answer: Sealed): void {
-    if (answer.epoch === this.epoch && this.#replicas.includes(from))
-      this.#answers.set(from, answer)
+  sealed(from: NodeId, response: Sealed): void {
+    if (response.epoch === this.epoch && this.#replicas.includes(from))
+      this.#responses.set(from, response)
   }
 
-  /** The replicas that have not answered, or may know more when asked again. */
+  /** Returns the replicas that have not responded, or may know more when queried again. */
   missing(): readonly NodeId[] {
-    return this.#replicas.filter((replica) => this.#answers.get(replica)?.had === undefined)
+    return this.#replicas.filter((replica) => this.#responses.get(replica)?.had === undefined)
   }
 
-  /** Forgets all answers, so that the choice starts over. */
+  /** Discards all responses, so that the choice starts over. */
   restart(): void {
-    this.#answers.clear()
+    this.#responses.clear()
     this.age = 0
   }
 
   /**
-   * The history to adopt, preferably that of `self` among equal ones; undefined while too few have
-   * answered. Where one answer is enough, all have `patienceTicks` to answer.
+   * Returns the history to adopt, or undefined while too few replicas have responded. Among equal
+   * histories it prefers `self`. If one response is a quorum, it still waits up to `patienceTicks`
+   * for the other replicas.
    */
   choose(self: NodeId, patienceTicks: number): Adoption | undefined {
-    if (!this.#answers.has(self)) return undefined
-    const isHasty = this.#quorums.write === 1 && this.#answers.size < this.#replicas.length
-    if (isHasty && this.age < patienceTicks) return undefined
+    if (!this.#responses.has(self)) return undefined
+    const mayMissNewer = this.#quorums.write === 1 && this.#responses.size < this.#replicas.length
+    if (mayMissNewer && this.age < patienceTicks) return undefined
     const best = this.#best(self)
     if (best === undefined) return undefined
-    const answers = [...this.#answers.values()]
+    const responses = [...this.#responses.values()]
     const end = endOf(best.history)
-    const isBeyond = ({ had }: Sealed) => had !== undefined && compareWriteVersions(had, end) > 0
-    const isAll = answers.length === this.#replicas.length && !answers.some(isBeyond)
-    const isTrusted = isAll || this.#quorums.write === 1
-    const isCovered = (answer: Sealed) => (answer.had === undefined ? isTrusted : !isBeyond(answer))
-    return answers.filter(isCovered).length < this.#quorums.seal ? undefined : best
+    const hadMore = ({ had }: Sealed) => had !== undefined && compareWriteVersions(had, end) > 0
+    const areAllCovered = responses.length === this.#replicas.length && !responses.some(hadMore)
+    const countsUnknown = areAllCovered || this.#quorums.write === 1
+    const isCovered = (response: Sealed) =>
+      response.had === undefined ? countsUnknown : !hadMore(response)
+    return responses.filter(isCovered).length < this.#quorums.seal ? undefined : best
   }
 
   #best(self: NodeId): Adoption | undefined {
     let best: Adoption | undefined
-    for (const [from, { history }] of this.#answers) {
+    for (const [from, { history }] of this.#responses) {
       if (history === undefined) continue
-      const later =
+      const order =
         best === undefined ? 1 : compareWriteVersions(endOf(history), endOf(best.history))
-      if (later > 0 || (later === 0 && from === self)) best = { from, history }
+      const isBetter = order > 0 || (order === 0 && from === self)
+      if (isBetter) best = { from, history }
     }
     return best
   }
 }
 
-/** A history and its owner. */
+/** A history to adopt, and the replica that has it. */
 export type Adoption = { readonly from: NodeId; readonly history: readonly Run[] }

@@ -1,14 +1,16 @@
 import { isDamage } from '../../../base/fault.ts'
 
-/** The engine's `get`. */
+/** Reads a value from the engine synchronously. */
 export type View = (key: Uint8Array) => Uint8Array | undefined
 
-/** As `view`, but a damaged value is returned empty. No entry and no record is empty. */
+/**
+ * Reads a value, and returns an empty array if it is damaged. No valid entry or record is empty.
+ */
 export function readOrEmpty(view: View, key: Uint8Array): Uint8Array | undefined {
   try {
     return view(key)
-  } catch (fault) {
-    if (isDamage(fault)) return new Uint8Array()
-    throw fault
+  } catch (error) {
+    if (isDamage(error)) return new Uint8Array()
+    throw error
   }
 }
