@@ -12,8 +12,8 @@ import { artifactMethods, repositoryMethods } from './repository-methods.ts'
 import { showUpstreams } from './upstream-metrics.ts'
 
 /**
- * The admin methods for repositories, upstreams, bundles and migrations. They work from `open` to
- * `close`.
+ * The admin methods for repositories, upstreams, bundles and migrations. They may be called only
+ * between `open` and `close`.
  */
 export class RepositoryAdmin {
   #parts: AdminParts | undefined
@@ -25,10 +25,10 @@ export class RepositoryAdmin {
     partMethods,
     keyMethods,
     migrationRecordMethods,
-  ].flatMap((define) => define(() => this.#opened()))
+  ].flatMap((define) => define(() => this.#requireOpen()))
 
   get backend(): Backend {
-    return this.#opened().backend
+    return this.#requireOpen().backend
   }
 
   open(context: InlineContext, backend: Backend): void {
@@ -51,7 +51,7 @@ export class RepositoryAdmin {
     this.#parts = undefined
   }
 
-  #opened(): AdminParts {
+  #requireOpen(): AdminParts {
     assert(this.#parts !== undefined, 'artifact-repo was called while it was not ACTIVE')
     return this.#parts
   }

@@ -27,28 +27,30 @@ type BackendParts = EvictionParts &
     readonly mirror: Mirror
   }
 
-type Change = { name: string; settings: Readonly<Record<string, unknown>> }
-/** `caller` is absent for someone who may read the artifact in every repository. */
-type Question = { repository: string; artifact: string; caller?: Principal }
-type ForSite = { site: string }
-type ForPart = { manifest: Manifest }
-type Arriving = ForPart & Sending & { frame: Frame }
+type SettingsRequest = { name: string; settings: Readonly<Record<string, unknown>> }
+/**
+ * Input of `explain`. `caller` is absent if the caller may read the artifact in every repository.
+ */
+type ExplainRequest = { repository: string; artifact: string; caller?: Principal }
+type SiteRequest = { site: string }
+type PartRequest = { manifest: Manifest }
+type ImportRequest = PartRequest & Sending & { frame: Frame }
 
 /**
- * The operations behind the admin methods. Their names and inputs are those of the slice methods
- * of release 0.2.0, so that the same admin code serves a jar of that release.
+ * Creates the operations behind the admin methods. Their names and inputs match the slice methods
+ * of release 0.2.0, so that the same admin code can also call a jar of that release.
  */
 export function createBackend(parts: BackendParts) {
   const { registry, sources, catalog, proxies, mirror } = parts
   return {
     repositories: () => registry.list(),
-    async addRepository({ name, settings }: Change) {
+    async addRepository({ name, settings }: SettingsRequest) {
       const added = await registry.add(name, settings)
       if (!added.ok || added.value.type !== 'proxy') return added
       const deployed = await sources.deployed()
       return deployed.ok ? ok({ ...added.value, deployed: deployed.value }) : added
     },
-    changeRepository: ({ name, settings }: Change) => registry.change(name, settings),
+    changeRepository: ({ name, settings }: SettingsRequest) => registry.change(name, settings),
     removeRepository: ({ name }: { name: string }) => registry.remove(name),
     previewRepository: (request: PreviewRequest) => previewRepository(parts, request),
     evictCopies: (request: EvictionRequest) => evictLeftovers(parts, request),
@@ -64,7 +66,7 @@ export function createBackend(parts: BackendParts) {
     },
     search: ({ text, caller }: { text: string; caller?: Principal }) =>
       catalog.searchPlainly(text, caller),
-    explain: ({ repository, artifact, caller }: Question) =>
+    explain: ({ repository, artifact, caller }: ExplainRequest) =>
       caller === undefined
         ? sources.explain(repository, artifact)
         : sources.explainTo(caller, repository, artifact),
@@ -73,15 +75,18 @@ export function createBackend(parts: BackendParts) {
       return artifactDirectory.ok ? registry.refresh(artifactDirectory.value) : artifactDirectory
     },
     mirrorSites: () => mirror.list(),
-    mirrorOpen: ({ site }: ForSite) => mirror.sites.open(site),
-    mirrorEnd: ({ site, recording }: ForSite & { readonly recording: string }) =>
+    mirrorOpen: ({ site }: SiteRequest) => mirror.sites.open(site),
+    mirrorEnd: ({ site, recording }: SiteRequest & { readonly recording: string }) =>
       mirror.sites.end(site, recording),
-    mirrorNext: ({ site, advisories }: ForSite & { readonly advisories?: boolean | undefined }) =>
+    mirrorNext: ({
+      site,
+      advisories,
+    }: SiteRequest & { readonly advisories?: boolean | undefined }) =>
       mirror.export.next(site, advisories === true),
-    mirrorAgain: ({ site }: ForSite) => mirror.sites.sendAgain(site),
-    mirrorSent: ({ manifest }: ForPart) => mirror.export.confirm(manifest),
-    mirrorExamine: ({ manifest }: ForPart) => mirror.import.examine(manifest),
-    mirrorTake: ({ manifest, frame, ...sent }: Arriving) =>
+    mirrorAgain: ({ site }: SiteRequest) => mirror.sites.sendAgain(site),
+    mirrorSent: ({ manifest }: PartRequest) => mirror.export.confirm(manifest),
+    mirrorExamine: ({ manifest }: PartRequest) => mirror.import.examine(manifest),
+    mirrorTake: ({ manifest, frame, ...sent }: ImportRequest) =>
       mirror.import.take(manifest, sent, frame),
     mirrorMissing: () => mirror.missing(),
     mirrorChecksum: ({ repository, path }: { repository: string; path: string }) =>
@@ -93,9 +98,10 @@ async function findProxy(
   { registry, repositories }: BackendParts,
   name: string,
 ): Promise<Result<ProxyRepository, Refusal>> {
-  // Listing catches up with a change that another node has just made.
+  // Listing the repositories picks up any change that another node has just made.
   const listed = await registry.list()
-  const found = listed.ok ? repositories.find(name) : listed
+  if (!listed.ok) return listed
+  const found = repositories.find(name)
   if (!found.ok) return found
   if (found.value.type === 'proxy') return ok(found.value)
   return invalid(`'${name}' is a ${found.value.type} repository. Only proxies have an upstream.`)
@@ -122,7 +128,10 @@ const CALLED_BY_OLDER_NODES = [
   'mirrorMissing',
 ] as const satisfies (keyof Backend)[]
 
-/** A node of release 0.2.0 that runs this jar has the routes itself, and calls these methods. */
+/**
+ * Returns the slice methods for a 0.2.0 node that runs this jar. Such a node serves the admin
+ * routes itself, and calls these methods.
+ */
 export function methodsForOlderNodes(backend: () => Backend): Slice['methods'] {
   const methods = CALLED_BY_OLDER_NODES.map((name) => {
     return [name, { invoke: async (input: never) => backend()[name](input) }]

@@ -7,17 +7,19 @@ import type { AdminRefusal, InlineContext } from '../../slice/index.ts'
 export type BundleKeysParts = {
   readonly context: Pick<InlineContext, 'bundleKeys' | 'cluster' | 'control' | 'newRequestId'>
   readonly readFile: (path: string) => Promise<string>
-  /** A new private key, as PEM. */
+  /** Generates a private key in PEM format. */
   readonly generateKey: () => string
 }
 
-/** The cluster's own private key, as PEM. */
+/** Control state key of the cluster's private signing key, which is stored in PEM format. */
 const SIGNING_KEY = 'mirror/signing-key'
 
-/** Followed by a public key. */
-const TRUSTED = 'mirror/trusted/'
+/** Prefix of the control state keys of trusted keys. The public key follows the prefix. */
+const TRUSTED_PREFIX = 'mirror/trusted/'
 
-/** The key that signs parts here, and the keys whose parts are taken in. */
+/**
+ * The key with which this cluster signs bundle parts, and the public keys that it trusts on import.
+ */
 export class BundleKeys {
   readonly #parts: BundleKeysParts
 
@@ -26,12 +28,13 @@ export class BundleKeys {
   }
 
   /**
-   * The key of the settings, or else the cluster's own, which is made when it is first needed.
-   * Undefined while older nodes keep the cluster from having one.
+   * Returns the key from the configured key file, or otherwise the cluster's own key, which is
+   * generated on first use. Returns undefined if there is no key yet and older nodes prevent
+   * storing one.
    */
   async signingKey(): Promise<Result<SigningKey | undefined, AdminRefusal>> {
     const { bundleKeys, cluster, control, newRequestId } = this.#parts.context
-    if (bundleKeys.signingKey !== undefined) return this.#keyInFile(bundleKeys.signingKey)
+    if (bundleKeys.signingKey !== undefined) return this.#readKeyFile(bundleKeys.signingKey)
     let stored = await control.get(SIGNING_KEY)
     if (stored.ok && stored.value === undefined) {
       if (!(await cluster.supports('mirror-keys'))) return ok(undefined)
@@ -40,29 +43,29 @@ export class BundleKeys {
         preconditions: [{ key: SIGNING_KEY, revision: 'absent' }],
         requestId: newRequestId(),
       })
-      // After a conflict the key that another node has made holds.
+      // A conflict means that another node has stored a key first. That key is used.
       if (!written.ok && written.error.kind !== 'conflict') {
-        return err(unanswered(written.error))
+        return err(controlStateError(written.error))
       }
       stored = await control.get(SIGNING_KEY)
     }
-    if (!stored.ok) return err(unanswered(stored.error))
+    if (!stored.ok) return err(controlStateError(stored.error))
     const key = readSigningKey(stored.value?.value ?? '')
-    return key.ok ? key : err(unusable("the cluster's key", key.error.detail, 'mirror.key'))
+    return key.ok ? key : err(unusableKeyError("the cluster's key", key.error.detail, 'mirror.key'))
   }
 
-  /** The keys of the settings, then those that were added by command. */
+  /** Returns the trusted public keys: the configured keys, then the keys added by `trust`. */
   async trusted(): Promise<Result<readonly string[], AdminRefusal>> {
-    const listed = await this.#parts.context.control.list(TRUSTED)
-    if (!listed.ok) return err(unanswered(listed.error))
-    const added = listed.value.map(({ key }) => key.slice(TRUSTED.length))
+    const listed = await this.#parts.context.control.list(TRUSTED_PREFIX)
+    if (!listed.ok) return err(controlStateError(listed.error))
+    const added = listed.value.map(({ key }) => key.slice(TRUSTED_PREFIX.length))
     return ok([...new Set([...this.#parts.context.bundleKeys.trustedKeys, ...added])])
   }
 
-  /** Holds on all nodes when it resolves. */
+  /** Adds a trusted public key. The key is in effect on all nodes when the promise resolves. */
   async trust(publicKey: string): Promise<Result<void, AdminRefusal>> {
     if (!(await this.#parts.context.cluster.supports('mirror-keys'))) return err(NO_CLUSTER_KEYS)
-    return this.#write({ kind: 'put', key: TRUSTED + publicKey, value: '' })
+    return this.#write({ kind: 'put', key: TRUSTED_PREFIX + publicKey, value: '' })
   }
 
   async distrust(publicKey: string): Promise<Result<void, AdminRefusal>> {
@@ -77,42 +80,42 @@ export class BundleKeys {
     const trusted = await this.trusted()
     if (!trusted.ok) return trusted
     if (trusted.value.includes(publicKey)) {
-      return this.#write({ kind: 'delete', key: TRUSTED + publicKey })
+      return this.#write({ kind: 'delete', key: TRUSTED_PREFIX + publicKey })
     }
     const detail = 'This key is not trusted. List the trusted keys: aether mirror trust'
     return err({ kind: 'not-found', detail })
   }
 
-  async #keyInFile(path: string): Promise<Result<SigningKey, AdminRefusal>> {
+  async #readKeyFile(path: string): Promise<Result<SigningKey, AdminRefusal>> {
     const pem = await this.#parts.readFile(path).catch((cause: Error) => cause)
-    if (typeof pem !== 'string') return err(unusable(path, pem.message, path))
+    if (typeof pem !== 'string') return err(unusableKeyError(path, pem.message, path))
     const key = readSigningKey(pem)
-    return key.ok ? key : err(unusable(path, key.error.detail, path))
+    return key.ok ? key : err(unusableKeyError(path, key.error.detail, path))
   }
 
   async #write(operation: ControlOperation): Promise<Result<void, AdminRefusal>> {
     const { control, newRequestId } = this.#parts.context
     const written = await control.write([operation], { requestId: newRequestId() })
     if (written.ok || written.error.kind === 'conflict') return ok(undefined)
-    return err(unanswered(written.error))
+    return err(controlStateError(written.error))
   }
 }
 
-/** The cluster keeps no keys before all its nodes know them. */
+/** Error for a cluster that cannot store keys yet, because not all nodes support them. */
 export const NO_CLUSTER_KEYS: AdminRefusal = {
   kind: 'unavailable',
   detail: 'Some nodes are down or have not been upgraded yet.',
   next: 'Until all nodes are up and upgraded, set signing_key and trusted_keys in the [mirror] section of aether.toml.',
 }
 
-function unanswered({ kind, reason }: Unavailable | OutcomeUnknown): AdminRefusal {
+function controlStateError({ kind, reason }: Unavailable | OutcomeUnknown): AdminRefusal {
   const detail =
     kind === 'unavailable' ? reason : `The operation may or may not have completed: ${reason}`
   return { kind, detail: `${detail}.`, next: 'Try again.' }
 }
 
-function unusable(name: string, why: string, path: string): AdminRefusal {
-  const detail = `The node cannot sign with ${name}: ${why}.`
+function unusableKeyError(name: string, problem: string, path: string): AdminRefusal {
+  const detail = `The node cannot sign with ${name}: ${problem}.`
   const next = `Create the key file for signing_key in [mirror]: aether mirror key ${shellWord(path)}`
   return { status: 500, title: 'Signing key unusable', detail, next }
 }

@@ -35,48 +35,55 @@ export type FileBatchParts = {
   readonly sleep: (ms: number) => Promise<void>
 }
 
-type Received = { readonly file: BatchedFile; readonly bytes: Uint8Array }
+type ReceivedFile = { readonly file: BatchedFile; readonly bytes: Uint8Array }
 
-/** An import has four full batches under way at most. This bounds the memory of all together. */
+/**
+ * Maximum number of concurrent batches, to bound their total memory. One import sends at most four
+ * full batches at a time.
+ */
 const BATCHES_MAX = 8
 
-/** Room for the longest path and all headers of each file. */
+/**
+ * Size limit of the batch's JSON head. It allows the longest path and all headers for each file.
+ */
 const HEAD_BYTES_MAX = BATCH_FILES_MAX * 4 * 1_024
 
-/** A file with another header, such as a condition, needs its own PUT. */
-const OBEYED_HEADERS: ReadonlySet<string> = new Set([
+/**
+ * Headers that a batch supports. A file with any other header, such as a precondition, needs its
+ * own PUT.
+ */
+const SUPPORTED_HEADERS: ReadonlySet<string> = new Set([
   ...Object.values(HISTORY_HEADERS),
   ...CHECKSUM_ALGORITHMS.map((algorithm) => `x-checksum-${algorithm}`),
 ])
 
 export function fileBatchMethod(parts: () => FileBatchParts): AdminMethod {
-  let batches = 0
+  let activeBatches = 0
   return defineAdminMethod(importFiles, async (_, call) => {
-    if (batches >= BATCHES_MAX) {
+    if (activeBatches >= BATCHES_MAX) {
       return err(
         refusal('unavailable', `${BATCHES_MAX} batch imports are already in progress. Try again.`),
       )
     }
-    batches += 1
+    activeBatches += 1
     try {
       const received = await receive(call)
-      return received.ok
-        ? ok({ outcomes: await deployAll(parts(), call, received.value) })
-        : received
+      if (!received.ok) return received
+      return ok({ outcomes: await deployAll(parts(), call, received.value) })
     } finally {
-      batches -= 1
+      activeBatches -= 1
     }
   })
 }
 
-async function receive({ body }: AdminCall): Promise<Result<Received[], Refusal>> {
+async function receive({ body }: AdminCall): Promise<Result<ReceivedFile[], Refusal>> {
   const frame = body && new Frame(body())
   const line = await frame?.head(HEAD_BYTES_MAX).catch(() => undefined)
   const head = line?.ok ? BatchHead.safeParse(line.value).data : undefined
   if (frame === undefined || head === undefined) {
     return invalid('The request body must begin with a line of JSON that lists its files.')
   }
-  const received: Received[] = []
+  const received: ReceivedFile[] = []
   for (const file of head.files) {
     const bytes = await readBody(frame.file(file.sizeBytes), file.sizeBytes)
     if (!bytes.ok) return invalid('The request body is truncated. Nothing was stored.')
@@ -86,7 +93,7 @@ async function receive({ body }: AdminCall): Promise<Result<Received[], Refusal>
   return ok(received)
 }
 
-async function deployAll(parts: FileBatchParts, call: AdminCall, files: readonly Received[]) {
+async function deployAll(parts: FileBatchParts, call: AdminCall, files: readonly ReceivedFile[]) {
   const { store, outbox, keepsHistory, sleep } = parts
   if (!(await keepsHistory())) return files.map(() => 'skipped' as const)
   const writer = new CombinedWrites(store, () => sleep(0))
@@ -95,20 +102,24 @@ async function deployAll(parts: FileBatchParts, call: AdminCall, files: readonly
   return outcomes
 }
 
-/** Takes only files for which a repeated batch changes nothing. */
+/**
+ * Deploys one file of a batch, or skips it. Accepts only files that can safely be deployed twice,
+ * so that a batch can be retried.
+ */
 async function deploy(
   { deployer, repositories }: FileBatchParts,
   writer: CombinedWrites,
   { principal, from }: AdminCall,
-  { file: { repository, path, sizeBytes, headers }, bytes }: Received,
+  { file: { repository, path, sizeBytes, headers }, bytes }: ReceivedFile,
 ): Promise<Stored['outcome'] | 'skipped'> {
   if (!checkPath(path).ok) return 'skipped'
-  if (!Object.keys(headers).every((name) => OBEYED_HEADERS.has(name))) return 'skipped'
+  if (!Object.keys(headers).every((name) => SUPPORTED_HEADERS.has(name))) return 'skipped'
   const layout = parseLayout(path)
   if (layout.kind !== 'artifact' || !isStoredAsNamed(layout)) return 'skipped'
   const hosted = findWritable(repositories, principal, repository, 'deploy')
   if (!hosted.ok) return 'skipped'
-  const [sums, history] = [announcedSums(headers), announcedHistory(headers, principal)]
+  const sums = announcedSums(headers)
+  const history = announcedHistory(headers, principal)
   if (!sums.ok || !history.ok) return 'skipped'
   const upload = await deployer.begin({
     repository: hosted.value,

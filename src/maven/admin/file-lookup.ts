@@ -1,4 +1,4 @@
-/** The admin method with which `aether import` finds out what is new, and compares two servers. */
+/** The admin method that `aether import` uses to find new files and to compare two servers. */
 import type * as z from 'zod/mini'
 import { lookUpFiles, type PathDetails } from '../../api-types/import.ts'
 import { err, ok, type Result } from '../../base/result.ts'
@@ -26,28 +26,31 @@ export type FileLookupParts = {
   readonly keepsHistory: () => Promise<boolean>
 }
 
-type Asked = z.output<typeof lookUpFiles.input>['files'][number]
+type RequestedFile = z.output<typeof lookUpFiles.input>['files'][number]
 
 /**
- * The upstream counts the import's own download too. Its clock may be ahead by this much, and
- * Nexus notes no further download for twelve hours anyway.
+ * Period after a file's import in which downloads on the source server are ignored, because that
+ * server also counts the import's own download. The period allows for clock skew, and Nexus records
+ * no further download for twelve hours anyway.
  */
-const OWN_DOWNLOAD_MS = 60 * 60_000
+const IMPORT_GRACE_MS = 60 * 60_000
 
 export function fileLookupMethod(parts: () => FileLookupParts): AdminMethod {
   return defineAdminMethod(lookUpFiles, ({ files }) => lookUp(parts(), files))
 }
 
-async function lookUp(parts: FileLookupParts, files: readonly Asked[]) {
+async function lookUp(parts: FileLookupParts, files: readonly RequestedFile[]) {
   const records: (FileRecord | undefined)[] = []
   for (const found of await Promise.all(files.map((file) => recordOf(parts, file)))) {
     if (!found.ok) return found
     records.push(found.value)
   }
-  const uses = files.flatMap((file, index) => useOf(parts, file, records[index]) ?? [])
-  // Of several files of one version the last download counts.
-  const ascending = uses.sort((a, b) => a.counts.lastMs - b.counts.lastMs)
-  const latest = new Map(ascending.map((use) => [sortKeyOf(use), use]))
+  const lastDownloads = files.flatMap(
+    (file, index) => lastDownloadOf(parts, file, records[index]) ?? [],
+  )
+  // Keep only the latest download among the files of each version.
+  const ascending = lastDownloads.sort((a, b) => a.counts.lastMs - b.counts.lastMs)
+  const latest = new Map(ascending.map((download) => [sortKeyOf(download), download]))
   const unwritten = await parts.downloads.add([...latest.values()])
   if (unwritten.length > 0) {
     return err(
@@ -62,18 +65,19 @@ async function lookUp(parts: FileLookupParts, files: readonly Asked[]) {
 
 async function detailsOf(
   { repositories, store, tree }: FileLookupParts,
-  files: readonly Asked[],
+  files: readonly RequestedFile[],
   records: readonly (FileRecord | undefined)[],
 ): Promise<Result<PathDetails[], Refusal>> {
   const removals = new Map<PartitionKey, ReturnType<typeof readRemovedImports>>()
-  const detailOf = async ({ repository, path }: Asked, at: number) => {
+  const detailOf = async ({ repository, path }: RequestedFile, index: number) => {
     const found = repositories.find(repository)
     if (found.ok && path.endsWith('/') && checkPath(path.slice(0, -1)).ok) {
-      const has = await tree.has(repository, path.slice(0, -1))
-      return has.ok ? ok({ isDirectory: has.value }) : has
+      const exists = await tree.has(repository, path.slice(0, -1))
+      return exists.ok ? ok({ isDirectory: exists.value }) : exists
     }
-    const record = records[at]
-    if (record?.imported || record?.origin || !found.ok || !checkPath(path).ok) return ok({})
+    const record = records[index]
+    if (record?.imported || record?.origin) return ok({})
+    if (!found.ok || !checkPath(path).ok) return ok({})
     const { partitionKey } = recordKeyOf(repository, parseLayout(path))
     if (found.value.type === 'proxy') {
       const evicted = await store.artifacts.get(partitionKey, evictedKey(path))
@@ -96,13 +100,13 @@ async function detailsOf(
 
 async function recordOf(
   { repositories, store, reader }: FileLookupParts,
-  { repository, path }: Asked,
+  { repository, path }: RequestedFile,
 ): Promise<Result<FileRecord | undefined, Refusal>> {
   const found = repositories.find(repository)
   if (!found.ok || !checkPath(path).ok) return ok(undefined)
   const layout = parseLayout(path)
-  const isLiteral = layout.kind === 'artifact' && layout.snapshot?.kind === 'literal'
-  if (isLiteral && found.value.type === 'hosted') {
+  const isLiteralSnapshot = layout.kind === 'artifact' && layout.snapshot?.kind === 'literal'
+  if (isLiteralSnapshot && found.value.type === 'hosted') {
     const newest = await reader.file(found.value, layout)
     if (newest.ok) return ok(newest.value.stored.record)
     return newest.error.kind === 'unavailable' ? newest : ok(undefined)
@@ -111,20 +115,21 @@ async function recordOf(
   const stored = await store.file(place)
   if (!stored.ok) return stored
   const file = stored.value
-  // An import then sends the file again, which repairs it.
+  // Report a damaged file as missing. The import then uploads it again, which repairs it.
   if (file === undefined || isQuarantined(file.record) || (await isBodyLost(store, place, file))) {
     return ok(undefined)
   }
   return ok(file.record)
 }
 
-function useOf(
+function lastDownloadOf(
   { repositories, store }: FileLookupParts,
-  { repository, path, downloadedMs = 0 }: Asked,
+  { repository, path, downloadedMs = 0 }: RequestedFile,
   record: FileRecord | undefined,
 ): Counted | undefined {
-  const ownUntilMs = record?.imported === undefined ? 0 : record.imported.timeMs + OWN_DOWNLOAD_MS
-  if (downloadedMs <= ownUntilMs || !checkPath(path).ok) return undefined
+  const ignoredUntilMs =
+    record?.imported === undefined ? 0 : record.imported.timeMs + IMPORT_GRACE_MS
+  if (downloadedMs <= ignoredUntilMs || !checkPath(path).ok) return undefined
   const layout = parseLayout(path)
   if (layout.kind !== 'artifact' || !repositories.find(repository).ok) return undefined
   const { artifactDirectory, baseVersion: version } = layout

@@ -24,13 +24,19 @@ export type EvictionParts = {
 
 export type EvictionRequest = {
   readonly name: string
-  /** The URL of an upstream. Undefined takes all copies of a removed proxy. */
+  /**
+   * URL of the upstream whose files are evicted. If absent, all cached files of a removed proxy
+   * are.
+   */
   readonly from?: string | undefined
   readonly isCancelled: () => boolean
   readonly onEvicted: (amount: Amount) => void
 }
 
-/** Deletes copies for good, and never a deployed file. Closed sites keep theirs. */
+/**
+ * Permanently deletes a proxy's cached files. Never deletes a deployed file. Air-gapped sites keep
+ * their copies.
+ */
 export async function evictLeftovers(
   { repositories, store, tree, remover }: EvictionParts,
   request: EvictionRequest,
@@ -39,7 +45,7 @@ export async function evictLeftovers(
   const cause = newRemovalCause(store, serverActor('eviction'))
   return forEachOf(directoriesIn(tree, name, ''), async (directory) => {
     if (isCancelled()) return err(refusal('unavailable', 'The eviction was interrupted.'))
-    // Somebody may add a repository of this name during the run.
+    // Check for each directory, because a repository with this name may be added during the run.
     const proxy = proxyOf(repositories, request)
     if (!proxy.ok) return proxy
     for await (const version of versionsIn(store, name, directory)) {
@@ -82,6 +88,7 @@ function proxyOf(
 
 function isCopyFrom({ value }: Entry, url: string | undefined): boolean {
   const { origin } = decodeRecord(value)
-  const withoutSlash = (text: string) => text.replace(/\/$/, '')
-  return origin !== undefined && withoutSlash(origin.url) === withoutSlash(url ?? origin.url)
+  const withoutTrailingSlash = (text: string) => text.replace(/\/$/, '')
+  if (origin === undefined) return false
+  return withoutTrailingSlash(origin.url) === withoutTrailingSlash(url ?? origin.url)
 }

@@ -1,6 +1,7 @@
 /**
- * Files, trash and rights belong to a repository's name, and outlast its removal or a new URL. They
- * may be the last copies, so they are announced and never deleted unasked.
+ * Checks for leftovers: files, trash and permissions are tied to a repository's name, so they
+ * survive its removal or a change of its URL. The files may be the last copies, so they are
+ * reported and never deleted automatically.
  */
 
 import { err, ok, type Result } from '../../base/result.ts'
@@ -28,10 +29,13 @@ type SampleFile =
   | { readonly kind: 'deployed'; readonly path: string }
   | { readonly kind: 'copy'; readonly path: string; readonly url: string }
 
-/** More would hide the other warnings. */
-const RIGHTS_SHOWN_MAX = 10
+/** Maximum number of permission warnings. More would bury the other warnings. */
+const PERMISSIONS_SHOWN_MAX = 10
 
-/** Warnings on what a change leaves behind or takes over, or its refusal. */
+/**
+ * Returns warnings about the leftovers that a repository change creates or inherits, or an error if
+ * existing files rule out the change.
+ */
 export async function checkLeftovers(
   parts: LeftoverParts,
   change: RepositoryChange,
@@ -39,21 +43,25 @@ export async function checkLeftovers(
   const { name, before, after } = change
   const hasNewUrl = before?.type === 'proxy' && after?.type === 'proxy' && before.url !== after.url
   const type = (after ?? before)?.type
-  if (type === 'group' || (before && after && !hasNewUrl)) return ok([])
-  if (type === 'cache') return rightWarnings(parts, change)
+  const isSettingsChange = before && after && !hasNewUrl
+  if (type === 'group' || isSettingsChange) return ok([])
+  if (type === 'cache') return permissionWarnings(parts, change)
   const file = await anyFileIn(parts, name)
   if (!file.ok) return file
-  const fault = file.value && faultOf(change, file.value)
-  if (fault !== undefined) return err(fault)
+  const conflict = file.value && conflictOf(change, file.value)
+  if (conflict !== undefined) return err(conflict)
   const trash = await trashWarnings(parts, name)
   if (!trash.ok) return trash
-  const rights = await rightWarnings(parts, change)
-  if (!rights.ok) return rights
+  const permissions = await permissionWarnings(parts, change)
+  if (!permissions.ok) return permissions
   const files = file.value === undefined ? [] : fileWarnings(change, file.value)
-  return ok([...files, ...trash.value, ...rights.value])
+  return ok([...files, ...trash.value, ...permissions.value])
 }
 
-/** In Maven's layout or outside of it, like sites and the plugins of sbt. */
+/**
+ * Finds any one file in the repository, including files outside the Maven layout, such as sites and
+ * sbt plugins.
+ */
 async function anyFileIn(
   { store, tree }: LeftoverParts,
   name: string,
@@ -71,7 +79,7 @@ async function anyFileIn(
   return ok(undefined)
 }
 
-function faultOf(
+function conflictOf(
   { name, before, after }: RepositoryChange,
   file: SampleFile,
 ): (Refusal & { readonly next: string }) | undefined {
@@ -108,10 +116,10 @@ function fileWarnings({ name, before, after }: RepositoryChange, file: SampleFil
         `aether delete <path> --repository ${shellWord(name)}`,
     ]
   }
-  const evict = `To delete them permanently: aether repo evict ${shellWord(name)}`
+  const evictHint = `To delete them permanently: aether repo evict ${shellWord(name)}`
   if (after?.type !== 'proxy') {
     return [
-      `Its cached files are kept, and a new proxy with this name would serve them again. ${evict}`,
+      `Its cached files are kept, and a new proxy with this name would serve them again. ${evictHint}`,
     ]
   }
   const urls =
@@ -120,7 +128,7 @@ function fileWarnings({ name, before, after }: RepositoryChange, file: SampleFil
       : [file.url]
   return [...new Set(urls)].map(
     (url) =>
-      `This repository still serves the files that were cached from ${url}. ${evict} --from ${shellWord(url)}`,
+      `This repository still serves the files that were cached from ${url}. ${evictHint} --from ${shellWord(url)}`,
   )
 }
 
@@ -136,24 +144,24 @@ async function trashWarnings({ trash }: LeftoverParts, name: string): Promise<Wa
   ])
 }
 
-async function rightWarnings(
+async function permissionWarnings(
   { context }: LeftoverParts,
   { name, after }: RepositoryChange,
 ): Promise<Warnings> {
   if (context.rightsOn === undefined) {
     return ok(['Any earlier grants on this name still apply. List them: aether access list'])
   }
-  const rights = await context.rightsOn(name)
-  if (!rights.ok) return err(refusal('unavailable', rights.error.detail))
-  const holds =
+  const permissions = await context.rightsOn(name)
+  if (!permissions.ok) return err(refusal('unavailable', permissions.error.detail))
+  const effect =
     after === undefined ? 'would apply to a new repository with this name' : 'still applies'
-  const shown = rights.value
-    .slice(0, RIGHTS_SHOWN_MAX)
+  const shown = permissions.value
+    .slice(0, PERMISSIONS_SHOWN_MAX)
     .map(
       ({ description, revokeCommand }) =>
-        `The ${description} ${holds}. To revoke it: ${revokeCommand}`,
+        `The ${description} ${effect}. To revoke it: ${revokeCommand}`,
     )
-  const hidden = rights.value.length - shown.length
-  const others = `Not shown: ${showCount(hidden, 'more permission')}. See aether access list, aether token list and aether trust list.`
-  return ok(hidden > 0 ? [...shown, others] : shown)
+  const hiddenCount = permissions.value.length - shown.length
+  const others = `Not shown: ${showCount(hiddenCount, 'more permission')}. See aether access list, aether token list and aether trust list.`
+  return ok(hiddenCount > 0 ? [...shown, others] : shown)
 }

@@ -1,4 +1,4 @@
-/** The admin methods with which `aether migrate` remembers what it has brought. */
+/** The admin methods that `aether migrate` uses to record what it has already migrated. */
 import { getMigrationRecord, updateMigrationRecord } from '../../api-types/import.ts'
 import { text, utf8 } from '../../base/bytes.ts'
 import { sha256Hex } from '../../base/hash.ts'
@@ -10,7 +10,7 @@ import { storeRefusal } from '../model/refusal.ts'
 import type { AdminParts } from './parts.ts'
 
 export function migrationRecordMethods(parts: () => AdminParts): readonly AdminMethod[] {
-  // Each other server has a partition key, the digest of its address.
+  // Each source server has its own partition key: the SHA-256 of its address.
   const space = () => parts().context.map.space('migrations')
   return [
     defineAdminMethod(getMigrationRecord, async ({ source }) => {

@@ -6,7 +6,9 @@ import { recordingName } from '../bundles/index.ts'
 import { NO_CLUSTER_KEYS } from './bundle-keys.ts'
 import { type AdminParts, explained, MIXED_CLUSTER } from './parts.ts'
 
-/** Closed sites, and the recording of what their builds need. */
+/**
+ * Defines the admin methods that manage air-gapped sites and record the files their builds need.
+ */
 export function siteMethods(parts: () => AdminParts): AdminMethod[] {
   return [
     defineAdminMethod(api.listSites, async () => {
@@ -44,7 +46,7 @@ export function siteMethods(parts: () => AdminParts): AdminMethod[] {
   ]
 }
 
-/** The key that signs parts here, and the keys whose parts are imported. */
+/** Defines the admin methods for the bundle signing key and the trusted keys. */
 export function keyMethods(parts: () => AdminParts): AdminMethod[] {
   const listTrusted = async () => {
     const keys = await parts().keys.trusted()

@@ -20,7 +20,10 @@ import {
 import type { BundleKeys } from './bundle-keys.ts'
 import { type AdminParts, explained } from './parts.ts'
 
-/** The first line of a request with a part. `allowUntrusted` imports it whoever has signed it. */
+/**
+ * First line of a request that carries a bundle part. `allowUntrusted` accepts the part regardless
+ * of who signed it.
+ */
 const Head = z.object({
   manifest: z.string(),
   signature: z.optional(z.string()),
@@ -31,10 +34,12 @@ const Head = z.object({
 })
 type Head = z.output<typeof Head>
 
-/** Large enough that a block costs more than its event. */
+/**
+ * Block size of an exported part. Large enough to make the overhead per stream event negligible.
+ */
 const BLOCK_BYTES = 256 * 1_024
 
-/** The export of parts for closed sites, and their import there. */
+/** Defines the admin methods that export bundle parts and import them at an air-gapped site. */
 export function partMethods(parts: () => AdminParts): AdminMethod[] {
   return [
     defineAdminMethod(api.nextPart, async (input) => {
@@ -111,7 +116,10 @@ async function receive(call: AdminCall, check: (head: Head) => Promise<Signers>)
   return ok({ ...head, manifest: manifest.value, signers: signers.value, frame })
 }
 
-/** The keys that have signed the part, if one of them is trusted. */
+/**
+ * Verifies the part's signature and returns the signers' public keys. Fails unless a signer is
+ * trusted or `allowUntrusted` is set.
+ */
 async function verify(head: Head, keys: BundleKeys): Promise<Signers> {
   const { manifest, signature, allowUntrusted } = head
   const signed = signature === undefined ? ok([]) : signersOf(utf8(signature), utf8(manifest))
@@ -121,13 +129,13 @@ async function verify(head: Head, keys: BundleKeys): Promise<Signers> {
   const trusted = await keys.trusted()
   if (!trusted.ok) return trusted
   const isTrusted = signers.some((key) => trusted.value.includes(key))
-  return isTrusted ? ok(signers) : err(untrusted(signers, trusted.value))
+  return isTrusted ? ok(signers) : err(untrustedError(signers, trusted.value))
 }
 
-function untrusted(signers: readonly string[], trusted: readonly string[]): AdminRefusal {
+function untrustedError(signers: readonly string[], trusted: readonly string[]): AdminRefusal {
   const [signer] = signers
-  const by = signer === undefined ? 'not signed' : `signed by ${signers.join(' and ')}`
-  const detail = `The bundle part is ${by}. Keys that this server trusts: ${trusted.join(', ') || 'none'}.`
+  const signedBy = signer === undefined ? 'not signed' : `signed by ${signers.join(' and ')}`
+  const detail = `The bundle part is ${signedBy}. Keys that this server trusts: ${trusted.join(', ') || 'none'}.`
   const remedy =
     signer === undefined
       ? 'Export the bundle again on the connected server: ' +

@@ -3,7 +3,7 @@ import type { AdminRefusal, InlineContext } from '../../slice/index.ts'
 import type { Backend } from './backend.ts'
 import type { BundleKeys } from './bundle-keys.ts'
 
-/** What the admin methods work with while the repository runs. */
+/** Dependencies of the admin methods. They exist only while the repository service runs. */
 export type AdminParts = {
   readonly backend: Backend
   readonly keys: BundleKeys
@@ -12,10 +12,12 @@ export type AdminParts = {
 
 const SEE_REPOSITORIES = 'List the current repositories: aether repo list'
 
-type Refused = { readonly kind: string; readonly detail: string; readonly next?: string }
+type BackendError = { readonly kind: string; readonly detail: string; readonly next?: string }
 
-/** A result of the backend, with the next step in its refusal. */
-export function explained<T>(result: Result<T, Refused>): Result<T, AdminRefusal> {
+/**
+ * Converts a backend result to an admin result, and adds a suggested next step where one is needed.
+ */
+export function explained<T>(result: Result<T, BackendError>): Result<T, AdminRefusal> {
   if (result.ok) return result
   const { kind, detail, next = SEE_REPOSITORIES } = result.error
   switch (kind) {
@@ -34,7 +36,10 @@ export function explained<T>(result: Result<T, Refused>): Result<T, AdminRefusal
   }
 }
 
-/** Nothing is stored that an older node would ignore, and then answer with "no such file". */
+/**
+ * Error for a change that not all nodes support. An older node would ignore the stored change, and
+ * respond with "no such file".
+ */
 export const MIXED_CLUSTER = err({
   kind: 'unavailable',
   detail: 'Some nodes are down, or run an Aether version that does not support this.',

@@ -24,12 +24,15 @@ type Parts = Pick<RepositoryRegistryParts, 'control' | 'repositories' | 'newRequ
     readonly log: Log
   }
 
-/** What the settings need of the build caches. */
+/** The build cache operations that the settings hooks need. */
 type Caches = Pick<SettingsHooks, 'figures'> & {
   checkUnused(name: string): Promise<Result<void, Refusal>>
 }
 
-/** Follows the repositories in the control state, and connects what depends on their settings. */
+/**
+ * Creates the registry, which follows the repositories in the control state, and connects it to the
+ * components that depend on repository settings.
+ */
 export function registryFeature(parts: Parts, caches: Caches) {
   const { repositories, proxies, log } = parts
   const hooks = settingsHooks(parts, caches)
@@ -60,12 +63,14 @@ function settingsHooks(
   return {
     apply: async (name, settings, write) => {
       const isNewCache = settings?.type === 'cache' && !repositories.caches.has(name)
-      const unused = isNewCache ? await caches.checkUnused(name) : undefined
-      if (unused?.ok === false) return unused
-      const before = hosted(name)?.quota
+      if (isNewCache) {
+        const unused = await caches.checkUnused(name)
+        if (!unused.ok) return unused
+      }
+      const previousQuota = hosted(name)?.quota
       const written = await guard.change(minVersionOf(settings), write)
       const after = hosted(name)
-      if (written.ok && after?.quota && after.quota !== before) await quotas.recount(after)
+      if (written.ok && after?.quota && after.quota !== previousQuota) await quotas.recount(after)
       return written
     },
     check: async (name) => {

@@ -7,7 +7,10 @@ import { type Amount, addAmounts, describeAmount, NOTHING } from '../store/entry
 import { type AdminParts, explained, MIXED_CLUSTER } from './parts.ts'
 import { errorsFor, summarise } from './upstream-summary.ts'
 
-/** All repositories are listed; those that no node declares can be changed. */
+/**
+ * Defines the admin methods that list and change repositories. A repository that is declared in a
+ * node's configuration is listed, but cannot be changed.
+ */
 export function repositoryMethods(parts: () => AdminParts): AdminMethod[] {
   const supports = (feature: string) => parts().context.cluster.supports(feature)
   return [
@@ -17,13 +20,14 @@ export function repositoryMethods(parts: () => AdminParts): AdminMethod[] {
     }),
 
     defineAdminMethod(api.addRepository, async ({ name, ...settings }) => {
-      const isPlain = Object.keys(settings).every((key) => key === 'url')
-      if (!(await supports(isPlain ? 'repositories' : featureOf(settings)))) return MIXED_CLUSTER
+      const hasOnlyUrl = Object.keys(settings).every((key) => key === 'url')
+      const feature = hasOnlyUrl ? 'repositories' : requiredFeature(settings)
+      if (!(await supports(feature))) return MIXED_CLUSTER
       return explained(await parts().backend.addRepository({ name, settings }))
     }),
 
     defineAdminMethod(api.changeRepository, async (change) => {
-      if (!(await supports(featureOf(change.settings)))) return MIXED_CLUSTER
+      if (!(await supports(requiredFeature(change.settings)))) return MIXED_CLUSTER
       return explained(await parts().backend.changeRepository(change))
     }),
 
@@ -35,7 +39,7 @@ export function repositoryMethods(parts: () => AdminParts): AdminMethod[] {
     defineAdminMethod(api.removeRepository, async (input) => {
       const removed = await parts().backend.removeRepository(input)
       if (!removed.ok) return explained(removed)
-      // A jar of release 0.2.0 answers without a value.
+      // A jar of release 0.2.0 returns no value.
       const { value: warnings = [] } = removed
       return ok({ ...input, ...(warnings.length > 0 && { warnings }) })
     }),
@@ -48,8 +52,9 @@ export function repositoryMethods(parts: () => AdminParts): AdminMethod[] {
       }
       const isCancelled = () => signal.aborted
       const evicted = await parts().backend.evictCopies({ ...input, isCancelled, onEvicted })
-      if (total.files > 0)
+      if (total.files > 0) {
         await audit(`repository ${input.name}`, { detail: describeAmount(total) })
+      }
       return evicted.ok ? ok(total) : explained(evicted)
     }),
 
@@ -73,7 +78,7 @@ export function repositoryMethods(parts: () => AdminParts): AdminMethod[] {
   ]
 }
 
-/** Finding artifacts, and what the upstreams say. */
+/** Defines the admin methods that search for artifacts and report on upstreams. */
 export function artifactMethods(parts: () => AdminParts): AdminMethod[] {
   return [
     defineAdminMethod(api.searchArtifacts, async ({ text }, { principal }) =>
@@ -82,10 +87,11 @@ export function artifactMethods(parts: () => AdminParts): AdminMethod[] {
 
     defineAdminMethod(api.explainArtifact, async ({ withErrors, ...input }, { principal }) => {
       const [groupId, artifactId] = input.artifact.split(':')
-      const isLimited = !principal.may('read', { groupId, artifactId })
-      const request = isLimited ? { ...input, caller: principal } : input
+      const hasLimitedAccess = !principal.may('read', { groupId, artifactId })
+      const request = hasLimitedAccess ? { ...input, caller: principal } : input
       const source = await parts().backend.explain(request)
-      if (!source.ok || !withErrors || source.value.asked.length === 0) return explained(source)
+      if (!source.ok) return explained(source)
+      if (!withErrors || source.value.asked.length === 0) return source
       const reports = await parts().context.cluster.upstreamReports()
       const errors = errorsFor(reports, source.value, principal.may('administer'))
       return errors?.length ? ok({ ...source.value, errors }) : source
@@ -111,11 +117,13 @@ export function artifactMethods(parts: () => AdminParts): AdminMethod[] {
   ]
 }
 
-/** An older node would ignore newer settings: it would ask without the token, for example. */
-function featureOf(settings: object): string {
+/**
+ * Returns the newest cluster feature that the settings require. An older node would ignore newer
+ * settings, and for example query an upstream without its token.
+ */
+function requiredFeature(settings: object): string {
   const given = Object.entries(settings).filter(([, value]) => value !== null)
-  const features = ALL_SETTINGS.filter(({ name }) =>
-    given.some(([key]) => isSameName(name, key)),
-  ).map(({ feature }) => feature)
+  const isGiven = (name: string) => given.some(([key]) => isSameName(name, key))
+  const features = ALL_SETTINGS.filter(({ name }) => isGiven(name)).map(({ feature }) => feature)
   return SETTING_FEATURES.findLast((each) => features.includes(each)) ?? 'repository-settings'
 }

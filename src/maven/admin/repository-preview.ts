@@ -8,21 +8,25 @@ import { checkLeftovers, type LeftoverParts } from './leftovers.ts'
 
 export type PreviewParts = LeftoverParts & { readonly repositories: Repositories }
 
-/** `settings` are all of the repository's. Without them it would be removed. */
+/**
+ * A change to preview. `settings` are the repository's complete settings, or absent for a removal.
+ */
 export type PreviewRequest = {
   readonly name: string
   readonly settings?: Readonly<Record<string, unknown>> | undefined
 }
 
-/** The warnings that the change would get, or its refusal. Changes nothing. */
+/** Returns the warnings or the error that the change would produce, without applying it. */
 export async function previewRepository(
   parts: PreviewParts,
   { name, settings }: PreviewRequest,
 ): Promise<Result<readonly string[], Refusal>> {
   const all = parts.repositories.settings
-  const given = settings && checkAdded(name, settings, all)
-  if (given?.ok === false) return err(refusal('invalid', given.error))
-  const after = given && complete(given.value)
+  const validated = settings && checkAdded(name, settings, all)
+  if (validated && !validated.ok) return err(refusal('invalid', validated.error))
+  const after = validated && complete(validated.value)
   const leftovers = await checkLeftovers(parts, { name, before: ownValue(all, name), after })
-  return leftovers.ok ? ok([...leftovers.value, ...(after ? warningsOn(after) : [])]) : leftovers
+  if (!leftovers.ok) return leftovers
+  const settingsWarnings = after ? warningsOn(after) : []
+  return ok([...leftovers.value, ...settingsWarnings])
 }

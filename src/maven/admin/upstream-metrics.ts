@@ -4,7 +4,7 @@ import type { Metrics } from '../../slice/index.ts'
 type Gauge = {
   readonly name: string
   readonly help: string
-  /** The value only grows, and is shown as the counter `<name>_total` too. */
+  /** Set if the value only grows. It is then also exported as the counter `<name>_total`. */
   readonly isTotal?: true
   readonly measure: (upstream: UpstreamStatus) => number
 }
@@ -36,7 +36,7 @@ const GAUGES: readonly Gauge[] = [
   },
 ]
 
-/** Registers the metrics of the upstreams, as this node sees them. */
+/** Registers this node's upstream metrics. */
 export function showUpstreams(
   metrics: Metrics,
   upstreams: () => Promise<readonly UpstreamStatus[]>,

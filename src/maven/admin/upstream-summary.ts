@@ -13,35 +13,44 @@ import { baseVersionOf } from '../model/version.ts'
 
 const Report = z.array(UpstreamStatus)
 
-/** The worst state last. */
+/** Upstream states, ordered from best to worst. */
 const STATES: readonly UpstreamStatus['state'][] = ['ok', 'resting', 'blocked', 'offline']
 
 const ERRORS_MAX = 10
 
-/** Advice outlasts a later success for so long, since the error may be of some files only. */
+/**
+ * How long advice is shown after an error, even if later requests succeed. The error may affect
+ * only some files.
+ */
 const RECENT_MS = 10 * 60_000
 
-/** Merges the reports of the nodes, ascending by name. */
+/** Merges the nodes' reports into one summary per upstream, sorted by name. */
 export function summarise(
   { told, silent }: UpstreamReports,
   nowMs: number,
   isAdministrator = false,
 ): UpstreamSummaries {
-  const known = told.map(({ node, remotes }) => ({ node, remotes: Report.safeParse(remotes).data }))
-  const each = known.flatMap(({ node, remotes }) =>
+  const parsed = told.map(({ node, remotes }) => ({
+    node,
+    remotes: Report.safeParse(remotes).data,
+  }))
+  const upstreams = parsed.flatMap(({ node, remotes }) =>
     (remotes ?? []).map((upstream) => ({ ...upstream, node })),
   )
-  const byName = Map.groupBy(each, ({ name }) => name)
-  const unclear = known.flatMap(({ node, remotes }) => (remotes === undefined ? node : []))
+  const byName = Map.groupBy(upstreams, ({ name }) => name)
+  const unparsedNodes = parsed.flatMap(({ node, remotes }) => (remotes === undefined ? node : []))
   return {
     remotes: [...byName.keys()]
       .sort()
       .map((name) => merge(byName.get(name) ?? [], nowMs, isAdministrator)),
-    silent: [...silent, ...unclear].sort(),
+    silent: [...silent, ...unparsedNodes].sort(),
   }
 }
 
-/** Finds the newest error of each asked upstream for a version's files or its version list. */
+/**
+ * Returns each queried upstream's newest error that concerns the version's files or the artifact's
+ * version list.
+ */
 export function errorsFor(
   { told }: UpstreamReports,
   { artifact, asked }: Pick<ArtifactSource, 'artifact' | 'asked'>,
@@ -56,49 +65,53 @@ export function errorsFor(
   return asked.flatMap((repository) => {
     const errors = upstreams.flatMap(({ name, errors }) => (name === repository ? errors : []))
     const [newest] = errors.filter(isRelevant).sort((a, b) => b.timeMs - a.timeMs)
-    return newest === undefined ? [] : { repository, ...shown(newest, isAdministrator) }
+    return newest === undefined ? [] : { repository, ...visibleError(newest, isAdministrator) }
   })
 }
 
 type UpstreamError = UpstreamStatus['errors'][number]
 
-function shown({ timeMs, reason, explanation }: UpstreamError, isAdministrator: boolean) {
+function visibleError({ timeMs, reason, explanation }: UpstreamError, isAdministrator: boolean) {
   const isVisible = explanation !== undefined && (isAdministrator || !explanation.isPrivate)
   return { timeMs, reason: isVisible ? `${reason}: "${explanation.text}"` : reason }
 }
 
-type Part = UpstreamStatus & { readonly node: string }
+type NodeStatus = UpstreamStatus & { readonly node: string }
 
-function merge(parts: readonly Part[], nowMs: number, isAdministrator: boolean): UpstreamSummary {
-  const [first] = parts as readonly [Part]
-  const state = STATES.findLast((each) => parts.some((part) => part.state === each)) ?? 'ok'
-  const inState = parts.filter((part) => part.state === state)
-  const waitMs = Math.max(...inState.map((part) => part.waitMs ?? 0))
-  const hits = sum(parts.map((part) => part.hits))
-  const misses = sum(parts.map((part) => part.misses))
-  const errors = parts
+function merge(
+  statuses: readonly NodeStatus[],
+  nowMs: number,
+  isAdministrator: boolean,
+): UpstreamSummary {
+  const [first] = statuses as readonly [NodeStatus]
+  const state = STATES.findLast((each) => statuses.some((status) => status.state === each)) ?? 'ok'
+  const inState = statuses.filter((status) => status.state === state)
+  const waitMs = Math.max(...inState.map((status) => status.waitMs ?? 0))
+  const hits = sum(statuses.map((status) => status.hits))
+  const misses = sum(statuses.map((status) => status.misses))
+  const errors = statuses
     .flatMap(({ node, errors }) => errors.map((error) => ({ ...error, node })))
     .sort((a, b) => b.timeMs - a.timeMs)
     .slice(0, ERRORS_MAX)
-  const outcomes = new Set(parts.flatMap(({ requests }) => Object.keys(requests)))
-  const isFailing = parts.some((part) => part.isFailing)
-  const missingStatus = parts.find((part) => part.missingStatus)?.missingStatus
+  const outcomes = new Set(statuses.flatMap(({ requests }) => Object.keys(requests)))
+  const isFailing = statuses.some((status) => status.isFailing)
+  const missingStatus = statuses.find((status) => status.missingStatus)?.missingStatus
   const advice = adviceOn({ name: first.name, state, errors, isFailing }, nowMs)
   return {
     name: first.name,
     url: first.url,
     state,
-    ...(inState.length < parts.length && { on: inState.map(({ node }) => node) }),
+    ...(inState.length < statuses.length && { on: inState.map(({ node }) => node) }),
     ...(waitMs > 0 && { waitMs }),
     hits,
     misses,
     ...(hits + misses > 0 && { hitRatio: hits / (hits + misses) }),
     requests: Object.fromEntries(
-      [...outcomes].map((key) => [key, sum(parts.map(({ requests }) => requests[key] ?? 0))]),
+      [...outcomes].map((key) => [key, sum(statuses.map(({ requests }) => requests[key] ?? 0))]),
     ),
-    // Each node reports what all have stored together.
+    // The figure is cluster-wide, so any node's report will do.
     stored: first.stored,
-    errors: errors.map((error) => ({ ...shown(error, isAdministrator), node: error.node })),
+    errors: errors.map((error) => ({ ...visibleError(error, isAdministrator), node: error.node })),
     ...(missingStatus !== undefined && { missingStatus }),
     ...(isFailing && { isFailing }),
     ...(advice !== undefined && { advice }),
@@ -111,53 +124,55 @@ function adviceOn(
 ): string | undefined {
   const { name, state, isFailing } = upstream
   const [newest] = upstream.errors
-  const set = `aether repo set ${shellWord(name)}`
+  const setCommand = `aether repo set ${shellWord(name)}`
   if (state === 'offline') {
     return (
-      `This proxy is set offline. To bring it back online: ${set} --no-offline. ` +
+      `This proxy is set offline. To bring it back online: ${setCommand} --no-offline. ` +
       'To bring all proxies online, use --all instead of the name.'
     )
   }
-  const isRecent = newest !== undefined && nowMs - newest.timeMs < RECENT_MS
-  if (newest === undefined || (state === 'ok' && !isFailing && !isRecent)) return undefined
+  if (newest === undefined) return undefined
+  const isRecent = nowMs - newest.timeMs < RECENT_MS
+  const isHealthy = state === 'ok' && !isFailing
+  if (isHealthy && !isRecent) return undefined
   const found = REMEDIES.find(({ reason }) => reason.test(newest.reason))
-  if (found !== undefined) return found.remedy(set)
+  if (found !== undefined) return found.remedy(setCommand)
   return state === 'ok'
     ? undefined
     : `The upstream is retried automatically. To retry now: aether repo reset ${shellWord(name)}. ` +
-        `To serve only cached files: ${set} --offline`
+        `To serve only cached files: ${setCommand} --offline`
 }
 
-type Remedy = { readonly reason: RegExp; readonly remedy: (set: string) => string }
+type Remedy = { readonly reason: RegExp; readonly remedy: (setCommand: string) => string }
 
-/** Remedies for the reasons that nodes give. */
+/** Advice for upstream errors, selected by the error's reason text. */
 const REMEDIES: readonly Remedy[] = [
   {
     reason: /certificate/i,
-    remedy: (set) =>
+    remedy: (setCommand) =>
       "Specify the certificate authority that signed the upstream's certificate: " +
-      `${set} --certificate-authority <file>`,
+      `${setCommand} --certificate-authority <file>`,
   },
   {
     reason: /answers 407|HTTP proxy answers 403|tunnel with status 403|\(407\)/,
-    remedy: (set) =>
-      `The HTTP proxy rejected the request. To use another proxy: ${set} --http-proxy <address>`,
+    remedy: (setCommand) =>
+      `The HTTP proxy rejected the request. To use another proxy: ${setCommand} --http-proxy <address>`,
   },
   {
     reason: /answers 40[13]|\(403\)|password/,
-    remedy: (set) =>
-      `Check the upstream's user and password: ${set} --username <name> --password. Then run "aether repo test" again. Some upstreams return 401 or 403 for missing files. Only if yours does, run: ${set} --not-found-statuses <401 or 403>`,
+    remedy: (setCommand) =>
+      `Check the upstream's user and password: ${setCommand} --username <name> --password. Then run "aether repo test" again. Some upstreams return 401 or 403 for missing files. Only if yours does, run: ${setCommand} --not-found-statuses <401 or 403>`,
   },
   {
     reason: /ENOTFOUND|EAI_AGAIN|ECONNREFUSED|EHOSTUNREACH|ENETUNREACH/,
-    remedy: (set) =>
+    remedy: (setCommand) =>
       'Check the upstream address, or configure an HTTP proxy to reach it: ' +
-      `${set} --url <address> or --http-proxy <address>`,
+      `${setCommand} --url <address> or --http-proxy <address>`,
   },
   {
     reason: /time(?:d ?)?out/i,
-    remedy: (set) =>
-      `If the upstream is just slow, increase the timeout: ${set} --timeout-seconds 30`,
+    remedy: (setCommand) =>
+      `If the upstream is just slow, increase the timeout: ${setCommand} --timeout-seconds 30`,
   },
 ]
 

@@ -17,10 +17,15 @@ type Parts = CatalogParts &
     readonly audit: AuditRecorder
   }
 
-/** A scan of this size takes milliseconds, and the indexer pauses between such scans. */
+/**
+ * Below this size a scan only yields to the event loop. Such a scan takes milliseconds, and the
+ * indexer already pauses between scans.
+ */
 const SHORT_SCAN_BYTES = 1_024 * 1_024
 
-/** Keeps the advisories current, reads what versions contain, and alerts where the two meet. */
+/**
+ * Wires up the advisory updates, the analysis of version contents, and the alerts for new findings.
+ */
 export function advisoriesFeature(parts: Parts, catalog: ArtifactCatalog) {
   const updates = new AdvisoryUpdates(parts)
   const contents = new ContentsService({

@@ -1,4 +1,4 @@
-/** What the classes and the metadata of one archive say. Pure. */
+/** Collects the library information in the classes and metadata of one archive. Performs no I/O. */
 import type { Inventory } from '../../../api-types/contents.ts'
 import { text, utf8 } from '../../../base/bytes.ts'
 import { showCount } from '../../../base/text.ts'
@@ -10,27 +10,36 @@ import { isFileOf, isIndexable, organisationOf, ownAmong, parseGav } from '../co
 import { Unreadable } from './byte-reader.ts'
 import { classNameOf, packageOf } from './class-file.ts'
 
-/** An SBOM with all licence texts, as the plugin for Maven can write it, is the largest. */
+/**
+ * Size limit of a metadata entry. The largest are SBOMs in which the Maven plugin has included all
+ * licence texts.
+ */
 export const METADATA_BYTES_MAX = 8 * 1_024 * 1_024
 
-/** A shaded jar has some hundred POMs, which are kept until its own is known. */
+/**
+ * Limit on the total size of an archive's POMs. A shaded jar has a few hundred, and all are kept
+ * until the jar's own POM is identified.
+ */
 const POMS_BYTES_MAX = 8 * 1_024 * 1_024
 
 const PROPERTIES = /(?:^|\/)META-INF\/maven\/[^/]+\/[^/]+\/pom\.properties$/
 const POM = /(?:^|\/)META-INF\/maven\/([^/]+\/[^/]+)\/pom\.xml$/
 const MANIFEST = 'META-INF/MANIFEST.MF'
 
-/** Where Spring Boot and the plugins of CycloneDX put an SBOM. */
+/** The location in which Spring Boot and the CycloneDX plugins put an SBOM. */
 const SBOM = /(?:^|\/)META-INF\/sbom\/[^/]+\.(?:json|xml)$/
+
+/** Matches an SBOM in JSON or SPDX tag-value format, or in XML with its closing root tag. */
+const COMPLETE_SBOM = /^\s*\{|^SPDXVersion:|<\/(?:\w+:)?(?:bom|RDF|Document|project)>/m
 
 export class ArchiveFacts {
   readonly path: readonly string[]
   sha1: string | undefined
   readonly #declared = new Set<string>()
   readonly #listed = new Set<string>()
-  /** In the order of the entries. */
+  /** Packages of the archive's classes, in entry order. */
   readonly #packages = new Set<string>()
-  /** By `groupId/artifactId`. Only the outermost archive keeps its POMs. */
+  /** POM texts by `groupId/artifactId`. Collected only for the outermost archive. */
   readonly #poms = new Map<string, string>()
   #pomsBytes = 0
   #lastFolder: string | undefined
@@ -41,7 +50,7 @@ export class ArchiveFacts {
     this.path = path
   }
 
-  /** How many names are kept in memory. */
+  /** Number of library and package names held in memory. */
   get size(): number {
     return this.#declared.size + this.#listed.size + this.#packages.size + this.#poms.size
   }
@@ -54,18 +63,22 @@ export class ArchiveFacts {
     this.#packages.add(packageOf(name))
   }
 
-  /** Whether `addEntry` needs all bytes of this entry. */
+  /**
+   * Reports whether `addEntry` needs the entry's complete content, and not only its first bytes.
+   */
   needsWhole(entry: string): boolean {
-    return PROPERTIES.test(entry) || SBOM.test(entry) || (this.path.length === 0 && POM.test(entry))
+    if (PROPERTIES.test(entry) || SBOM.test(entry)) return true
+    const isOutermost = this.path.length === 0
+    return isOutermost && POM.test(entry)
   }
 
-  /** Takes an entry that is no archive. Throws `Unreadable` for metadata that cannot be used. */
+  /** Adds an entry that is not an archive. Throws `Unreadable` if it is unusable metadata. */
   addEntry(entry: string, bytes: Uint8Array): void {
     if (entry.endsWith('.class')) this.addClass(entry, bytes)
     if (entry === MANIFEST) this.#addManifest(bytes)
     if (!this.needsWhole(entry)) return
     if (bytes.length > METADATA_BYTES_MAX) throw new Unreadable('is too large')
-    if (PROPERTIES.test(entry)) this.#declared.add(detached(formatGav(gavIn(bytes))))
+    if (PROPERTIES.test(entry)) this.#declared.add(detached(formatGav(parsePomProperties(bytes))))
     else if (SBOM.test(entry)) this.#addSbom(bytes)
     else this.#addPom(entry, bytes)
   }
@@ -81,37 +94,41 @@ export class ArchiveFacts {
     }
   }
 
-  /** The POM of the project that has built the archive, among those that are shaded into it. */
+  /**
+   * Returns the POM of the project that built the archive, as opposed to the POMs of libraries that
+   * are shaded into it.
+   */
   ownPom(fileName: string): Inventory['pom'] {
     const all = [...this.#declared].map(parseGav).flatMap((gav) => {
       const text = this.#poms.get(`${gav.groupId}/${gav.artifactId}`)
       return text === undefined ? [] : { ...gav, text }
     })
-    const needed = new Set(
+    const dependencyIds = new Set(
       all.flatMap((it) => artifactIdsIn(it.text).filter((id) => id !== it.artifactId)),
     )
-    const roots = all.filter(({ artifactId }) => !needed.has(artifactId))
-    const rootWith = (name = '') => {
-      const alike = roots.filter(({ groupId }) => organisationOf(groupId) === organisationOf(name))
-      return ownAmong(alike, fileName) ?? alike[0]
+    const roots = all.filter(({ artifactId }) => !dependencyIds.has(artifactId))
+    const rootInOrganisationOf = (name = '') => {
+      const sameOrganisation = roots.filter(
+        ({ groupId }) => organisationOf(groupId) === organisationOf(name),
+      )
+      return ownAmong(sameOrganisation, fileName) ?? sameOrganisation[0]
     }
-    // Builds write their own classes first.
+    // Build tools write the project's own classes first.
     const [firstPackage] = this.#packages
     const own =
       all.find((it) => isFileOf(it, fileName)) ??
-      rootWith(this.#startClass ?? this.#mainClass) ??
-      rootWith(firstPackage) ??
+      rootInOrganisationOf(this.#startClass ?? this.#mainClass) ??
+      rootInOrganisationOf(firstPackage) ??
       ownAmong(all, fileName) ??
       (this.#declared.size === 1 ? all[0] : undefined)
-    // The text is stored as UTF-8, whatever its declaration says.
+    // Drop the XML declaration: the text is stored as UTF-8, whatever encoding it declares.
     return own && { artifact: formatGav(own), text: own.text.replace(/^<\?xml[^>]*>/, '') }
   }
 
   #addManifest(head: Uint8Array): void {
     const lines = decodeUserText(head).replace(/\r?\n /g, '')
-    const [start, main] = [/^Start-Class: ([\w.$]{1,500})/m, /^Main-Class: ([\w.$]{1,500})/m].map(
-      (line) => line.exec(lines)?.[1],
-    )
+    const start = /^Start-Class: ([\w.$]{1,500})/m.exec(lines)?.[1]
+    const main = /^Main-Class: ([\w.$]{1,500})/m.exec(lines)?.[1]
     this.#startClass = start && detached(start)
     this.#mainClass = main && detached(main)
   }
@@ -124,33 +141,40 @@ export class ArchiveFacts {
 
   #addPom(entry: string, bytes: Uint8Array): void {
     this.#pomsBytes += entry.length + bytes.length
-    if (this.#pomsBytes > POMS_BYTES_MAX)
+    if (this.#pomsBytes > POMS_BYTES_MAX) {
       throw new Unreadable('exceeds the total size limit for POMs')
+    }
     const pom = decodeXml(bytes)
     if (pom) this.#poms.set(POM.exec(entry)?.[1] ?? '', pom)
   }
 }
 
-/** The Maven components of an SBOM, without those for tests. `fault` says why they may not be all. */
+/**
+ * Returns the Maven components of an SBOM, except test dependencies. If the list may be incomplete,
+ * `fault` gives the reason.
+ */
 export function listedIn(sbom: Uint8Array): { listed: Gav[]; fault?: string } {
-  let unusable = 0
+  let unusableCount = 0
   const content = decodeUserText(sbom)
-  const parsed = parseSbom(content, () => unusable++, true)
-  const isWhole = /^\s*\{|^SPDXVersion:|<\/(?:\w+:)?(?:bom|RDF|Document|project)>/m.test(content)
+  const parsed = parseSbom(content, () => unusableCount++, true)
+  const looksComplete = COMPLETE_SBOM.test(content)
   const withoutPurl = unlistedComponentsOf(content)
-  // A group without a dot may be a vendor's name, which no advisory knows.
-  unusable += withoutPurl.filter((it) => isIndexable(it) && !it.groupId.includes('.')).length
+  // A groupId without a dot may be a vendor name, which matches no advisory.
+  unusableCount += withoutPurl.filter((it) => isIndexable(it) && !it.groupId.includes('.')).length
   const all = [...(parsed.ok ? parsed.value.wanted : []), ...withoutPurl]
   const listed = all
     .map(({ groupId, artifactId, version }) => ({ groupId, artifactId, version }))
     .filter(isIndexable)
-  if (!parsed.ok || !isWhole) return { listed, fault: 'is damaged or is not an SBOM' }
-  unusable += all.length - listed.length
-  if (unusable === 0) return { listed }
-  return { listed, fault: `lists ${showCount(unusable, 'component')} without usable coordinates` }
+  if (!parsed.ok || !looksComplete) return { listed, fault: 'is damaged or is not an SBOM' }
+  unusableCount += all.length - listed.length
+  if (unusableCount === 0) return { listed }
+  return {
+    listed,
+    fault: `lists ${showCount(unusableCount, 'component')} without usable coordinates`,
+  }
 }
 
-/** A copy, since a part of a string keeps the whole string in memory. */
+/** Copies a substring. In V8, a substring keeps the whole original string in memory. */
 export function detached(part: string): string {
   return text(utf8(part.toWellFormed()))
 }
@@ -159,8 +183,8 @@ function artifactIdsIn(pom: string): string[] {
   return pom.match(/(?<=<artifactId>)[\w.-]+/g) ?? []
 }
 
-/** Maven writes these three without escapes. */
-function gavIn(properties: Uint8Array): Gav {
+/** Parses the coordinates in a `pom.properties` file. Maven writes these keys without escapes. */
+function parsePomProperties(properties: Uint8Array): Gav {
   const text = decodeUserText(properties)
   const [groupId = '', artifactId = '', version = ''] = ['groupId', 'artifactId', 'version'].map(
     (key) => new RegExp(`^[ \\t]*${key}[ \\t]*[=:](.*)$`, 'm').exec(text)?.[1]?.trim(),

@@ -1,16 +1,25 @@
-/** Reads a stream forwards, with a look ahead. All formats of archives are read through it. */
+/** A forward-only stream reader with lookahead, used for all archive formats. */
 import { concat } from '../../../base/bytes.ts'
 
-/** The pieces stay valid, since a reader keeps some of them. */
+/**
+ * A byte stream. The source must not reuse its buffers, because `ByteReader` keeps some of them.
+ */
 export type Pieces = AsyncIterable<Uint8Array>
 
-/** A file in an archive. A small one comes whole; pieces are read before the next entry, or never. */
+/**
+ * A file in an archive. Small content is a single array. Streamed content can be read only until
+ * the next entry is requested.
+ */
 export type ArchiveEntry = { readonly name: string; readonly content: Uint8Array | Pieces }
 
-/** Throws `Unreadable` for damaged bytes. Reads `packed` only while it is read itself. */
+/**
+ * Decompresses a stream, without reading ahead in `packed`. Throws `Unreadable` for damaged data.
+ */
 export type Inflate = (packed: Pieces, format: 'deflate' | 'gzip') => Pieces
 
-/** A file cannot be read. The message completes a sentence that begins with the file's name. */
+/**
+ * Error for an unreadable file. The message completes a sentence that begins with the file name.
+ */
 export class Unreadable extends Error {}
 
 export const DAMAGED = 'is damaged'
@@ -18,10 +27,12 @@ export const CUT_OFF = 'is truncated or damaged'
 
 export class ByteReader {
   readonly #pieces: AsyncIterator<Uint8Array>
-  #ahead: Uint8Array = new Uint8Array()
+  #buffered: Uint8Array = new Uint8Array()
   #position = 0
   #hasEnded = false
-  /** A failure is thrown again, or the next read would take it for the end. */
+  /**
+   * The stream's error. It is thrown again on later reads, which would otherwise see a normal end.
+   */
   #failure: unknown
 
   constructor(pieces: Pieces) {
@@ -32,13 +43,16 @@ export class ByteReader {
     return this.#position
   }
 
-  /** At least the next `length` bytes, unless the stream ends before. Does not move on. */
+  /**
+   * Returns at least the next `length` bytes without consuming them, or fewer if the stream ends.
+   */
   async peek(length: number): Promise<Uint8Array> {
-    if (this.#ahead.length >= length || this.#hasEnded) return this.#ahead
+    if (this.#buffered.length >= length || this.#hasEnded) return this.#buffered
     if (this.#failure !== undefined) throw this.#failure
-    const parts = this.#ahead.length > 0 ? [this.#ahead] : []
+    const parts = this.#buffered.length > 0 ? [this.#buffered] : []
     try {
-      for (let total = this.#ahead.length; total < length && !this.#hasEnded; ) {
+      let total = this.#buffered.length
+      while (total < length && !this.#hasEnded) {
         const next = await this.#pieces.next()
         this.#hasEnded = next.done === true
         if (next.done) break
@@ -49,19 +63,22 @@ export class ByteReader {
       this.#failure = cause
       throw cause
     }
-    this.#ahead = parts.length === 1 && parts[0] ? parts[0] : concat(parts)
-    return this.#ahead
+    this.#buffered = parts.length === 1 && parts[0] ? parts[0] : concat(parts)
+    return this.#buffered
   }
 
-  /** Moves past at most `length` of the bytes that `peek` has given, and returns them. */
+  /** Consumes and returns up to `length` of the bytes that `peek` has buffered. */
   take(length: number): Uint8Array {
-    const taken = this.#ahead.subarray(0, length)
-    this.#ahead = this.#ahead.subarray(taken.length)
+    const taken = this.#buffered.subarray(0, length)
+    this.#buffered = this.#buffered.subarray(taken.length)
     this.#position += taken.length
     return taken
   }
 
-  /** The bytes up to a position, or all. Throws `Unreadable` when that position is never reached. */
+  /**
+   * Yields the bytes up to position `end`, or all remaining bytes. Throws `Unreadable` if the
+   * stream ends before `end`.
+   */
   async *until(end = Infinity): Pieces {
     while (this.#position < end && (await this.peek(1)).length > 0) {
       yield this.take(end - this.#position)

@@ -1,15 +1,19 @@
-/** What the first bytes of a file say that it is. Pure. */
+/** Detects a file's format from its first bytes. */
 import { bytesOfHex, viewOf } from '../../../base/bytes.ts'
 
 export type Format =
   | { readonly kind: 'class' | 'zip' | 'gzip' | 'tar' | 'script' | 'other' }
+  /** An archive format that the scanner cannot open. */
   | { readonly kind: 'closed'; readonly name: string }
 
-/** The head covers the constants of nearly every class, and the main part of a manifest. */
+/**
+ * Number of leading bytes to examine. It covers the constant pool of nearly every class, and the
+ * main section of a manifest.
+ */
 export const HEAD_BYTES = 64 * 1_024
 
-/** These formats may hold Java's code, and are not opened. */
-const CLOSED = Object.entries({
+/** Magic numbers of formats that may contain Java code, but that the scanner cannot open. */
+const UNSUPPORTED_FORMATS = Object.entries({
   '7z': '377abcaf271c',
   bzip2: '425a68',
   cab: '4d53434600000000',
@@ -37,37 +41,50 @@ const GZIP = bytesOfHex('1f8b08')
 const SCRIPT = bytesOfHex('2321')
 const USTAR = bytesOfHex('7573746172')
 
-/** Programs for macOS begin like classes, and have a small count where those have their version. */
+/**
+ * Lowest class file version. macOS universal binaries have the same magic number as class files,
+ * but a small architecture count in place of the version.
+ */
 const FIRST_CLASS_VERSION = 45
 
-/** A zip file may also follow the head of a `script`, or of `other`. */
+/** Detects the format. A `script` or `other` file may still contain a zip file after its head. */
 export function formatOf(head: Uint8Array): Format {
-  if (has(head, CLASS) && head.length >= 10 && viewOf(head).getUint16(6) >= FIRST_CLASS_VERSION) {
+  if (
+    hasMagic(head, CLASS) &&
+    head.length >= 10 &&
+    viewOf(head).getUint16(6) >= FIRST_CLASS_VERSION
+  ) {
     return { kind: 'class' }
   }
-  if (has(head, ZIP) || has(head, EMPTY_ZIP)) return { kind: 'zip' }
-  if (has(head, GZIP)) return { kind: 'gzip' }
+  if (hasMagic(head, ZIP) || hasMagic(head, EMPTY_ZIP)) return { kind: 'zip' }
+  if (hasMagic(head, GZIP)) return { kind: 'gzip' }
   if (isTar(head)) return { kind: 'tar' }
-  if (has(head, SCRIPT)) return { kind: 'script' }
-  const closed = CLOSED.find(({ magic }) => has(head, magic))
-  return closed ? { kind: 'closed', name: closed.name } : { kind: 'other' }
+  if (hasMagic(head, SCRIPT)) return { kind: 'script' }
+  const unsupported = UNSUPPORTED_FORMATS.find(({ magic }) => hasMagic(head, magic))
+  return unsupported ? { kind: 'closed', name: unsupported.name } : { kind: 'other' }
 }
 
-function has(bytes: Uint8Array, magic: Uint8Array, offset = 0): boolean {
+function hasMagic(bytes: Uint8Array, magic: Uint8Array, offset = 0): boolean {
   return magic.every((byte, at) => bytes[offset + at] === byte)
 }
 
-/** The oldest tars have no magic, only the octal numbers of their first header. Text has no zeros. */
+/**
+ * Detects a tar header. The oldest format has no magic number, so it is recognised by its octal
+ * fields. A header contains zero bytes, which text does not.
+ */
 function isTar(head: Uint8Array): boolean {
   if (!head.subarray(0, 265).includes(0)) return false
   const numbers = String.fromCharCode(...head.subarray(100, 148))
   return (
-    has(head, USTAR, 257) ||
+    hasMagic(head, USTAR, 257) ||
     /^(?:[ 0-7]{5}[0-7][ 0-7][ \0]){3}(?:[ 0-7]{10}[0-7][ \0]){2}$/.test(numbers)
   )
 }
 
-/** A name never excuses a file. It adds a gap when it promises an archive, and the bytes show none. */
+/**
+ * Reports whether the name has an archive extension. Such a file is a gap if its content is not an
+ * archive. A name is never a reason to skip a file.
+ */
 export function promisesArchive(name: string): boolean {
   return /\.(?:[jwerasnk]ar|[hj]pi|zip|jmod|tar(?:\.(?:gz|xz|bz2|zst|br))?|t[gbx]z2?|7z|rpm|deb|msi|dmg|iso)$/i.test(
     name,

@@ -1,9 +1,9 @@
 /**
- * Lists what a file says of the libraries in it. Looks nothing up.
+ * Scans a file for information about the libraries in it, without any lookups.
  *
- * Rule 1: every entry is read, once, and its bytes decide what it is.
- * Rule 2: an entry that cannot be read is a gap, and the scan goes on behind it.
- * Rule 3: at a limit for the whole file, or when the file itself breaks off, the scan is aborted.
+ * 1. Every entry is read exactly once, and its content determines its format.
+ * 2. An unreadable entry is recorded as a gap, and the scan continues with the next entry.
+ * 3. The scan is aborted if it reaches a per-file limit, or if the file itself is truncated.
  */
 import { createHash } from 'node:crypto'
 import type { Inventory } from '../../../api-types/contents.ts'
@@ -24,58 +24,63 @@ import { seekZipRecord, zipEntries } from './zip-entries.ts'
 export type InventoryParts = {
   readonly inflate: Inflate
   readonly tarEntries: (reader: ByteReader) => AsyncIterable<ArchiveEntry>
-  /** Lets other work of the process run. */
+  /** Yields to other work in the process. */
   readonly pause: (unpackedBytes: number) => Promise<void>
 }
 
-/** Marks inventories and indexed versions. What has a lower format, or none, is read again. */
+/**
+ * Format version of inventories and index entries. Anything with a lower version, or with none, is
+ * scanned again.
+ */
 export const CONTENTS_FORMAT = 2
 
-/** A jar in a jar in a war in an ear in a tar in a zip is five levels deep. */
+/** Nesting limit. A jar in a jar in a war in an ear in a tar in a zip is five levels deep. */
 const DEPTH_MAX = 8
 
-/** Application servers have 1,500 nested archives. */
+/** Limit on nested archives. An application server has about 1,500. */
 const ARCHIVES_MAX = 10_000
 
-/** Libraries and packages, counted in each archive that has them. A jar has about ten. */
+/** Limit on library and package names, summed over all archives. A typical jar has about ten. */
 const NAMES_MAX = 200_000
 
-/** All levels together may unpack to this, and a multiple of the file. */
+/** A file may unpack to this size plus `UNPACKED_FACTOR` times its own size, over all levels. */
 const UNPACKED_BYTES_MAX = 1_024 * 1_024 * 1_024
 const UNPACKED_FACTOR = 32
 
-/** An entry takes time even when it is empty, and so counts as at least this much. */
+/** Minimum size charged for an entry, because even an empty entry takes time to process. */
 const ENTRY_BYTES_MIN = 1_024
 
-/** After about ten classes, requests have their turn. */
-const BYTES_PER_TURN = 32 * 1_024
+/** The scan yields to requests after this many bytes, which is about ten classes. */
+const PAUSE_INTERVAL_BYTES = 32 * 1_024
 
-/** A longer script is taken for an installer, which carries an archive in some encoding. */
+/** A longer script is assumed to be an installer with an embedded, encoded archive. */
 const SCRIPT_BYTES_MAX = 4 * 1_024 * 1_024
 
-/** A module of the JDK is a zip file behind so many bytes. */
+/** Length of the header that precedes the zip data in a JDK module file. */
 const JMOD_PREFIX_BYTES = 4
 
-/** With these limits the gaps of a file fit into a value of the map. */
+/** Limits that make a file's gaps fit into one map value. */
 const NAME_LENGTH_MAX = 400
 const GAPS_MAX = 50
 
-/** What is damaged or over a limit becomes a gap. Rejects only when `pieces` or `pause` does. */
+/**
+ * Scans a file and returns its inventory. Damaged content and exceeded limits become gaps. Rejects
+ * only if `pieces` or `pause` rejects.
+ */
 export function takeInventory(
   parts: InventoryParts,
   name: string,
   file: { readonly sizeBytes: number; readonly pieces: Pieces },
 ): Promise<Inventory> {
-  return new Scan(parts, name, UNPACKED_BYTES_MAX + UNPACKED_FACTOR * file.sizeBytes).run(
-    file.pieces,
-  )
+  const bytesMax = UNPACKED_BYTES_MAX + UNPACKED_FACTOR * file.sizeBytes
+  return new Scan(parts, name, bytesMax).run(file.pieces)
 }
 
-/** Ends the whole scan. The message completes a sentence that begins with the file's name. */
+/** Error that aborts the scan. The message completes a sentence that begins with the file name. */
 class LimitReached extends Error {}
 
-/** A file that is being read: an entry of `parent`, or the outermost one. */
-type Place = {
+/** Location of the file being read. `parent` is undefined for the outermost file. */
+type FileLocation = {
   readonly name: string
   readonly path: readonly string[]
   readonly parent: ArchiveFacts | undefined
@@ -109,16 +114,16 @@ class Scan {
       gaps.unshift(`${name} ${cause.message}, so its scan was aborted`)
       isAborted = true
     }
-    const more = this.#gapCount - GAPS_MAX
-    if (more > 0) gaps.push(`${name} has ${showCount(more, 'more unreadable file')}`)
-    const [top] = this.#archives
+    const omittedGaps = this.#gapCount - GAPS_MAX
+    if (omittedGaps > 0) gaps.push(`${name} has ${showCount(omittedGaps, 'more unreadable file')}`)
+    const [outermost] = this.#archives
     const archives = this.#archives.map((facts) => facts.result())
     const packages = [...new Set(archives[0]?.packages?.map(organisationOf))]
-    const pom = top?.ownPom(name)
+    const pom = outermost?.ownPom(name)
     return {
       name,
       format: CONTENTS_FORMAT,
-      sha1: top?.sha1,
+      sha1: outermost?.sha1,
       archives,
       packages,
       pom,
@@ -127,70 +132,79 @@ class Scan {
     }
   }
 
-  async #readFile(content: ArchiveEntry['content'], place: Place): Promise<void> {
-    const sum = createHash('sha1')
-    const reader = new ByteReader(this.#counted(content, (piece) => sum.update(piece)))
+  async #readFile(content: ArchiveEntry['content'], location: FileLocation): Promise<void> {
+    const sha1Hash = createHash('sha1')
+    const reader = new ByteReader(this.#chargedPieces(content, (piece) => sha1Hash.update(piece)))
     try {
-      const facts = await this.#open(reader, place, 0)
+      const facts = await this.#readByFormat(reader, location, 0)
       await discard(reader.until())
-      if (facts !== undefined) facts.sha1 = sum.digest('hex')
+      if (facts !== undefined) facts.sha1 = sha1Hash.digest('hex')
     } finally {
       await reader.close()
     }
   }
 
-  /** Resolves with the facts of the file, if it is an archive. */
-  async #open(
+  /** Reads a file according to its format. Returns its facts if it is an archive. */
+  async #readByFormat(
     reader: ByteReader,
-    place: Place,
+    location: FileLocation,
     gzipDepth: number,
   ): Promise<ArchiveFacts | undefined> {
-    const { name, path, parent } = place
-    const head = await reader.peek(parent?.needsWhole(name) ? METADATA_BYTES_MAX + 1 : HEAD_BYTES)
+    const { name, path, parent } = location
+    const headBytes = parent?.needsWhole(name) ? METADATA_BYTES_MAX + 1 : HEAD_BYTES
+    const head = await reader.peek(headBytes)
     const format = formatOf(head)
-    if (format.kind === 'gzip') return this.#gunzip(reader, place, gzipDepth + 1)
+    if (format.kind === 'gzip') return this.#gunzip(reader, location, gzipDepth + 1)
     if (format.kind === 'tar') return this.#readArchive(this.#parts.tarEntries(reader), path)
     if (format.kind === 'zip') return this.#readZip(reader, path)
     if (format.kind === 'class') {
-      this.#note(parent ?? this.#begin(path), (facts) => facts.addClass(name, head))
+      this.#updateFacts(parent ?? this.#addArchive(path), (facts) => facts.addClass(name, head))
     } else if (format.kind === 'closed') {
-      this.#gap(path, `was not scanned: its format is ${format.name}`)
+      this.#addGap(path, `was not scanned: its format is ${format.name}`)
     } else {
       const isScript = format.kind === 'script'
-      return this.#search(reader, place, isScript ? await reader.peek(SCRIPT_BYTES_MAX) : head)
+      const longerHead = isScript ? await reader.peek(SCRIPT_BYTES_MAX) : head
+      return this.#readUnknownFormat(reader, location, longerHead)
     }
     return undefined
   }
 
-  /** Searches a file of no known format for a zip file, such as a jar behind its launch script. */
-  async #search(reader: ByteReader, { name, path, parent }: Place, head: Uint8Array) {
+  /**
+   * Searches a file of unknown format for an embedded zip file, such as a jar after a launch
+   * script.
+   */
+  async #readUnknownFormat(
+    reader: ByteReader,
+    { name, path, parent }: FileLocation,
+    head: Uint8Array,
+  ) {
     const hasZip = await seekZipRecord(reader)
     const { position } = reader
     const isText =
       position <= head.length && !head.subarray(JMOD_PREFIX_BYTES, position).includes(0)
     if (hasZip && isText) return this.#readZip(reader, path)
     if (hasZip) {
-      this.#gap(
+      this.#addGap(
         path,
         'was only partly read: it is a zip file preceded by data in an unknown format, and only the zip file was scanned',
       )
-      return this.#orGap(path, () => this.#readZip(reader, path))
+      return this.#readOrAddGap(path, () => this.#readZip(reader, path))
     }
     if (!isText && formatOf(head).kind === 'script') {
-      this.#gap(path, 'was not scanned: it is a script with binary data')
+      this.#addGap(path, 'was not scanned: it is a script with binary data')
     } else if (promisesArchive(name)) {
-      this.#gap(path, 'is not a zip or tar file')
+      this.#addGap(path, 'is not a zip or tar file')
     } else if (parent !== undefined) {
-      this.#note(parent, (facts) => facts.addEntry(name, head))
+      this.#updateFacts(parent, (facts) => facts.addEntry(name, head))
     }
     return undefined
   }
 
-  async #gunzip(packed: ByteReader, place: Place, gzipDepth: number) {
+  async #gunzip(packed: ByteReader, location: FileLocation, gzipDepth: number) {
     if (gzipDepth > DEPTH_MAX) throw new Unreadable(TOO_DEEP)
-    const reader = new ByteReader(this.#counted(this.#parts.inflate(packed.until(), 'gzip')))
+    const reader = new ByteReader(this.#chargedPieces(this.#parts.inflate(packed.until(), 'gzip')))
     try {
-      const facts = await this.#open(reader, place, gzipDepth)
+      const facts = await this.#readByFormat(reader, location, gzipDepth)
       await discard(reader.until())
       return facts
     } finally {
@@ -203,17 +217,17 @@ class Scan {
   }
 
   async #readArchive(entries: AsyncIterable<ArchiveEntry>, path: readonly string[]) {
-    const parent = this.#begin(path)
+    const parent = this.#addArchive(path)
     for await (const { name, content } of entries) {
       const startBytes = this.#unpackedBytes
-      // Most entries are small classes, which need neither a reader nor a checksum.
+      // Fast path: most entries are small classes, which need neither a reader nor a checksum.
       if (content instanceof Uint8Array && formatOf(content).kind === 'class') {
-        this.#note(parent, (facts) => facts.addClass(name, content))
+        this.#updateFacts(parent, (facts) => facts.addClass(name, content))
         this.#unpackedBytes += content.length
       } else {
         await this.#readEntry({ name, content }, parent)
       }
-      await this.#spend(Math.max(0, startBytes + ENTRY_BYTES_MIN - this.#unpackedBytes))
+      await this.#chargeBytes(Math.max(0, startBytes + ENTRY_BYTES_MIN - this.#unpackedBytes))
     }
     return parent
   }
@@ -221,20 +235,20 @@ class Scan {
   async #readEntry(entry: ArchiveEntry, parent: ArchiveFacts): Promise<void> {
     const name = detached(entry.name.slice(-NAME_LENGTH_MAX)) || '(no name)'
     const path = [...parent.path, name]
-    await this.#orGap(path, () => this.#readFile(entry.content, { name, path, parent }))
+    await this.#readOrAddGap(path, () => this.#readFile(entry.content, { name, path, parent }))
   }
 
-  async #orGap<T>(path: readonly string[], read: () => Promise<T>): Promise<T | undefined> {
+  async #readOrAddGap<T>(path: readonly string[], read: () => Promise<T>): Promise<T | undefined> {
     try {
       return await read()
     } catch (cause) {
       if (!(cause instanceof Unreadable)) throw cause
-      this.#gap(path, cause.message)
+      this.#addGap(path, cause.message)
       return undefined
     }
   }
 
-  #begin(path: readonly string[]): ArchiveFacts {
+  #addArchive(path: readonly string[]): ArchiveFacts {
     if (path.length > DEPTH_MAX) throw new Unreadable(TOO_DEEP)
     if (this.#archives.length > ARCHIVES_MAX) {
       throw new LimitReached(`has more than ${showCount(ARCHIVES_MAX, 'archive')} in it`)
@@ -244,7 +258,7 @@ class Scan {
     return facts
   }
 
-  #note(facts: ArchiveFacts, add: (facts: ArchiveFacts) => void): void {
+  #updateFacts(facts: ArchiveFacts, add: (facts: ArchiveFacts) => void): void {
     const before = facts.size
     try {
       add(facts)
@@ -253,26 +267,31 @@ class Scan {
     }
   }
 
-  async *#counted(content: ArchiveEntry['content'], visit?: (piece: Uint8Array) => void): Pieces {
+  async *#chargedPieces(
+    content: ArchiveEntry['content'],
+    visit?: (piece: Uint8Array) => void,
+  ): Pieces {
     for await (const piece of content instanceof Uint8Array ? [content] : content) {
-      await this.#spend(piece.length)
+      await this.#chargeBytes(piece.length)
       visit?.(piece)
       yield piece
     }
   }
 
-  async #spend(bytes: number): Promise<void> {
+  async #chargeBytes(bytes: number): Promise<void> {
     this.#unpackedBytes += bytes
     if (this.#unpackedBytes > this.#bytesMax) throw new LimitReached('is too large when unpacked')
     if (this.#nameCount > NAMES_MAX) throw new LimitReached('lists too many libraries and packages')
-    if (this.#unpackedBytes - this.#pausedAtBytes < BYTES_PER_TURN) return
+    if (this.#unpackedBytes - this.#pausedAtBytes < PAUSE_INTERVAL_BYTES) return
     this.#pausedAtBytes = this.#unpackedBytes
     await this.#parts.pause(this.#unpackedBytes)
   }
 
-  #gap(path: readonly string[], fault: string): void {
-    if (++this.#gapCount <= GAPS_MAX)
-      this.#gaps.push(`${[this.#name, ...path].join(' → ')} ${fault}`)
+  #addGap(path: readonly string[], reason: string): void {
+    this.#gapCount += 1
+    if (this.#gapCount > GAPS_MAX) return
+    const fullPath = [this.#name, ...path].join(' → ')
+    this.#gaps.push(`${fullPath} ${reason}`)
   }
 }
 

@@ -1,4 +1,4 @@
-/** The formats that libraries unpack: deflate and gzip with zlib, and tar with node-tar. */
+/** Unpackers that rely on libraries: zlib for deflate and gzip, and node-tar for tar. */
 import { createGunzip, createInflateRaw } from 'node:zlib'
 import { Header } from 'tar/header'
 import { Pax } from 'tar/pax'
@@ -14,10 +14,13 @@ import {
 
 export const UNPACKERS = { inflate, tarEntries }
 
-/** Each piece is a round trip to the thread pool. */
+/** Size of zlib's output chunks. Each chunk costs a round trip to the thread pool. */
 const PIECE_BYTES = 256 * 1_024
 
-/** `pipeline` would read ahead, and so take bytes from an archive that has moved to its next entry. */
+/**
+ * Decompresses a stream on demand. Avoids `pipeline`, which reads ahead and would consume bytes
+ * after the archive has moved on to its next entry.
+ */
 async function* inflate(packed: Pieces, format: 'deflate' | 'gzip'): Pieces {
   const zlib = (format === 'gzip' ? createGunzip : createInflateRaw)({ chunkSize: PIECE_BYTES })
   let change = Promise.withResolvers<void>()
@@ -34,16 +37,16 @@ async function* inflate(packed: Pieces, format: 'deflate' | 'gzip'): Pieces {
     throw new Unreadable(CUT_OFF)
   }
   try {
-    let givenBytes = 0
+    let inputBytes = 0
     for await (const piece of packed) {
-      if (zlib.bytesWritten === givenBytes) {
+      if (zlib.bytesWritten === inputBytes) {
         zlib.write(piece, wake)
         yield* outputUntil(() => zlib.writableLength === 0)
       }
       // Only padding may follow the compressed data.
-      const unused = piece.subarray(Math.max(0, zlib.bytesWritten - givenBytes))
+      const unused = piece.subarray(Math.max(0, zlib.bytesWritten - inputBytes))
       if (unused.some(Boolean)) throw new Unreadable(DAMAGED)
-      givenBytes += piece.length
+      inputBytes += piece.length
     }
     zlib.end()
     yield* outputUntil(() => zlib.readableEnded)
@@ -54,19 +57,25 @@ async function* inflate(packed: Pieces, format: 'deflate' | 'gzip'): Pieces {
 
 const BLOCK_BYTES = 512
 
-/** An extended header has a long name and some attributes. node-tar has the same limit. */
+/**
+ * Size limit of an extended header, which holds a long name and some attributes. node-tar has the
+ * same limit.
+ */
 const EXTENDED_BYTES_MAX = 1_024 * 1_024
 
-/** Reads on after the empty blocks that end a tar, since another may follow. Throws `Unreadable`. */
+/**
+ * Yields the entries of a tar file. Continues past the empty blocks that end the archive, because
+ * another archive may follow. Throws `Unreadable`.
+ */
 async function* tarEntries(reader: ByteReader): AsyncGenerator<ArchiveEntry> {
   let extended: Pax | undefined
-  let isClosed = false
+  let isAtEndMarker = false
   while ((await reader.peek(BLOCK_BYTES)).length > 0) {
     const block = reader.take(BLOCK_BYTES)
-    isClosed = !block.some(Boolean)
-    if (isClosed) continue
+    isAtEndMarker = !block.some(Boolean)
+    if (isAtEndMarker) continue
     const { type, path = '', size = 0 } = parseHeader(block, extended)
-    const next = reader.position + Math.ceil(size / BLOCK_BYTES) * BLOCK_BYTES
+    const nextHeaderPosition = reader.position + Math.ceil(size / BLOCK_BYTES) * BLOCK_BYTES
     if (type === 'ExtendedHeader' || type === 'NextFileHasLongPath') {
       if (size > EXTENDED_BYTES_MAX) throw new Unreadable(DAMAGED)
       await reader.peek(size)
@@ -78,9 +87,9 @@ async function* tarEntries(reader: ByteReader): AsyncGenerator<ArchiveEntry> {
       if (size > 0) yield { name, content: reader.until(reader.position + size) }
       extended = undefined
     }
-    await discard(reader.until(next))
+    await discard(reader.until(nextHeaderPosition))
   }
-  if (!isClosed) throw new Unreadable(CUT_OFF)
+  if (!isAtEndMarker) throw new Unreadable(CUT_OFF)
 }
 
 function parseHeader(block: Uint8Array, extended: Pax | undefined): Header {

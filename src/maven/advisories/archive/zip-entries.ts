@@ -1,7 +1,7 @@
 /**
- * Reads all entries of a zip file in one pass, so that a nested one is inflated once and never held
- * in memory. The directory comes last, and must list exactly the entries that were read: Java goes
- * by the directory, and would otherwise see something else.
+ * Reads all entries of a zip file in one pass, so that a nested archive is inflated once and never
+ * held in memory. The central directory comes last, and must list exactly the entries that were
+ * read. Java relies on the directory, and would otherwise see different content than the scan.
  */
 import { inflateRawSync } from 'node:zlib'
 import { viewOf } from '../../../base/bytes.ts'
@@ -29,22 +29,28 @@ import {
   Unreadable,
 } from './byte-reader.ts'
 
-/** An entry within both is inflated at once, which is quicker than a trip to the thread pool. */
+/**
+ * An entry within both limits is inflated synchronously, which is faster than using the thread
+ * pool.
+ */
 const SMALL_STORED_BYTES = 32 * 1_024
 const SMALL_UNPACKED_BYTES = 256 * 1_024
 
-/** The checksum and the sizes behind an entry's data. Some writers leave out the signature. */
+/**
+ * The data descriptor: the checksum and sizes that follow an entry's data. Some zip writers omit
+ * its signature.
+ */
 const DESCRIPTOR = { signature: 0x08074b50, bytes: 16, unsignedBytes: 12 }
 
-/** A record of the directory has three fields of up to 64 KiB. */
+/** Maximum size of a central directory record, which has three fields of up to 64 KiB each. */
 const RECORD_BYTES_MAX = ENTRY.bytes + 3 * 0xffff
 
-/** Every signature begins with `PK`. */
+/** The bytes `PK`, with which every zip signature begins. */
 const [P, K] = [0x50, 0x4b]
 
 /**
- * Moves to the next record of a zip file, past a launch script or padding. Resolves with false at
- * the end of the stream.
+ * Advances to the next zip record, skipping a launch script or padding. Returns false at the end of
+ * the stream.
  */
 export async function seekZipRecord(reader: ByteReader): Promise<boolean> {
   for (;;) {
@@ -59,36 +65,41 @@ export async function seekZipRecord(reader: ByteReader): Promise<boolean> {
   }
 }
 
-/** -1 when there is none. */
+/** Returns the offset of the first zip record, or -1 if there is none. */
 function indexOfZipRecord(bytes: Uint8Array): number {
-  let at = bytes.indexOf(P)
-  while (at >= 0 && !(bytes[at + 1] === K && isRecord(viewOf(bytes.subarray(at))))) {
-    at = bytes.indexOf(P, at + 1)
+  for (let at = bytes.indexOf(P); at >= 0; at = bytes.indexOf(P, at + 1)) {
+    if (bytes[at + 1] === K && isRecord(viewOf(bytes.subarray(at)))) return at
   }
-  return at
+  return -1
 }
 
-/** A signature alone also occurs by chance, and in programs that read zip files. */
+/**
+ * Reports whether a plausible zip record starts here. The signature alone is not enough: it also
+ * occurs by chance, and in programs that read zip files.
+ */
 function isRecord(view: DataView): boolean {
   if (view.byteLength < LOCAL_HEADER.bytes) return false
   const signature = view.getUint32(0, true)
   if (signature !== LOCAL_HEADER.signature && signature !== ENTRY.signature) return false
-  const at = signature === ENTRY.signature ? 6 : 4
-  const [version, method, nameBytes] = [
-    view.getUint8(at),
-    view.getUint16(at + 4, true),
-    view.getUint16(at + 22, true),
-  ]
-  return version >= 10 && version <= 63 && method <= 99 && nameBytes > 0 && nameBytes <= 4_096
+  // From the version field on, both record types have the same layout.
+  const versionOffset = signature === ENTRY.signature ? 6 : 4
+  const version = view.getUint8(versionOffset)
+  const method = view.getUint16(versionOffset + 4, true)
+  const nameBytes = view.getUint16(versionOffset + 22, true)
+  const isKnownVersion = version >= 10 && version <= 63
+  const hasPlausibleName = nameBytes > 0 && nameBytes <= 4_096
+  return isKnownVersion && method <= 99 && hasPlausibleName
 }
 
-/** Whatever follows the zip file comes as one more entry. Throws `Unreadable`. */
+/**
+ * Yields the entries of a zip file, and any trailing data as one more entry. Throws `Unreadable`.
+ */
 export async function* zipEntries(
   reader: ByteReader,
   inflate: Inflate,
 ): AsyncGenerator<ArchiveEntry> {
   let fingerprint = 0
-  // Where a record is due, its signature is enough.
+  // Where a record is expected, its signature is enough evidence.
   while (isRecordStart(signatureOf(await reader.peek(4))) || (await seekZipRecord(reader))) {
     const length = localHeaderLength(await reader.peek(LOCAL_HEADER.bytes))
     if (length === undefined) break
@@ -101,7 +112,7 @@ export async function* zipEntries(
     yield { name: header.name, content: small ?? data.unpacked(inflate) }
     if (small === undefined) await discard(data.stored())
     await data.skipDescriptor()
-    fingerprint = addTo(fingerprint, header.name, data.entry)
+    fingerprint = addToFingerprint(fingerprint, header.name, data.entry)
   }
   if ((await fingerprintOfDirectory(reader)) !== fingerprint) throw new Unreadable(DAMAGED)
   await skipEndRecords(reader)
@@ -116,7 +127,8 @@ async function skipEndRecords(reader: ByteReader): Promise<void> {
   const bytes = await reader.peek(TAIL_BYTES)
   const at = signatureOf(bytes) === END_64.signature ? END_64.bytes + END_64.locatorBytes : 0
   if (bytes.length < at + END.bytes) throw new Unreadable(CUT_OFF)
-  reader.take(at + END.bytes + viewOf(bytes).getUint16(at + 20, true))
+  const commentBytes = viewOf(bytes).getUint16(at + 20, true)
+  reader.take(at + END.bytes + commentBytes)
 }
 
 function signatureOf(bytes: Uint8Array): number {
@@ -127,37 +139,46 @@ function isHeader(signature: number): boolean {
   return signature === LOCAL_HEADER.signature || signature === ENTRY.signature
 }
 
-/** A sum over entries, which takes no memory and is the same in any order. */
-function addTo(fingerprint: number, name: string, entry: ZipEntry): number {
+/**
+ * Adds an entry to a fingerprint. The fingerprint is a sum, so it needs constant memory and does
+ * not depend on the entry order.
+ */
+function addToFingerprint(fingerprint: number, name: string, entry: ZipEntry): number {
   let hash = entry.crc32 ^ Math.imul(entry.storedBytes, 0x9e3779b1) ^ entry.method.length
   for (let at = 0; at < name.length; at++) hash = Math.imul(hash ^ name.charCodeAt(at), 0x01000193)
   return (fingerprint + hash) | 0
 }
 
-/** Reads the directory up to its end record, which must give its length. */
+/**
+ * Reads the central directory and returns its fingerprint. The end record must state the
+ * directory's correct length.
+ */
 async function fingerprintOfDirectory(reader: ByteReader): Promise<number> {
   const start = reader.position
   let fingerprint = 0
   for (;;) {
     const record = parseDirectoryRecord(await reader.peek(RECORD_BYTES_MAX), 0)
     if (record === undefined) break
-    fingerprint = addTo(fingerprint, record.name, record.entry)
+    fingerprint = addToFingerprint(fingerprint, record.name, record.entry)
     reader.take(record.length)
   }
   const bytes = await reader.peek(END_64.bytes)
-  const [end, lengthAt] = signatureOf(bytes) === END_64.signature ? [END_64, 40] : [END, 12]
+  const [end, lengthOffset] = signatureOf(bytes) === END_64.signature ? [END_64, 40] : [END, 12]
   const isEnd = signatureOf(bytes) === end.signature && bytes.length >= end.bytes
-  if (isEnd && viewOf(bytes).getUint32(lengthAt, true) === reader.position - start)
-    return fingerprint
-  throw new Unreadable(CUT_OFF)
+  if (!isEnd) throw new Unreadable(CUT_OFF)
+  const declaredBytes = viewOf(bytes).getUint32(lengthOffset, true)
+  if (declaredBytes !== reader.position - start) throw new Unreadable(CUT_OFF)
+  return fingerprint
 }
 
-/** The data of one entry. Its end may be known only when the descriptor behind it is found. */
+/** The data of one entry. Its length may be unknown until the descriptor after it is found. */
 class EntryData {
   entry: ZipEntry
   readonly #reader: ByteReader
   readonly #start: number
-  /** Undefined until the descriptor is found; 0 for an entry without one. */
+  /**
+   * Size of the descriptor. Undefined until it is found, and 0 for an entry without a descriptor.
+   */
   #descriptorBytes: number | undefined
 
   constructor(reader: ByteReader, { entry, hasDescriptor }: LocalHeader) {
@@ -167,7 +188,7 @@ class EntryData {
     this.#descriptorBytes = hasDescriptor ? undefined : 0
   }
 
-  /** The content, if it is small and intact, and all of it is in `ahead`. */
+  /** Consumes and returns the content if it is small, intact and completely within `ahead`. */
   takeSmall(ahead: Uint8Array): Uint8Array | undefined {
     if (!this.#findEnd(ahead) || this.entry.storedBytes > ahead.length) return undefined
     const stored = ahead.subarray(0, this.entry.storedBytes)
@@ -178,58 +199,69 @@ class EntryData {
 
   async *unpacked(inflate: Inflate): Pieces {
     const { method } = this.entry
-    if (method === 'other')
+    if (method === 'other') {
       throw new Unreadable('is encrypted or uses an unsupported compression method')
-    let sum = 0
-    for await (const piece of method === 'stored'
-      ? this.stored()
-      : inflate(this.stored(), 'deflate')) {
-      sum = crc32(piece, sum)
+    }
+    const pieces = method === 'stored' ? this.stored() : inflate(this.stored(), 'deflate')
+    let checksum = 0
+    for await (const piece of pieces) {
+      checksum = crc32(piece, checksum)
       yield piece
     }
-    if (sum !== this.entry.crc32) throw new Unreadable(DAMAGED)
+    if (checksum !== this.entry.crc32) throw new Unreadable(DAMAGED)
   }
 
-  /** The stored bytes that were not read yet. */
+  /** Yields the remaining raw bytes, without decompressing them. */
   async *stored(): Pieces {
     while (this.#descriptorBytes === undefined) {
       const ahead = await this.#reader.peek(SMALL_STORED_BYTES)
       if (this.#findEnd(ahead)) break
       if (ahead.length < SMALL_STORED_BYTES) throw new Unreadable(CUT_OFF)
-      // The descriptor may begin in the last bytes.
+      // Keep the last bytes buffered, because the descriptor may begin in them.
       yield this.#reader.take(ahead.length - 2 * DESCRIPTOR.bytes)
     }
     yield* this.#reader.until(this.#start + this.entry.storedBytes)
   }
 
-  /** The longer sizes of zip64 leave eight bytes, which are passed like padding. */
+  /**
+   * Skips the descriptor. A zip64 descriptor is eight bytes longer, and these are skipped as
+   * padding.
+   */
   async skipDescriptor(): Promise<void> {
     await this.#reader.peek(DESCRIPTOR.bytes)
     this.#reader.take(this.#descriptorBytes ?? 0)
   }
 
-  /** The entry's descriptor is the one that gives its own distance from the start of the data. */
+  /**
+   * Searches `ahead` for the entry's descriptor, and reports whether the end of the data is known.
+   * A descriptor matches if its size field equals its distance from the start of the data.
+   */
   #findEnd(ahead: Uint8Array): boolean {
     if (this.#descriptorBytes !== undefined) return true
     const view = viewOf(ahead)
     const last = ahead.length - DESCRIPTOR.bytes
     for (let at = ahead.indexOf(P); at >= 0 && at <= last; at = ahead.indexOf(P, at + 1)) {
       const signature = view.getUint32(at, true)
-      const isSigned = signature === DESCRIPTOR.signature
-      const end = isSigned ? at : at - DESCRIPTOR.unsignedBytes
-      if (end < 0 || !(isSigned || isHeader(signature))) continue
-      const fields = isSigned ? at + 4 : end
+      const hasSignature = signature === DESCRIPTOR.signature
+      if (!hasSignature && !isHeader(signature)) continue
+      // A descriptor without a signature lies directly before the next header.
+      const end = hasSignature ? at : at - DESCRIPTOR.unsignedBytes
+      if (end < 0) continue
+      const fieldsOffset = hasSignature ? at + 4 : end
       const storedBytes = this.#reader.position - this.#start + end
-      if (view.getUint32(fields + 4, true) !== storedBytes % 2 ** 32) continue
-      this.entry = { ...this.entry, storedBytes, crc32: view.getUint32(fields, true) }
-      this.#descriptorBytes = isSigned ? DESCRIPTOR.bytes : DESCRIPTOR.unsignedBytes
+      if (view.getUint32(fieldsOffset + 4, true) !== storedBytes % 2 ** 32) continue
+      this.entry = { ...this.entry, storedBytes, crc32: view.getUint32(fieldsOffset, true) }
+      this.#descriptorBytes = hasSignature ? DESCRIPTOR.bytes : DESCRIPTOR.unsignedBytes
       return true
     }
     return false
   }
 }
 
-/** Undefined when the entry is damaged or encrypted, or unpacks to more than `bytesMax`. */
+/**
+ * Unpacks an entry synchronously. Returns undefined if it is damaged or encrypted, or unpacks to
+ * more than `bytesMax`.
+ */
 export function unpackSmall(
   entry: ZipEntry,
   stored: Uint8Array,
@@ -237,8 +269,8 @@ export function unpackSmall(
 ): Uint8Array | undefined {
   if (entry.method === 'other') return undefined
   try {
-    const isPlain = entry.method === 'stored' || stored.length === 0
-    const content = isPlain ? stored : inflateRawSync(stored, { maxOutputLength: bytesMax })
+    const isUncompressed = entry.method === 'stored' || stored.length === 0
+    const content = isUncompressed ? stored : inflateRawSync(stored, { maxOutputLength: bytesMax })
     return crc32(content) === entry.crc32 ? content : undefined
   } catch {
     return undefined

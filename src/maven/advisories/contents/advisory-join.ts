@@ -1,4 +1,7 @@
-/** Where contents meet advisories: the libraries of an advisory, and the findings of an SBOM. */
+/**
+ * Connects advisories with contents: the libraries that an advisory affects, and an SBOM's
+ * findings.
+ */
 import type { Dismissal, Finding, Severity } from '../../../api-types/advisories.ts'
 import { NO_ADVISORIES, staleness } from '../../../api-types/advisories-text.ts'
 import type { Contents } from '../../../api-types/contents.ts'
@@ -9,19 +12,23 @@ import type { Wanted } from './affected.ts'
 import { referenceOf, type SbomOptions } from './cyclonedx.ts'
 import { parseGav } from './names.ts'
 
-/** Each library once, with the versions that any of the advisories affects. */
+/**
+ * Returns one entry per affected library. It matches the versions that any of the advisories
+ * affects.
+ */
 export function librariesOf(advisories: readonly Advisory[]): Wanted[] {
   const packages = advisories.flatMap((advisory) => advisory.packages)
-  return Array.from(
-    Map.groupBy(packages, ({ name }) => name),
-    ([name, all]) => {
-      const { groupId, artifactId } = parseGav(name)
-      return { groupId, artifactId, includes: (version) => all.some((it) => affects(it, version)) }
-    },
-  )
+  const byName = Map.groupBy(packages, ({ name }) => name)
+  return Array.from(byName, ([name, entries]) => {
+    const { groupId, artifactId } = parseGav(name)
+    const includes = (version: string) => entries.some((it) => affects(it, version))
+    return { groupId, artifactId, includes }
+  })
 }
 
-/** The `vulnerabilities` of CycloneDX, and the properties that say what they rest on. */
+/**
+ * Returns the CycloneDX `vulnerabilities`, and notes on the age and source of the advisory data.
+ */
 export function findingsForSbom(
   matcher: Matcher,
   { components }: Contents,
@@ -54,7 +61,10 @@ const RATINGS: Readonly<Record<Severity, string>> = {
   low: 'low',
 }
 
-/** One for each component, since the fix and the dismissal may differ between two. */
+/**
+ * Converts a finding to a CycloneDX vulnerability. Components do not share a vulnerability, because
+ * their fixes and dismissals may differ.
+ */
 function vulnerabilityOf({ advisory, component, fixedIn, dismissal }: Finding): object {
   const gav = parseGav(component)
   return {
@@ -69,7 +79,7 @@ function vulnerabilityOf({ advisory, component, fixedIn, dismissal }: Finding): 
   }
 }
 
-/** From the justifications of OpenVEX to those of CycloneDX. */
+/** Maps OpenVEX justifications to their CycloneDX equivalents. */
 const JUSTIFICATIONS: Readonly<Record<NonNullable<Dismissal['justification']>, string>> = {
   component_not_present: 'code_not_present',
   vulnerable_code_not_present: 'code_not_present',
@@ -78,7 +88,10 @@ const JUSTIFICATIONS: Readonly<Record<NonNullable<Dismissal['justification']>, s
   inline_mitigations_already_exist: 'protected_by_mitigating_control',
 }
 
-/** Without a justification the flaw is there, and its risk is accepted. */
+/**
+ * Converts a dismissal to a CycloneDX analysis. A dismissal without a justification means that the
+ * vulnerability exists and its risk is accepted.
+ */
 function analysisOf({ justification, reason, untilMs }: Dismissal): object {
   const detail = `${reason} (dismissed until ${new Date(untilMs).toISOString().slice(0, 10)})`
   return justification === undefined

@@ -1,4 +1,4 @@
-/** Who has a library: what runs, what is hosted, and who has downloaded it lately. */
+/** Finds the users of a library: running applications, hosted artifacts and recent downloads. */
 import type { Affected, AffectedVersions, Contents, Match } from '../../../api-types/contents.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { type Refusal, refusal } from '../../model/refusal.ts'
@@ -15,16 +15,17 @@ import { type Holder, type Holding, holdersIn, matchOf } from './holdings.ts'
 import { type DownloadParts, recentDownloads } from './recent-downloads.ts'
 import { suspectClasses } from './suspect-classes.ts'
 
-/** Some versions of one library. */
+/** A library to search for, with a filter for its versions. */
 export type Wanted = Ids & { readonly includes: (version: string) => boolean }
 
 export type AffectedParts = DownloadParts & { readonly contents: ContentsService }
 
-/** Of one row. */
+/** Maximum number of versions listed in one result row. */
 const VERSIONS_MAX = 1_000
 
 /**
- * Reads what `aether block` takes: `g:a`, `g:a:v`, `g:a:<range>`, or the checksum of a stored file.
+ * Parses a target in the syntax of `aether block`: `g:a`, `g:a:v`, `g:a:<range>`, or the checksum
+ * of a stored file.
  */
 export async function parseWanted(
   { space, refresh }: SearchParts,
@@ -33,8 +34,8 @@ export async function parseWanted(
 ): Promise<Result<Wanted[], Refusal>> {
   const target = parseBlockTarget(text)
   if (!target.ok) {
-    const start = 'is neither a library nor an advisory ID such as CVE-2021-44228'
-    return err(refusal('invalid', target.error.detail.replace('cannot be blocked', start)))
+    const explanation = 'is neither a library nor an advisory ID such as CVE-2021-44228'
+    return err(refusal('invalid', target.error.detail.replace('cannot be blocked', explanation)))
   }
   if (target.value.kind === 'versions') {
     return ok([{ ...idsOf(target.value.artifactDirectory), includes: target.value.includes }])
@@ -56,7 +57,10 @@ export async function parseWanted(
   )
 }
 
-/** Each library may be wanted once. Only the hosted artifacts come in pages. */
+/**
+ * Finds the users of the libraries. `wanted` must not list a library twice. Paging applies only to
+ * the hosted artifacts.
+ */
 export function findAffected(
   parts: AffectedParts,
   scope: Scope,
@@ -80,7 +84,9 @@ async function affectedBy(
     const isComplete = contents.unidentified.length + contents.gaps.length === 0
     return { slice, isComplete, matches: matchesIn(contents, wanted) }
   })
-  const unsure = running.filter(({ matches, isComplete }) => matches.length === 0 && !isComplete)
+  const inconclusive = running.filter(
+    ({ matches, isComplete }) => matches.length === 0 && !isComplete,
+  )
   const downloads = []
   for (const library of wanted) {
     downloads.push(...orThrow(await recentDownloads(parts, principal, library, library.includes)))
@@ -92,8 +98,10 @@ async function affectedBy(
     running: running.flatMap(({ slice, matches }) =>
       matches.map((it) => ({ ...slice, library: it })),
     ),
-    runningIncomplete: [...new Set(unsure.map(({ slice }) => `${slice.blueprint}.${slice.slice}`))],
-    ...(await hostedWith(parts.contents, scope, { wanted, latest, paging })),
+    runningIncomplete: [
+      ...new Set(inconclusive.map(({ slice }) => `${slice.blueprint}.${slice.slice}`)),
+    ],
+    ...(await findHosted(parts.contents, scope, { wanted, latest, paging })),
     downloads,
     coverage,
     isIndexing,
@@ -102,9 +110,10 @@ async function affectedBy(
 }
 
 function matchesIn({ components, unidentified }: Contents, wanted: readonly Wanted[]): Match[] {
-  const named = unidentified.flatMap(({ artifactId, version, ...rest }): Match[] =>
+  const fileNameMatches = unidentified.flatMap(({ artifactId, version, ...rest }): Match[] =>
     artifactId && version ? [{ ...rest, artifactId, version, evidence: 'file-name' }] : [],
   )
+  // A match by file name has no groupId, so it matches any group.
   const isWanted = ({ groupId, artifactId, version }: Match) =>
     wanted.some(
       (it) =>
@@ -112,24 +121,23 @@ function matchesIn({ components, unidentified }: Contents, wanted: readonly Want
         it.groupId === (groupId ?? it.groupId) &&
         it.includes(version),
     )
-  return [...components, ...named].filter(isWanted)
+  return [...components, ...fileNameMatches].filter(isWanted)
 }
 
 type HostedQuery = {
   readonly wanted: readonly Wanted[]
-  /** The latest version of each artifact that has any. */
+  /** Latest version of each artifact that has versions, keyed by `nameOf`. */
   readonly latest: ReadonlyMap<string, string>
   readonly paging: Paging
 }
 
-async function hostedWith(contents: ContentsService, scope: Scope, query: HostedQuery) {
+async function findHosted(contents: ContentsService, scope: Scope, query: HostedQuery) {
   const { wanted, latest, paging } = query
   const holdings: Holding[][] = []
   for (const { groupId, artifactId, includes } of wanted) {
-    for (const library of [
-      { groupId, artifactId },
-      { groupId: '', artifactId },
-    ]) {
+    const identified = { groupId, artifactId }
+    const matchedByFileName = { groupId: '', artifactId }
+    for (const library of [identified, matchedByFileName]) {
       holdings.push(orThrow(await contents.holdings(scope, library, includes)))
     }
   }
@@ -144,14 +152,18 @@ async function hostedWith(contents: ContentsService, scope: Scope, query: Hosted
   return { hosted, totalArtifacts: total, next }
 }
 
-/** The versions of one artifact that have the same library in the same way share a row. */
+/**
+ * Groups an artifact's versions into rows. Versions share a row if they contain the same library
+ * version through the same chains.
+ */
 function rowsOf(holders: readonly Holder[], latest: string | undefined): AffectedVersions[] {
   const sorted = holders.toSorted((a, b) => compareVersions(b.version, a.version))
-  const alike = Map.groupBy(sorted, ({ holding, version }) => {
-    const way = JSON.stringify([holding.groupId, holding.artifactId, holding.ways])
-    return `${holding.version} ${way.replaceAll(`-${version}.`, '')}`
+  const byRow = Map.groupBy(sorted, ({ holding, version }) => {
+    const occurrenceKey = JSON.stringify([holding.groupId, holding.artifactId, holding.ways])
+    // Remove the holder's own version from the file names, so that its versions compare equal.
+    return `${holding.version} ${occurrenceKey.replaceAll(`-${version}.`, '')}`
   })
-  return [...alike.values()].flatMap(([first, ...others]) => {
+  return [...byRow.values()].flatMap(([first, ...others]) => {
     if (first === undefined) return []
     const { groupId, artifactId, repository } = first
     const versions = [...new Set([first, ...others].map(({ version }) => version))]

@@ -1,4 +1,6 @@
-/** Works out what a version, a running slice or a local jar contains and needs. */
+/**
+ * Determines the libraries that a version, a running slice or a local jar contains and depends on.
+ */
 import { firstOf } from '../../../api-types/advisories-text.ts'
 import type { Inventory } from '../../../api-types/contents.ts'
 import { utf8 } from '../../../base/bytes.ts'
@@ -24,22 +26,27 @@ import { ownPackages } from './packages.ts'
 import { type RuntimeDependency, runtimeDependenciesOf } from './runtime-dependencies.ts'
 
 export type Subject = {
-  /** Undefined for a jar that does not say what it is. */
+  /** The subject's coordinates. Undefined for a jar that does not declare any. */
   readonly own: Gav | undefined
-  /** Of its own files. */
+  /** Inventories of the subject's own files. */
   readonly inventories: readonly Inventory[]
-  /** The one that was deployed with it. */
+  /** The POM that was deployed with the subject. */
   readonly pom?: Uint8Array | undefined
-  /** What its module metadata asks for. Undefined unless Gradle has built it. */
+  /** Runtime requests in the Gradle module metadata. Undefined unless Gradle built the subject. */
   readonly gradle?: readonly ModuleRequest[] | undefined
-  /** The components of the SBOMs that were deployed with it. */
+  /** Components listed in the SBOMs that were deployed with the subject. */
   readonly sboms?: readonly { readonly name: string; readonly listed: readonly Gav[] }[]
-  /** All that it runs with, if that is known. Its POM then only explains why they are there. */
+  /**
+   * The complete runtime class path, if known. The POM then only explains why a library is on it.
+   */
   readonly classPath?: readonly { readonly gav: Gav; readonly archive: StoredArchive }[] | undefined
   readonly gaps?: readonly Gap[]
 }
 
-/** `missing` are the POMs that are worth fetching. Rejects with `ReadFailure`. */
+/**
+ * Analyses the subject. `missing` lists the POMs that are worth fetching. Rejects with
+ * `ReadFailure`.
+ */
 export async function analyse(
   parts: IdentifierParts,
   subject: Subject,
@@ -47,7 +54,9 @@ export async function analyse(
   return new Analyser(parts, subject).run()
 }
 
-/** Whether a file is an application with its libraries nested in it, and runs with those alone. */
+/**
+ * Reports whether a file is a war or Spring Boot jar, which runs only with its nested libraries.
+ */
 export function hasOwnLibraries({ archives }: Inventory): boolean {
   return archives.some(({ path }) => /^(?:BOOT|WEB)-INF\/lib\//.test(path[0] ?? ''))
 }
@@ -74,14 +83,14 @@ class Analyser {
     for (const { name, listed } of sboms) {
       for (const gav of listed) draft.add(gav, { evidence: 'sbom', chain: [name] })
     }
-    await this.#resolve()
+    await this.#resolveDependencies()
     const listed = sboms.flatMap((it) => it.listed)
     const expected = [
       ...this.#dependencies.map(({ file, places }) => ({ ...file, places })),
       ...listed,
     ]
     const identifier = new Identifier(this.#parts, draft, expected)
-    // Only a library that becomes a component may answer for classes.
+    // Attribute classes only to libraries that will be reported as components.
     const builtWith = classPath === undefined ? expected : listed
     for (const each of inventories) await identifier.addFile(each, { chain: [], own, builtWith })
     for (const { gav, archive } of classPath ?? []) {
@@ -98,8 +107,11 @@ class Analyser {
     return { analysis: { ...draft.result(), inputs }, missing }
   }
 
-  /** Shading takes libraries out of the deployed POM, and leaves them in the one inside the jar. */
-  async #resolve(): Promise<void> {
+  /**
+   * Resolves the dependencies of the deployed POM, and if needed of the POM inside the jar. Shading
+   * removes libraries from the deployed POM, but leaves them in the embedded POM.
+   */
+  async #resolveDependencies(): Promise<void> {
     const { own, pom, inventories } = this.#subject
     if (own !== undefined && pom !== undefined) await this.#resolvePom(own, pom)
     for (const inventory of inventories) {
@@ -107,10 +119,10 @@ class Analyser {
       const project = parseGav(inventory.pom.artifact)
       const isOwn = project.artifactId === own?.artifactId && isIndexable(project)
       const { declared = [], packages = [], startClass } = inventory.archives[0] ?? {}
-      const hasOthers =
+      const hasForeignPackages =
         !startClass && ownPackages(project, packages, false).length < packages.length
-      const isNeeded = isEmptyPom(pom) || declared.length > 1 || hasOthers
-      if (isOwn && isNeeded) return this.#resolvePom(project, utf8(inventory.pom.text))
+      const needsEmbeddedPom = isEmptyPom(pom) || declared.length > 1 || hasForeignPackages
+      if (isOwn && needsEmbeddedPom) return this.#resolvePom(project, utf8(inventory.pom.text))
     }
   }
 
@@ -128,14 +140,14 @@ class Analyser {
     for (const gap of gaps) this.#draft.addGap(gap)
     for (const name of changing) this.#draft.addAwaited(name)
     for (const gav of consulted) this.#consulted.push({ ...gav, extension: 'pom' })
-    // Nested libraries show what Gradle has chosen.
+    // Nested libraries already show which versions Gradle chose.
     if (gradle === undefined || inventories.some(hasOwnLibraries)) return
     for (const { file } of dependencies) this.#consulted.push({ ...file, extension: 'module' })
-    for (const gap of await gradleDifferences(libraries, gradle, dependencies))
-      this.#draft.addGap(gap)
+    const differences = await gradleDifferences(libraries, gradle, dependencies)
+    for (const gap of differences) this.#draft.addGap(gap)
   }
 
-  /** A dependency may have further libraries packed into it. */
+  /** Adds the dependencies, and the libraries that are bundled in their jars. */
   async #addDependencies(identifier: Identifier): Promise<void> {
     const { libraries, inventories } = this.#parts
     const { classPath } = this.#subject
@@ -153,13 +165,15 @@ class Analyser {
       if (classPath !== undefined && !present.has(name)) continue
       this.#draft.add(file, { evidence: 'dependency', chain, places })
       const key = formatCoordinates(file)
-      if (classPath !== undefined || file.extension === 'pom' || seen.has(key)) continue
+      // The jars on a known class path have been scanned already.
+      if (classPath !== undefined) continue
+      if (file.extension === 'pom' || seen.has(key)) continue
       if (nested.has(name) && file.classifier === undefined) continue
       seen.add(key)
       this.#consulted.push(file)
       const jar = fileOfKind(await libraries.files(file), file.extension, file.classifier)
       if (jar === undefined) {
-        // A shaded library was read as a part of the jar that has it.
+        // A shaded or nested library has been scanned as part of the jar that contains it.
         if (!shaded.has(name) && !nested.has(name)) unread.push(dependency)
         continue
       }
@@ -170,14 +184,18 @@ class Analyser {
         places: joinPlaces(places, libraries.placeOf(jar)),
       })
     }
-    this.#awaitJars(unread)
+    this.#recordMissingJars(unread)
   }
 
-  /** Jars are not fetched for an analysis. It is repeated when a build or a deploy brings one. */
-  #awaitJars(dependencies: readonly RuntimeDependency[]): void {
+  /**
+   * Records a gap for dependencies whose jars are not stored. An analysis never fetches jars, but
+   * is repeated when a build or a deploy stores one.
+   */
+  #recordMissingJars(dependencies: readonly RuntimeDependency[]): void {
     if (dependencies.length === 0) return
-    for (const { file } of dependencies)
+    for (const { file } of dependencies) {
       this.#draft.addAwaited(`${file.artifactId}:${file.version}`)
+    }
     const names = firstOf(dependencies.map(({ file }) => formatGav(file)))
     const text =
       dependencies.length === 1
@@ -193,10 +211,10 @@ class Analyser {
     for (const { artifactId, version } of missing.filter(isIndexable)) {
       this.#draft.addAwaited(`${artifactId}:${baseVersionOf(version)}`)
     }
-    // The licences of packed libraries are in their POMs.
+    // The POMs of bundled libraries are needed for their licences.
     for (const each of components) {
-      const isPacked = each.evidence !== 'itself' && each.evidence !== 'dependency'
-      if (isPacked && !fileOfKind(await libraries.files(each), 'pom')) missing.push(each)
+      const isBundled = each.evidence !== 'itself' && each.evidence !== 'dependency'
+      if (isBundled && !fileOfKind(await libraries.files(each), 'pom')) missing.push(each)
     }
     return missing
   }

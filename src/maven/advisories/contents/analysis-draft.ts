@@ -1,27 +1,32 @@
-/** Collects an analysis. What exceeds a limit leaves a gap. Pure. */
+/** Accumulates the results of an analysis. An exceeded limit is recorded as a gap. */
 import type { Component, Unidentified } from '../../../api-types/contents.ts'
 import { showCount } from '../../../base/text.ts'
 import { formatGav, type Gav } from '../../model/coordinates.ts'
 import { type Analysis, type Gap, type Placed, worstFirst } from './analysis.ts'
 import { isIndexable } from './names.ts'
 
-/** Application servers have 1,500 libraries. The limit holds for unidentified ones too. */
+/**
+ * Limit on identified libraries, and separately on unidentified libraries. An application server
+ * has about 1,500.
+ */
 const LIBRARIES_MAX = 10_000
 
-/** More gaps would not be read, and longer ones not fit into a value of the map. */
+/**
+ * Limits on gaps. Nobody would read more of them, and longer texts would not fit into a map value.
+ */
 const GAPS_MAX = 200
 const GAP_LENGTH_MAX = 1_000
 
-/** Fits into the key of a posting. */
+/** Matches an `artifactId:version` that fits into a posting key. */
 const AWAITABLE = /^[\w.-]{1,250}:[^:]{1,250}$/
 
-const TOO_MANY: Gap = {
+const TOO_MANY_LIBRARIES: Gap = {
   text: `it has more than ${showCount(LIBRARIES_MAX, 'library', 'libraries')}, so its scan was aborted`,
   weight: 'aborted',
 }
 
 export class AnalysisDraft {
-  /** By coordinates: the ways in which a library is known, one for each evidence. */
+  /** Occurrences of each library by its coordinates, at most one per kind of evidence. */
   readonly #libraries = new Map<string, Placed<Component>[]>()
   readonly #unidentified: Placed<Unidentified>[] = []
   readonly #gaps = new Map<string, Gap>()
@@ -35,37 +40,38 @@ export class AnalysisDraft {
     return worstFirst([...this.#gaps.values()])
   }
 
-  add(gav: Gav, way: Placed<Pick<Component, 'evidence' | 'chain' | 'sha1'>>): void {
+  add(gav: Gav, occurrence: Placed<Pick<Component, 'evidence' | 'chain' | 'sha1'>>): void {
     const { groupId, artifactId, version } = gav
     const name = formatGav(gav)
-    const ways = this.#libraries.get(name) ?? []
-    if (!isIndexable(gav))
-      this.addGap({ text: `${name} has no usable coordinates`, places: way.places })
-    else if (ways.length === 0 && this.#libraries.size === LIBRARIES_MAX) this.addGap(TOO_MANY)
-    else if (!ways.some(({ evidence }) => evidence === way.evidence)) {
-      this.#libraries.set(name, [...ways, { groupId, artifactId, version, ...way }])
+    const occurrences = this.#libraries.get(name) ?? []
+    if (!isIndexable(gav)) {
+      this.addGap({ text: `${name} has no usable coordinates`, places: occurrence.places })
+    } else if (occurrences.length === 0 && this.#libraries.size === LIBRARIES_MAX) {
+      this.addGap(TOO_MANY_LIBRARIES)
+    } else if (!occurrences.some(({ evidence }) => evidence === occurrence.evidence)) {
+      this.#libraries.set(name, [...occurrences, { groupId, artifactId, version, ...occurrence }])
     }
   }
 
   addUnidentified(item: Placed<Unidentified>): void {
-    if (this.#unidentified.length === LIBRARIES_MAX) this.addGap(TOO_MANY)
+    if (this.#unidentified.length === LIBRARIES_MAX) this.addGap(TOO_MANY_LIBRARIES)
     else this.#unidentified.push(item)
   }
 
-  /** A long text loses its start, since the fault is at its end. */
+  /** Adds a gap. A long text is truncated at its start, because the error comes at its end. */
   addGap(gap: Gap): void {
     this.#gaps.set(gap.text, { ...gap, text: gap.text.slice(-GAP_LENGTH_MAX).toWellFormed() })
   }
 
-  /** Takes `artifactId:version` of what may change the analysis when it is stored. */
+  /** Records an `artifactId:version` that may change the analysis once that version is stored. */
   addAwaited(name: string): void {
     if (AWAITABLE.test(name) && this.#awaited.size < LIBRARIES_MAX) this.#awaited.add(name)
   }
 
   result(): Analysis {
     const { components, gaps } = this
-    const { length } = gaps.splice(GAPS_MAX)
-    if (length > 0) gaps.push({ text: `it has ${showCount(length, 'more gap')}` })
+    const omitted = gaps.splice(GAPS_MAX)
+    if (omitted.length > 0) gaps.push({ text: `it has ${showCount(omitted.length, 'more gap')}` })
     return { components, unidentified: this.#unidentified, gaps, awaited: [...this.#awaited] }
   }
 }

@@ -7,30 +7,35 @@ import type { Input } from './analysis.ts'
 import { isIndexable } from './names.ts'
 import type { StoredLibraries } from './stored-libraries.ts'
 
-/** In hex digits. A replaced file keeps such a digest only by an effort of 2^64. */
+/** Digest length in hex digits. Forging a file with the same digest takes about 2^64 attempts. */
 const DIGEST_LENGTH = 16
 
-/** Describes what builds get for these files and ranges now. Rejects with `ReadFailure`. */
+/**
+ * Records what the given files and version ranges currently resolve to. Rejects with `ReadFailure`.
+ */
 export async function inputsOf(
   libraries: StoredLibraries,
   consulted: readonly Coordinates[],
 ): Promise<Input[]> {
   const unique = new Map(consulted.filter(isResolvable).map((it) => [formatCoordinates(it), it]))
+  const sorted = [...unique].sort(([a], [b]) => (a < b ? -1 : 1))
   const inputs: Input[] = []
-  for (const [, each] of [...unique].sort(([a], [b]) => (a < b ? -1 : 1)))
-    inputs.push(await inputOf(libraries, each))
+  for (const [, coordinates] of sorted) inputs.push(await inputOf(libraries, coordinates))
   return inputs
 }
 
-/** An evicted copy is no change, since builds get the same bytes again. Rejects with `ReadFailure`. */
+/**
+ * Reports whether all inputs are unchanged. An evicted file counts as unchanged, because builds
+ * would fetch the same bytes again. Rejects with `ReadFailure`.
+ */
 export async function areCurrent(
   libraries: StoredLibraries,
   inputs: readonly Input[] = [],
 ): Promise<boolean> {
-  for (const before of inputs) {
-    const { digest, repository } = await inputOf(libraries, before)
-    if (digest === before.digest && repository === before.repository) continue
-    if (!(await libraries.isEvicted(before))) return false
+  for (const recorded of inputs) {
+    const { digest, repository } = await inputOf(libraries, recorded)
+    if (digest === recorded.digest && repository === recorded.repository) continue
+    if (!(await libraries.isEvicted(recorded))) return false
   }
   return true
 }
@@ -46,9 +51,9 @@ function isResolvable(wanted: Coordinates): boolean {
 async function inputOf(libraries: StoredLibraries, wanted: Coordinates): Promise<Input> {
   const { groupId, artifactId, version, extension, classifier } = wanted
   const input = { groupId, artifactId, version, extension, ...(classifier && { classifier }) }
-  const isWithin = parseVersionRange(version)
-  if (isWithin !== undefined) {
-    const versions = (await libraries.versions(groupId, artifactId)).filter(isWithin)
+  const isInRange = parseVersionRange(version)
+  if (isInRange !== undefined) {
+    const versions = (await libraries.versions(groupId, artifactId)).filter(isInRange)
     return { ...input, digest: sha256Hex(versions.join()).slice(0, DIGEST_LENGTH) }
   }
   const file = fileOfKind(await libraries.files(wanted), extension, classifier)

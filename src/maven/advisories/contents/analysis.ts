@@ -1,4 +1,4 @@
-/** What is known of a version's contents, and the part of it that one reader may see. Pure. */
+/** The analysis of a version's contents, and its filtering by the caller's permissions. */
 
 import { GAP_WEIGHTS } from '../../../api-types/advisories-text.ts'
 import {
@@ -13,32 +13,38 @@ import type { Principal } from '../../../slice/index.ts'
 import { type Coordinates, formatGav } from '../../model/coordinates.ts'
 import { placesIn } from '../../search/version-terms.ts'
 
-/** `places` are what a reader must be allowed to read, besides the version, to be told of it. */
+/**
+ * An item that is visible only to callers who may read all of its `places`, besides the analysed
+ * version. `places` is a comma-separated list of `<repository>` or `<repository>/<groupId>`.
+ */
 export type Placed<T> = T & { readonly places?: string | undefined }
 
-/** Without a weight, something was not read. */
+/** Something that the analysis could not read or identify. The default `weight` is `unread`. */
 export type Gap = Placed<{ readonly text: string; readonly weight?: GapWeight | undefined }>
 
 export type Analysis = {
-  /** A library that is known in several ways is here several times. */
+  /** The libraries found. A library appears once for each kind of evidence. */
   readonly components: readonly Placed<Component>[]
   readonly unidentified: readonly Placed<Unidentified>[]
   readonly gaps: readonly Gap[]
-  /** `artifactId:version` of what may change the result when it is stored; `*` is any version. */
+  /** Each `artifactId:version` that may change the result once it is stored. `*` is any version. */
   readonly awaited: readonly string[]
-  /** Absent in what releases before 0.6.0 have stored. */
+  /** Absent in analyses that were stored by releases before 0.6.0. */
   readonly inputs?: readonly Input[] | undefined
 }
 
-/** A dependency's file that an analysis has looked for, or a version range that it has resolved. */
+/** A dependency file that an analysis looked up, or a version range that it resolved. */
 export type Input = Coordinates & {
-  /** Of the file, or of the versions in the range. Absent for a missing file. */
+  /** Digest of the file, or of the versions in the range. Absent for a missing file. */
   readonly digest?: string
   readonly repository?: string
   readonly isHosted?: true
 }
 
-/** Each posting repeats the places. A longer list names whole repositories in place of groups. */
+/**
+ * Length limit of `places`, which every posting repeats. A longer list is shortened to whole
+ * repositories, without groupIds.
+ */
 const PLACES_LENGTH_MAX = 1_000
 
 export function joinPlaces(...all: readonly (string | undefined)[]): string | undefined {
@@ -54,54 +60,60 @@ export function mayRead(principal: Principal, { places }: Placed<object>): boole
 }
 
 export function worstFirst(gaps: readonly Gap[]): Gap[] {
-  const rank = ({ weight = 'unread' }: Gap) => GAP_WEIGHTS.indexOf(weight)
-  return gaps.toSorted((a, b) => rank(a) - rank(b))
+  const precedence = ({ weight = 'unread' }: Gap) => GAP_WEIGHTS.indexOf(weight)
+  return gaps.toSorted((a, b) => precedence(a) - precedence(b))
 }
 
-/** Undefined when all is known. */
+/** Returns the weight of the worst gap, or undefined if the analysis is complete. */
 export function worstGapOf({ unidentified, gaps }: Analysis): GapWeight | undefined {
   const [worst] = worstFirst(gaps)
   if (worst !== undefined) return worst.weight ?? 'unread'
   return unidentified.length > 0 ? 'unidentified' : undefined
 }
 
-/** What is hidden from the reader is a gap, so that the rest is not taken for all. */
+/**
+ * Returns the contents that the principal may see. Hidden entries are reported as a gap, so that
+ * the result is not mistaken for complete.
+ */
 export function visibleTo(principal: Principal, analysis: Analysis): Contents {
   const isVisible = (item: Placed<object>) => mayRead(principal, item)
   const libraries = [...Map.groupBy(analysis.components, formatGav).values()]
-  const components = libraries.flatMap((ways) => merged(ways.filter(isVisible)) ?? [])
-  // A whole jar, which has a checksum, is worse than some classes.
+  const components = libraries.flatMap((occurrences) => merged(occurrences.filter(isVisible)) ?? [])
+  // List whole jars, which have a checksum, before loose classes: they are the bigger risk.
   const unidentified = analysis.unidentified
     .filter(isVisible)
     .map(withoutPlaces)
     .sort((a, b) => Number(!a.sha1) - Number(!b.sha1))
   const gaps = analysis.gaps.filter(isVisible)
-  const all = libraries.length + analysis.unidentified.length + analysis.gaps.length
-  const hidden = all - components.length - unidentified.length - gaps.length
-  if (hidden > 0) {
-    const entries = showCount(hidden, 'entry', 'entries')
+  const total = libraries.length + analysis.unidentified.length + analysis.gaps.length
+  const hiddenCount = total - components.length - unidentified.length - gaps.length
+  if (hiddenCount > 0) {
+    const entries = showCount(hiddenCount, 'entry', 'entries')
     gaps.push({
       text: `${entries} hidden because you do not have permission to read the POMs involved`,
     })
   }
-  const rank = (it: Component) => `${it.evidence === 'itself' ? 0 : 1}${formatGav(it)}`
-  components.sort((a, b) => (rank(a) < rank(b) ? -1 : 1))
-  // An aborted scan counts even if the reader may not know where.
+  const sortKey = (it: Component) => `${it.evidence === 'itself' ? 0 : 1}${formatGav(it)}`
+  components.sort((a, b) => (sortKey(a) < sortKey(b) ? -1 : 1))
+  // Include hidden gaps, so that an aborted scan is reported even if its location is hidden.
   const worstGap = worstGapOf({ ...analysis, gaps: [...analysis.gaps, ...gaps] })
   return { components, unidentified, gaps: worstFirst(gaps).map(({ text }) => text), worstGap }
 }
 
-/** The most certain of the ways in which one library is known, with the dependencies that bring it. */
-export function merged(ways: readonly Placed<Component>[]): Component | undefined {
-  const [best] = ways.toSorted(
+/**
+ * Merges the occurrences of a library into the one with the strongest evidence. If a bundled
+ * library is also a transitive dependency, `neededBy` is its dependency chain.
+ */
+export function merged(occurrences: readonly Placed<Component>[]): Component | undefined {
+  const [best] = occurrences.toSorted(
     (a, b) => EVIDENCE.indexOf(a.evidence) - EVIDENCE.indexOf(b.evidence),
   )
   if (best === undefined) return undefined
-  const needed = ways.find(
+  const transitive = occurrences.find(
     (it) => it !== best && it.evidence === 'dependency' && it.chain.length > 0,
   )
-  const isPacked = best.evidence !== 'dependency' && best.evidence !== 'itself'
-  return { ...withoutPlaces(best), ...(isPacked && needed && { neededBy: needed.chain }) }
+  const isBundled = best.evidence !== 'dependency' && best.evidence !== 'itself'
+  return { ...withoutPlaces(best), ...(isBundled && transitive && { neededBy: transitive.chain }) }
 }
 
 function withoutPlaces<T extends object>({ places: _, ...item }: Placed<T>): T {

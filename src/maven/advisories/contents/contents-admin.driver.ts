@@ -1,4 +1,4 @@
-/** The admin methods that say what a version contains, and who has a library. */
+/** The admin methods that list a version's contents and find the users of a library. */
 import type * as z from 'zod/mini'
 import * as api from '../../../api-types/contents.ts'
 import { ok } from '../../../base/result.ts'
@@ -21,28 +21,33 @@ type Parts = {
   readonly flushDownloads: () => Promise<boolean>
 }
 
-/** `CVE-2021-44228`, `GHSA-jfh8-c2jp-5v3q`, `MAL-2025-2552`; but not `log4j-core`. */
-const ADVISORY = /^(?:[A-Z][A-Z\d]+|cve|ghsa|mal)-[\w.-]+$/
+/**
+ * Matches advisory IDs such as `CVE-2021-44228`, `GHSA-jfh8-c2jp-5v3q` and `MAL-2025-2552`, but not
+ * `log4j-core`.
+ */
+const ADVISORY_ID = /^(?:[A-Z][A-Z\d]+|cve|ghsa|mal)-[\w.-]+$/
 
-/** The getters are called for each request, since the service may be started again. */
+/**
+ * Defines the methods. The getters are called for each request, because the service may restart.
+ */
 export function contentsMethods(
   catalog: () => ArtifactCatalog,
   parts: () => Parts,
   service: () => ContentsService,
 ): readonly AdminMethod[] {
-  // The POMs of libraries are in any repository.
-  const licensed = (principal: Principal, contents: api.Contents) =>
+  // Search all repositories, because a library's POM may be in any of them.
+  const addLicences = (principal: Principal, contents: api.Contents) =>
     catalog().within(principal, undefined, (all) => withLicences(parts().store, all, contents))
 
   const contentsOf = (principal: Principal, input: z.output<typeof api.getContents.input>) =>
     catalog().within(principal, input.repository, async (scope) => {
       const contents = await service().ofVersion(scope, input)
-      return contents.ok ? licensed(principal, contents.value) : contents
+      return contents.ok ? addLicences(principal, contents.value) : contents
     })
 
   const targetOf = async (principal: Principal, text: string) => {
-    const isLoaded = parts().advisories.matcher?.set.find(text).length
-    if (!isLoaded && !ADVISORY.test(text)) {
+    const isKnownAdvisory = Boolean(parts().advisories.matcher?.set.find(text).length)
+    if (!isKnownAdvisory && !ADVISORY_ID.test(text)) {
       const wanted = await catalog().within(principal, undefined, (all) =>
         parseWanted(catalog().search, all, text),
       )
@@ -61,13 +66,13 @@ export function contentsMethods(
       const { downloads, flushDownloads, store } = parts()
       const target = await targetOf(principal, input.target)
       if (!target.ok) return target
-      const { wanted, ...about } = target.value
+      const { wanted, ...advisoryInfo } = target.value
       await flushDownloads()
       const sources = { contents: service(), downloads, nowMs: store.nowMs() }
       const found = await catalog().within(principal, input.repository, (scope) =>
         findAffected(sources, scope, wanted, input),
       )
-      return found.ok ? ok({ ...about, ...found.value }) : found
+      return found.ok ? ok({ ...advisoryInfo, ...found.value }) : found
     }),
     defineAdminMethod(api.getContents, (input, { principal }) => contentsOf(principal, input)),
     defineAdminMethod(api.getRunningContents, ({ blueprint }, { principal }) =>
@@ -76,7 +81,7 @@ export function contentsMethods(
         if (!running.ok) return running
         const slices = []
         for (const slice of running.value.slices) {
-          const contents = await licensed(principal, slice.contents)
+          const contents = await addLicences(principal, slice.contents)
           if (!contents.ok) return contents
           slices.push({ ...slice, contents: contents.value })
         }

@@ -1,6 +1,4 @@
-/**
- * Keeps the index of contents complete. It follows the search index, and has an indexer of its own.
- */
+/** Keeps the contents index up to date. It follows the search index, and has its own indexer. */
 
 import type { Coverage, GapWeight } from '../../../api-types/contents.ts'
 import { sha256Hex } from '../../../base/hash.ts'
@@ -47,25 +45,27 @@ export type ContentsIndexParts = WriterParts &
 const FIRST_CHECK_MS = 15_000
 const CHECK_INTERVAL_MS = 60 * 60_000
 
-/** Parsed POMs serve for so many versions, and for so long: other nodes may store further ones. */
+/** Limits on reusing parsed POMs, by number of uses and by age. Other nodes may store new POMs. */
 const LIBRARY_USES_MAX = 500
 const LIBRARY_AGE_MS_MAX = 30_000
 
-/** The longest that a question waits for the index. Its answer then says how much is missing. */
-const WAIT_MS = 500
+/**
+ * How long a query waits for indexing. After that, the response reports how much is not indexed.
+ */
+const CATCH_UP_WAIT_MS = 500
 
-/** So many incomplete artifacts are named in an answer. */
-const NAMED_MAX = 100
+/** Maximum number of incomplete artifacts named in a response. */
+const INCOMPLETE_NAMES_MAX = 100
 
-/** An artifact in the catalog, in this index, or in both. */
-type Compared = ArtifactKey & { readonly line?: CatalogEntry; readonly summary?: Summary }
+/** An artifact with its catalog entry (`line`), its summary in this index, or both. */
+type ArtifactState = ArtifactKey & { readonly line?: CatalogEntry; readonly summary?: Summary }
 
-type CaughtUp = {
+type IndexState = {
   readonly coverage: Coverage
-  /** The artifacts that have versions. */
+  /** The artifacts that have versions, each with its latest version. */
   readonly current: readonly (ArtifactKey & { readonly latest: string })[]
   readonly partlyKnown: readonly SummarisedArtifact[]
-  /** Analyses that a change may have outdated are still being checked. */
+  /** True while analyses that may be outdated by a change are still being checked. */
   readonly isRevalidating: boolean
 }
 
@@ -74,11 +74,11 @@ export class ContentsIndex {
   readonly #parts: ContentsIndexParts
   readonly #indexer: Indexer
   readonly #fetcher: PomFetcher
-  readonly #check: Job
+  readonly #checkJob: Job
   readonly #dependents: DependentVersions
-  /** By the repository of the analysed versions. */
+  /** Cached library lookups, keyed by the repository of the analysed versions. */
   #libraries: { shared: Map<string, StoredLibraries>; uses: number; sinceMs: number } | undefined
-  /** The rules for which this node has last had the analyses validated. */
+  /** The resolution rules under which this node last revalidated the analyses. */
   #rules: ResolutionRules | undefined
   #isSweepDue = false
   #isRevalidating = false
@@ -115,53 +115,64 @@ export class ContentsIndex {
       reader,
       jobs,
       sleep,
-      onFound: ({ artifactId, version }) => this.#wake(artifactId, [baseVersionOf(version)]),
+      onFound: ({ artifactId, version }) =>
+        this.#revalidateWaiting(artifactId, [baseVersionOf(version)]),
     })
-    this.#check = jobs.add({
+    this.#checkJob = jobs.add({
       name: 'contents-index',
       intervalMs: CHECK_INTERVAL_MS,
-      run: () => orRefusal(this.#addOutdated()),
+      run: () => orRefusal(this.#enqueueOutdated()),
       failure: 'the index of artifact contents could not be checked for outdated entries',
     })
   }
 
   open(): void {
     this.#rules = resolutionRulesOf(this.#parts)
-    this.#check.start(FIRST_CHECK_MS)
+    this.#checkJob.start(FIRST_CHECK_MS)
   }
 
-  /** What is not indexed by then differs from the catalog, and is found by the next check. */
+  /**
+   * Stops indexing. The next check finds the unfinished artifacts by comparison with the catalog.
+   */
   close(): void {
     this.#isClosed = true
     this.#indexer.close()
     this.#fetcher.close()
   }
 
-  /** The search index has taken in a change, so the checksums of these versions can be found. */
+  /**
+   * Handles a change that the search index has processed, so the versions' checksums can be looked
+   * up.
+   */
   async onIndexed(request: UpdateRequest): Promise<void> {
     const { repository, artifactDirectory, versions } = request
     const isHosted = this.#isHosted(repository)
     if (isHosted) this.#indexer.add({ repository, artifactDirectory, versions })
     const { artifactId } = idsOf(artifactDirectory)
-    // After a failure the daily sweep finds the outdated analyses.
+    // Errors are ignored, because the daily sweep finds the outdated analyses.
     await orRefusal(
-      Promise.all([this.#wake(artifactId, versions), isHosted && this.#onHostedChange(request)]),
+      Promise.all([
+        this.#revalidateWaiting(artifactId, versions),
+        isHosted ? this.#onHostedChange(request) : undefined,
+      ]),
     )
   }
 
   async #onHostedChange(request: UpdateRequest): Promise<void> {
     if (request.hasOtherFiles) this.#revalidate(ownersOf(request))
     this.#revalidate(await this.#dependents.using(READS, request))
-    // A deployed version may take the place of an upstream's, which has no `reads` postings.
+    // A deployed version may replace an upstream's version, which has no `reads` postings.
     const holders = orThrow(await this.#parts.locations.read(request.artifactDirectory))
-    if (!holders.every((name) => this.#isHosted(name)))
-      this.#revalidate(await this.#dependents.using(HOLDS, request))
+    if (holders.every((name) => this.#isHosted(name))) return
+    this.#revalidate(await this.#dependents.using(HOLDS, request))
   }
 
-  /** The search index was compared with all records, which one node does daily. */
+  /**
+   * Schedules a full check. Called after the search index's daily sweep, which runs on one node.
+   */
   onSwept(): void {
     this.#isSweepDue = true
-    this.#check.wake()
+    this.#checkJob.wake()
   }
 
   /** Analyses all hosted versions again. */
@@ -176,36 +187,39 @@ export class ContentsIndex {
     return ok(undefined)
   }
 
-  /** Indexes a few outdated artifacts now. */
-  async catchUp(scope: Scope): Promise<CaughtUp> {
-    const visible = async () => (await this.#compared()).filter((it) => scope.sees(it))
-    await this.#followRules()
-    let all = await visible()
+  /**
+   * Indexes a few outdated artifacts immediately, and returns the index coverage within the scope.
+   */
+  async catchUp(scope: Scope): Promise<IndexState> {
+    const readVisible = async () =>
+      (await this.#readArtifactStates()).filter((it) => scope.sees(it))
+    await this.#checkRules()
+    let all = await readVisible()
     const outdated = all.filter(isOutdated)
     if (outdated.length > 0 || this.#indexer.isBehind) {
-      this.#add(outdated)
-      await Promise.race([this.#indexer.catchUp(), this.#parts.sleep(WAIT_MS)])
-      all = await visible()
+      this.#enqueue(outdated)
+      await Promise.race([this.#indexer.catchUp(), this.#parts.sleep(CATCH_UP_WAIT_MS)])
+      all = await readVisible()
     }
-    const sum = (count: (artifact: Compared) => number) => all.reduce((n, it) => n + count(it), 0)
-    const current = all.flatMap(({ line, summary, ...key }) =>
-      summary?.uncatalogued ? { ...key, latest: summary.latest ?? '' } : (line ?? []),
-    )
-    const partlyKnown = all.flatMap(({ line, summary, ...key }) =>
-      (line || summary?.uncatalogued) && summary?.byWorstGap && summary.incomplete > 0
-        ? { ...key, summary }
-        : [],
-    )
+    const sum = (count: (artifact: ArtifactState) => number) =>
+      all.reduce((n, it) => n + count(it), 0)
+    const current = all.flatMap(({ line, summary, ...key }) => {
+      if (summary?.uncatalogued) return { ...key, latest: summary.latest ?? '' }
+      return line ?? []
+    })
+    const partlyKnown = all.flatMap(({ line, summary, ...key }) => {
+      const hasVersions = line || summary?.uncatalogued
+      const hasGaps = summary?.byWorstGap && summary.incomplete > 0
+      return hasVersions && hasGaps ? { ...key, summary } : []
+    })
     const count = (weight: GapWeight) =>
       partlyKnown.reduce((n, { summary }) => n + (summary.byWorstGap?.[weight] ?? 0), 0)
-    const [aborted, unread, unidentified] = [
-      count('aborted'),
-      count('unread'),
-      count('unidentified'),
-    ]
+    const aborted = count('aborted')
+    const unread = count('unread')
+    const unidentified = count('unidentified')
     const coverage = {
       versions: sum(({ line, summary }) => (line?.versions ?? 0) + (summary?.uncatalogued ?? 0)),
-      notIndexed: sum(notIndexedOf),
+      notIndexed: sum(countNotIndexed),
       incomplete: aborted + unread + unidentified,
       byWorstGap: { aborted, unread, unidentified },
       incompleteArtifacts: namesOfLatest(partlyKnown),
@@ -214,19 +228,25 @@ export class ContentsIndex {
     return { coverage, current, partlyKnown, isRevalidating: this.#isRevalidating }
   }
 
-  async #addOutdated(): Promise<void> {
-    await this.#followRules()
-    if (!this.#isSweepDue) return this.#add((await this.#compared()).filter(isOutdated))
-    this.#add(await this.#allArtifacts())
+  async #enqueueOutdated(): Promise<void> {
+    await this.#checkRules()
+    if (!this.#isSweepDue) {
+      const states = await this.#readArtifactStates()
+      return this.#enqueue(states.filter(isOutdated))
+    }
+    this.#enqueue(await this.#allArtifacts())
     this.#isSweepDue = false
   }
 
-  /** Has the analyses validated that a change of repositories or blocks may have outdated. */
-  async #followRules(): Promise<void> {
+  /** Revalidates the analyses that a change to repositories or blocks may have outdated. */
+  async #checkRules(): Promise<void> {
     const before = this.#rules
     const now = resolutionRulesOf(this.#parts)
-    if (now.ofFiles !== before?.ofFiles) this.#revalidate(await this.#compared())
-    else if (now.ofRanges !== before.ofRanges) this.#revalidate(await this.#dependents.withRanges())
+    if (now.ofFiles !== before?.ofFiles) {
+      this.#revalidate(await this.#readArtifactStates())
+    } else if (now.ofRanges !== before.ofRanges) {
+      this.#revalidate(await this.#dependents.withRanges())
+    }
     this.#rules = now
   }
 
@@ -235,27 +255,30 @@ export class ContentsIndex {
     this.#isRevalidating ||= requests.length > 0
   }
 
-  /** Includes the artifacts of which the catalog has only files without Maven names. */
+  /** Lists all hosted artifacts, including those that have only files outside the Maven layout. */
   async #allArtifacts(): Promise<ArtifactKey[]> {
     const loose = await this.#parts.catalog.select(
       (it) => it.versions === 0 && this.#isHosted(it.repository),
     )
-    const all = [...orThrow(loose).flatMap(ownersOf), ...(await this.#compared())]
+    const all = [...orThrow(loose).flatMap(ownersOf), ...(await this.#readArtifactStates())]
     const keys = all.map(({ repository, artifactDirectory }) => ({ repository, artifactDirectory }))
     return [...new Map(keys.map((key) => [summaryKey(key), key])).values()]
   }
 
-  /** Each node takes them in another order, and so finds most of them done by the others. */
-  #add(artifacts: readonly ArtifactKey[]): void {
-    const ranked = artifacts.map(({ repository, artifactDirectory }) => {
-      const rank = sha256Hex(this.#parts.serverId + artifactDirectory)
-      return { rank, request: { repository, artifactDirectory } }
+  /**
+   * Queues artifacts for indexing. Each node uses a different order, so that the nodes share the
+   * work and rarely duplicate it.
+   */
+  #enqueue(artifacts: readonly ArtifactKey[]): void {
+    const shuffled = artifacts.map(({ repository, artifactDirectory }) => {
+      const sortKey = sha256Hex(this.#parts.serverId + artifactDirectory)
+      return { sortKey, request: { repository, artifactDirectory } }
     })
-    ranked.sort((a, b) => (a.rank < b.rank ? -1 : 1))
-    for (const { request } of ranked) this.#indexer.addUnlessPending(request)
+    shuffled.sort((a, b) => (a.sortKey < b.sortKey ? -1 : 1))
+    for (const { request } of shuffled) this.#indexer.addUnlessPending(request)
   }
 
-  async #compared(): Promise<Compared[]> {
+  async #readArtifactStates(): Promise<ArtifactState[]> {
     const hosted = new Set(this.#parts.repositories.hosted().map(({ name }) => name))
     const [lines, summarized] = await Promise.all([
       this.#parts.catalog.select((it) => it.versions > 0 && hosted.has(it.repository)),
@@ -264,7 +287,7 @@ export class ContentsIndex {
         return { artifactDirectory, repository, summary: decodeJson<Summary>(value) }
       }),
     ])
-    const all = new Map<string, Compared>()
+    const all = new Map<string, ArtifactState>()
     for (const each of summarized) all.set(summaryKey(each), each)
     for (const line of orThrow(lines)) {
       const { artifactDirectory, repository } = line
@@ -274,15 +297,19 @@ export class ContentsIndex {
     return [...all.values()]
   }
 
-  /** Has the versions analysed again that wait for one of these. */
-  async #wake(artifactId: string, versions: readonly string[] | undefined): Promise<void> {
+  /** Reanalyses the versions that are waiting for one of the given versions of the artifact. */
+  async #revalidateWaiting(
+    artifactId: string,
+    versions: readonly string[] | undefined,
+  ): Promise<void> {
     this.#revalidate(await this.#dependents.awaiting(artifactId, versions))
   }
 
   #sharedLibraries(repository: string): StoredLibraries {
     const nowMs = this.#parts.store.nowMs()
     const { uses = LIBRARY_USES_MAX, sinceMs = 0 } = this.#libraries ?? {}
-    if (!this.#libraries || uses >= LIBRARY_USES_MAX || nowMs - sinceMs > LIBRARY_AGE_MS_MAX) {
+    const isExpired = uses >= LIBRARY_USES_MAX || nowMs - sinceMs > LIBRARY_AGE_MS_MAX
+    if (!this.#libraries || isExpired) {
       this.#libraries = { shared: new Map(), uses: 0, sinceMs: nowMs }
     }
     this.#libraries.uses++
@@ -303,7 +330,7 @@ export class ContentsIndex {
   }
 }
 
-/** Returns the versions to which a directory's files without Maven names may belong. */
+/** Returns the versions to which a directory's files outside the Maven layout may belong. */
 function ownersOf({ repository, artifactDirectory: directory }: ArtifactKey): UpdateRequest[] {
   return versionsAt(directory).map(({ artifactDirectory, version }) => ({
     repository,
@@ -316,23 +343,27 @@ function namesOfLatest(artifacts: readonly SummarisedArtifact[]): string[] {
   const ids = artifacts
     .toSorted((a, b) => b.summary.updatedMs - a.summary.updatedMs)
     .map((it) => idsOf(it.artifactDirectory))
-  return [...new Set(ids.map((it) => `${it.groupId}:${it.artifactId}`))].slice(0, NAMED_MAX)
+  const names = new Set(ids.map((it) => `${it.groupId}:${it.artifactId}`))
+  return [...names].slice(0, INCOMPLETE_NAMES_MAX)
 }
 
-function isOutdated({ line, summary }: Compared): boolean {
+function isOutdated({ line, summary }: ArtifactState): boolean {
   const fields = ['versions', 'files', 'updatedMs'] as const
   const differs = fields.some((field) => (line?.[field] ?? 0) !== summary?.[field])
-  return differs || indexedOf(summary) !== summary?.versions
+  return differs || countIndexed(summary) !== summary?.versions
 }
 
-/** The versions that were read as this release reads them. */
-function indexedOf(summary: Summary | undefined): number {
+/** Counts the versions that are indexed in the current format. */
+function countIndexed(summary: Summary | undefined): number {
   return summary?.format === CONTENTS_FORMAT ? summary.versions - (summary.outdated ?? 0) : 0
 }
 
-/** If the numbers agree, then the files of one version have changed. */
-function notIndexedOf(artifact: Compared): number {
+/**
+ * Counts the versions that need indexing. An outdated artifact counts at least one: if the version
+ * counts agree, the files of some version have changed.
+ */
+function countNotIndexed(artifact: ArtifactState): number {
   const { line, summary } = artifact
   if (line === undefined || !isOutdated(artifact)) return 0
-  return Math.max(1, line.versions - indexedOf(summary))
+  return Math.max(1, line.versions - countIndexed(summary))
 }

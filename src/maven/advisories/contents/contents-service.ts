@@ -1,4 +1,7 @@
-/** Answers what versions, local jars and applications contain, as far as a reader may know. */
+/**
+ * Reports the contents of versions, local jars and applications, filtered by the caller's
+ * permissions.
+ */
 import type { Contents, Coverage, RunningSlice } from '../../../api-types/contents.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { Semaphore } from '../../../base/semaphore.ts'
@@ -38,13 +41,13 @@ import { subjectOf } from './version-subject.ts'
 
 export type ContentsParts = ContentsIndexParts & {
   readonly hosting: Hosting | undefined
-  /** Brings the search index up to date, and resolves with whether indexing goes on. */
+  /** Brings the search index up to date. Returns true if indexing is still in progress. */
   readonly refresh: () => Promise<boolean>
 }
 
 export type RunningContents = {
   readonly slices: readonly (RunningSlice & { readonly contents: Contents })[]
-  /** The reader may not see some. */
+  /** True if some slices may be missing because the caller is not allowed to see them. */
   readonly isHidden: boolean
 }
 
@@ -56,23 +59,28 @@ type VersionRequest = {
 
 type FoundVersion = { readonly origin: Member; readonly own: Gav; readonly content: VersionContent }
 
-/** A version of a stage, or without `own` files that belong to no version. */
+/** The files of one version in a stage. `own` is undefined for files that belong to no version. */
 export type StagedFiles = { readonly own: Gav | undefined; readonly content: VersionContent }
 
-type Answer<T> = Promise<Result<T, Refusal>>
+type AsyncResult<T> = Promise<Result<T, Refusal>>
 
-/** What is not indexed is analysed for the reader who asks. Builds wait behind no more. */
-const ANALYSES_AT_ONCE = 2
+/**
+ * Limits on the on-demand analyses of content that is not indexed, so that builds are not delayed.
+ */
+const CONCURRENT_ANALYSES_MAX = 2
 const ANALYSES_WAITING_MAX = 64
 
-/** Of many versions builds fetch only the POM, but one of the latest will have a jar. */
+/**
+ * How many versions to search for a stored jar. Builds fetch only the POM of many versions, but one
+ * of the latest versions usually has a jar.
+ */
 const VERSIONS_TRIED_MAX = 10
 
 export class ContentsService {
   readonly index: ContentsIndex
   readonly #parts: ContentsParts
   readonly #running: RunningAnalyses
-  readonly #turns = new Semaphore(ANALYSES_AT_ONCE, ANALYSES_WAITING_MAX)
+  readonly #analysisSlots = new Semaphore(CONCURRENT_ANALYSES_MAX, ANALYSES_WAITING_MAX)
 
   constructor(parts: ContentsParts) {
     const { store, inventories } = parts
@@ -81,11 +89,14 @@ export class ContentsService {
     this.#running = new RunningAnalyses({ store, inventories, index: this.index.store })
   }
 
-  /** Of a hosted or a fetched version, in the first repository of the scope that has it. */
+  /**
+   * Returns the contents of a hosted or cached version, from the first repository in the scope that
+   * has it.
+   */
   async ofVersion(
     scope: Scope,
     request: VersionRequest,
-  ): Answer<Contents & { readonly repository: string }> {
+  ): AsyncResult<Contents & { readonly repository: string }> {
     const found = await this.#find(scope, request)
     if (!found.ok) return found
     const { origin, content } = found.value
@@ -97,8 +108,11 @@ export class ContentsService {
     return ok({ ...visibleTo(scope.principal, analysis.value), repository: origin.name, file })
   }
 
-  /** The same for a check, which sees the public upstreams and takes hidden files for missing. */
-  async ofCheckedVersion(scope: Scope, request: VersionRequest): Answer<Contents> {
+  /**
+   * Like `ofVersion`, but for an advisory check. The caller may also read the public upstreams, and
+   * files that are hidden from the caller count as missing.
+   */
+  async ofCheckedVersion(scope: Scope, request: VersionRequest): AsyncResult<Contents> {
     const found = await this.#find(scope, request)
     if (!found.ok) return found
     const caller = withPublicUpstreams(this.#parts.repositories, scope.principal)
@@ -107,46 +121,50 @@ export class ContentsService {
         ? this.#ownAnalysisOf(found.value, caller)
         : this.#analysisOf(found.value, caller),
     )
-    return analysis.ok ? ok(checkedBy(caller, analysis.value)) : analysis
+    return analysis.ok ? ok(contentsForCheck(caller, analysis.value)) : analysis
   }
 
-  /** Returns a function that analyses a stage's modules for a check. They share parsed POMs. */
+  /**
+   * Returns a function that analyses a stage's modules for an advisory check. The modules share
+   * parsed POMs.
+   */
   async ofStage(principal: Principal, origin: Member) {
     const { inventories, repositories, refresh } = this.#parts
     const caller = withPublicUpstreams(repositories, principal)
     const libraries = new StoredLibraries(this.#parts, { origin, caller })
     await refresh()
-    return ({ own, content }: StagedFiles): Answer<Contents> => {
+    return ({ own, content }: StagedFiles): AsyncResult<Contents> => {
       const work = async () => {
         const { subject } = await subjectOf(this.#parts, own, content)
-        return checkedBy(caller, (await analyse({ libraries, inventories }, subject)).analysis)
+        const { analysis } = await analyse({ libraries, inventories }, subject)
+        return contentsForCheck(caller, analysis)
       }
       return orRefusal(this.#withLibraries(work, libraries))
     }
   }
 
-  /** Of a file that the reader has, for a check. */
-  ofLocalFile({ principal }: Scope, file: LocalFile): Answer<Contents> {
+  /** Returns the contents of a file on the caller's machine, for an advisory check. */
+  ofLocalFile({ principal }: Scope, file: LocalFile): AsyncResult<Contents> {
     const { inventories, repositories, refresh } = this.#parts
     const caller = withPublicUpstreams(repositories, principal)
     const libraries = new StoredLibraries(this.#parts, { caller })
     const work = async () => {
       const parts = { libraries, inventories }
       const { analysis } = await analyse(parts, await localSubjectOf(parts, caller, file))
-      return checkedBy(caller, analysis)
+      return contentsForCheck(caller, analysis)
     }
     return orRefusal(refresh().then(() => this.#withLibraries(work, libraries)))
   }
 
-  /** Of a jar that the platform keeps, with its pinned class path. */
-  ofJars({ principal }: Scope, jars: Jars): Answer<Contents> {
+  /** Returns the contents of a jar that the platform stores, including its pinned class path. */
+  ofJars({ principal }: Scope, jars: Jars): AsyncResult<Contents> {
     const work = async (libraries: StoredLibraries) =>
       visibleTo(principal, await this.#running.of(jars, libraries))
     return orRefusal(this.#withLibraries(work))
   }
 
-  /** Of all applications, or of one. */
-  async running({ principal }: Scope, blueprint?: string): Answer<RunningContents> {
+  /** Returns the contents of the running slices of all applications, or of one blueprint. */
+  async running({ principal }: Scope, blueprint?: string): AsyncResult<RunningContents> {
     const builds = await this.#parts.hosting?.runningBuilds?.()
     if (builds === undefined) return ok({ slices: [], isHidden: true })
     if (!builds.ok) return err(storeRefusal(builds.error))
@@ -164,11 +182,14 @@ export class ContentsService {
     return orRefusal(this.#withLibraries(work))
   }
 
-  /** The packages of libraries: by the highest version whose jar is here, or else by their names. */
-  packagesOf({ principal }: Scope, wanted: readonly Ids[]): Answer<string[]> {
+  /**
+   * Returns the Java packages of the libraries. They are read from the highest version with a
+   * stored jar, or otherwise guessed from the coordinates.
+   */
+  packagesOf({ principal }: Scope, wanted: readonly Ids[]): AsyncResult<string[]> {
     const libraries = new StoredLibraries(this.#parts)
     const { inventories } = this.#parts
-    const ofOne = async ({ groupId, artifactId }: Ids) => {
+    const packagesOfLibrary = async ({ groupId, artifactId }: Ids) => {
       const versions = sortVersions((await libraries.everywhere({ groupId, artifactId })).keys())
       for (const version of versions.slice(-VERSIONS_TRIED_MAX).reverse()) {
         const gav = { groupId, artifactId, version }
@@ -179,10 +200,10 @@ export class ContentsService {
       }
       return expectedPackages({ groupId, artifactId })
     }
-    return orRefusal(Promise.all(wanted.map(ofOne)).then((all) => all.flat()))
+    return orRefusal(Promise.all(wanted.map(packagesOfLibrary)).then((all) => all.flat()))
   }
 
-  /** The first hosted versions that are only partly known, worst first. */
+  /** Lists up to `limit` hosted versions that have gaps, worst first. */
   async gaps(scope: Scope, limit: number) {
     const caughtUp = await this.catchUp(scope)
     if (!caughtUp.ok) return caughtUp
@@ -192,26 +213,35 @@ export class ContentsService {
     return versions.ok ? ok({ versions: versions.value, coverage, isIndexing }) : versions
   }
 
-  /** Those of the `g:a` that some hosted version may have. Far cheaper than `holdings` for each. */
-  occurring(libraries: Iterable<string>): Answer<readonly string[]> {
+  /**
+   * Filters `g:a` names to the libraries that occur in the index. Much cheaper than calling
+   * `holdings` for each.
+   */
+  occurring(libraries: Iterable<string>): AsyncResult<readonly string[]> {
     return orRefusal(this.index.store.withPostings(HOLDS, libraries))
   }
 
-  holdings(scope: Scope, library: Ids, includes?: (version: string) => boolean): Answer<Holding[]> {
+  holdings(
+    scope: Scope,
+    library: Ids,
+    includes?: (version: string) => boolean,
+  ): AsyncResult<Holding[]> {
     return orRefusal(holdingsOf(this.index.store, scope, library, includes))
   }
 
-  holders(holdings: readonly Holding[]): Answer<HolderGroup[]> {
+  holders(holdings: readonly Holding[]): AsyncResult<HolderGroup[]> {
     return orRefusal(holderGroupsOf(this.index.store, holdings))
   }
 
-  /** Has the latest deploys of all nodes indexed first, so call it before `holdings`. */
-  async coverage(scope: Scope): Answer<Coverage> {
+  /**
+   * Indexes the latest deploys of all nodes, and returns the coverage. Call it before `holdings`.
+   */
+  async coverage(scope: Scope): AsyncResult<Coverage> {
     const caughtUp = await this.catchUp(scope)
     return caughtUp.ok ? ok(caughtUp.value.coverage) : caughtUp
   }
 
-  /** The same, with the hosted artifacts that have versions. */
+  /** Like `coverage`, but also returns the hosted artifacts that have versions. */
   async catchUp(scope: Scope) {
     const isIndexing = await this.#parts.refresh()
     const caughtUp = await orRefusal(this.index.catchUp(scope))
@@ -219,7 +249,7 @@ export class ContentsService {
     return ok({ ...caughtUp.value, isIndexing: isIndexing || caughtUp.value.isRevalidating })
   }
 
-  async #find(scope: Scope, request: VersionRequest): Answer<FoundVersion> {
+  async #find(scope: Scope, request: VersionRequest): AsyncResult<FoundVersion> {
     const version = baseVersionOf(request.version)
     const name = `${request.artifact}:${version}`
     const selector = parseArtifactSelector(name)
@@ -230,13 +260,17 @@ export class ContentsService {
       const entries = await readWholeVersion(this.#parts, key, version)
       if (!entries.ok) return entries
       const content = contentOf(this.#parts.store, origin.name, entries.value)
-      if (content.files.length + content.others.length > 0)
+      if (content.files.length + content.others.length > 0) {
         return ok({ origin, own: { groupId, artifactId, version }, content })
+      }
     }
     return err(notHere(name))
   }
 
-  /** Takes the analysis from the index if neither the version's files nor its inputs have changed. */
+  /**
+   * Returns the indexed analysis if the version's files and inputs are unchanged, and otherwise
+   * analyses the version.
+   */
   async #analysisOf({ origin, own, content }: FoundVersion, caller?: Principal): Promise<Analysis> {
     const { inventories, refresh } = this.#parts
     const { store: index } = this.index
@@ -256,17 +290,19 @@ export class ContentsService {
     return this.#withLibraries(work, libraries)
   }
 
-  /** Analyses a version as if it ran alone, so that its POM only helps to identify what it bundles. */
+  /**
+   * Analyses a version without its dependencies. Its POM only helps to identify bundled libraries.
+   */
   async #ownAnalysisOf({ origin, own, content }: FoundVersion, caller?: Principal) {
     const { inventories, refresh } = this.#parts
     const libraries = new StoredLibraries(this.#parts, { origin, caller })
     await refresh()
     const work = async () => {
       const { subject } = await subjectOf(this.#parts, own, content)
-      // Its other gaps and its SBOMs concern the dependencies.
+      // Drop the other gaps and the SBOMs, which concern the dependencies.
       const gaps = (subject.gaps ?? []).filter(({ weight }) => weight === 'aborted')
-      const alone = { ...subject, classPath: [], sboms: [], gaps }
-      return (await analyse({ libraries, inventories }, alone)).analysis
+      const withoutDependencies = { ...subject, classPath: [], sboms: [], gaps }
+      return (await analyse({ libraries, inventories }, withoutDependencies)).analysis
     }
     return this.#withLibraries(work, libraries)
   }
@@ -275,12 +311,15 @@ export class ContentsService {
     work: (libraries: StoredLibraries) => Promise<T>,
     libraries = new StoredLibraries(this.#parts),
   ) {
-    const done = await this.#turns.take(() => work(libraries))
-    if (done !== undefined) return done
+    const result = await this.#analysisSlots.take(() => work(libraries))
+    if (result !== undefined) return result
     throw new ReadFailure(refusal('unavailable', 'Too many jars are being analysed. Try again.'))
   }
 
-  /** As on an artifact's page, where it runs is shown to those who may deploy it. */
+  /**
+   * Reports whether the principal may see where a build runs. As on an artifact's page, this
+   * requires permission to deploy it.
+   */
   #maySee(principal: Principal, { blueprint, jar }: RunningBuild): boolean {
     const { groupId, artifactId } = gavOf(jar)
     const mayDeploy = ({ name: repository }: { name: string }) =>
@@ -289,8 +328,11 @@ export class ContentsService {
   }
 }
 
-/** Words the gaps so that they hold for a hidden file as for a missing one. */
-function checkedBy(caller: Principal, analysis: Analysis): Contents {
+/**
+ * Returns the contents for an advisory check. Rewords the gaps so that they do not reveal whether a
+ * file is hidden or missing.
+ */
+function contentsForCheck(caller: Principal, analysis: Analysis): Contents {
   const contents = visibleTo(caller, analysis)
   if (caller.may('read')) return contents
   const gaps = contents.gaps.map((gap) =>
@@ -299,7 +341,7 @@ function checkedBy(caller: Principal, analysis: Analysis): Contents {
   return { ...contents, gaps }
 }
 
-/** The largest file without a classifier, unless it only describes the version. */
+/** Returns the largest file without a classifier, ignoring POMs, module metadata and signatures. */
 function mainFileOf(files: readonly VersionFile[]): Contents['file'] {
   const [main] = newestBuild(files)
     .filter(({ layout }) => !layout.coordinates.classifier && layout.signatureOf === undefined)

@@ -1,24 +1,27 @@
 /**
- * The index of contents. It lies beside the search index, in its space and its buckets.
+ * Storage of the contents index. It shares the search index's map space and buckets.
  *
- *     contents-head:<artifact>                    who writes
- *     contents-summary:<artifact>                 how much of the artifact is indexed
- *     contents-version:<artifact>:<version>       the digests of the version's lists
- *     contents-list:<artifact>:<digest>           a part of an analysis
- *     contents-files:<artifact>:<version>         the inventories of its fat files
- *     holds:<g>:<a>:<v>:<artifact>:<digest>       a posting: how the list has the library
- *     awaits:<a>:<v>:<artifact>:<digest>          a posting: the list may change with that version
- *     reads:<g>:<a>:<v>:<artifact>:<digest>       a posting: that hosted version is an input
+ *     contents-head:<artifact>                 the current writer
+ *     contents-summary:<artifact>              how much of the artifact is indexed
+ *     contents-version:<artifact>:<version>    the digests of the version's lists
+ *     contents-list:<artifact>:<digest>        a list, which is one part of an analysis
+ *     contents-files:<artifact>:<version>      the inventories of the version's fat jars
+ *     holds:<g>:<a>:<v>:<artifact>:<digest>    posting: the list contains this library
+ *     awaits:<a>:<v>:<artifact>:<digest>       posting: storing this version may change the list
+ *     reads:<g>:<a>:<v>:<artifact>:<digest>    posting: this hosted version is an input
  *
- * `<artifact>` is `<directory>:<repository>`. A version has two lists: one with what is named
- * after its own version, such as the other modules of its build, and one with all the rest. That
- * one is long, and the same until a dependency changes, so it is stored once for many versions.
- * A third list has the inputs of the analysis, which change more often than its result.
- * An unidentified jar has a `holds` posting with an empty group, and a package of unknown classes
- * one as `*:<organisation>:<package>`.
+ * `<artifact>` is `<directory>:<repository>`. A version's analysis is split into three lists:
  *
- * A node of 0.4.0 reads all of this, and ignores the newer fields. What it writes lacks `format`,
- * and is read again.
+ * - Entries that carry the version's own number, such as the other modules of its build.
+ * - All other entries. This list is long, and changes only when a dependency does, so many versions
+ *   share one stored copy.
+ * - The other inputs of the analysis, which change more often than its result.
+ *
+ * An unidentified jar has a `holds` posting with an empty groupId. A package of unidentified
+ * classes has a `holds` posting for `*:<organisation>:<package>`.
+ *
+ * A 0.4.0 node can read all of this, and ignores the newer fields. Its own entries have no
+ * `format`, so those versions are analysed again.
  */
 import { hash } from 'node:crypto'
 import { gunzipSync, gzipSync } from 'node:zlib'
@@ -34,7 +37,10 @@ import { pagesIn } from '../../store/walk.ts'
 import type { Analysis, Placed } from './analysis.ts'
 import { organisationOf } from './names.ts'
 
-/** `versions`, `files` and `updatedMs` equal those in the catalog when all is indexed. */
+/**
+ * Index state of an artifact. `versions`, `files` and `updatedMs` equal the catalog's values when
+ * the artifact is fully indexed.
+ */
 export type Summary = {
   readonly versions: number
   readonly files: number
@@ -42,9 +48,9 @@ export type Summary = {
   readonly incomplete: number
   readonly open: number
   readonly format?: number
-  /** The versions that have an older format. */
+  /** Number of versions that are indexed in an older format. */
   readonly outdated?: number
-  /** The versions without any Maven file name, which the catalog does not count. */
+  /** Number of versions that have only files outside the Maven layout. The catalog omits them. */
   readonly uncatalogued?: number
   readonly latest?: string | undefined
   readonly byWorstGap?: Readonly<Record<GapWeight, number>>
@@ -53,16 +59,21 @@ export type Summary = {
 export type VersionEntry = {
   readonly format?: number
   readonly fingerprint: string
-  /** These two are of the files with Maven names, as in the catalog. Without any, the time is of all. */
+  /**
+   * `files` and `updatedMs` cover the files in the Maven layout, as in the catalog. If there are
+   * none, `updatedMs` covers all files.
+   */
   readonly files: number
   readonly updatedMs: number
   readonly lists: readonly string[]
   readonly isIncomplete?: true
   readonly worstGap?: GapWeight
-  /** Its analysis may change although its files do not. */
+  /** Set if the analysis may change even though the version's files do not. */
   readonly isOpen?: true
   readonly hasInventories?: true
-  /** Without its inputs an analysis cannot be validated, and is repeated. */
+  /**
+   * Set if the inputs were stored. Without them the analysis cannot be validated, and is repeated.
+   */
   readonly hasInputs?: true
 }
 
@@ -73,7 +84,7 @@ export const READS = 'reads:'
 
 export type PostingKind = typeof HOLDS | typeof AWAITS | typeof READS
 
-/** In place of a group, in the postings of unknown classes. */
+/** Placeholder for the groupId in the postings of unidentified classes. */
 export const CLASSES = '*'
 
 export function summaryKey({ artifactDirectory, repository }: ArtifactKey): string {
@@ -84,15 +95,18 @@ export function contentsKey(kind: 'version' | 'list' | 'files', key: ArtifactKey
   return postingKey(`contents-${kind}`, key, detail)
 }
 
-/** Each is at most `VALUE_BYTES_MAX` when packed; longer ones are cut in halves. By digest. */
+/**
+ * Splits an analysis into lists, keyed by digest. A list that might exceed `VALUE_BYTES_MAX` is
+ * split further.
+ */
 export function listsOf(analysis: Analysis, version: string): Map<string, Analysis> {
   const isOwn = (it: { readonly version?: string | undefined; chain: readonly string[] }) =>
     it.version === version || it.chain.some((step) => step.includes(`-${version}.`))
   const components = analysis.components.map((it) => mapChain(it, `:${version}`, ':'))
   const unidentified = analysis.unidentified.map((it) => mapChain(it, `:${version}`, ':'))
   const { inputs = [], ...result } = analysis
-  const { ofOwn, ofOthers } = Object.groupBy(inputs, (it) =>
-    it.version === version ? 'ofOwn' : 'ofOthers',
+  const { ownInputs, otherInputs } = Object.groupBy(inputs, (it) =>
+    it.version === version ? 'ownInputs' : 'otherInputs',
   )
   const shared = {
     ...result,
@@ -103,20 +117,19 @@ export function listsOf(analysis: Analysis, version: string): Map<string, Analys
     ...EMPTY,
     components: components.filter(isOwn),
     unidentified: unidentified.filter(isOwn),
-    inputs: ofOwn,
+    inputs: ownInputs,
   }
-  const lists = [shared, own, ...(ofOthers ? [{ ...EMPTY, inputs: ofOthers }] : [])].flatMap(
-    fitting,
-  )
+  const inputLists = otherInputs ? [{ ...EMPTY, inputs: otherInputs }] : []
+  const lists = [shared, own, ...inputLists].flatMap(splitToFit)
   return new Map(lists.map((list) => [hash('sha1', encodeJson(list), 'hex').slice(0, 16), list]))
 }
 
 const EMPTY: Analysis = { components: [], unidentified: [], gaps: [], awaited: [] }
 
-/** Text of this length fits even if nothing is gained by packing it. */
+/** Size limit of a list's JSON. It fits into a map value even if compression saves nothing. */
 const LIST_BYTES_MAX = VALUE_BYTES_MAX - 1_024
 
-function fitting(list: Analysis): Analysis[] {
+function splitToFit(list: Analysis): Analysis[] {
   if (encodeJson(list).length <= LIST_BYTES_MAX) return [list]
   const half = <T>(all: readonly T[], side: number) => all.filter((_, at) => at % 2 === side)
   const { components, unidentified, gaps, awaited, inputs = [] } = list
@@ -130,7 +143,7 @@ function fitting(list: Analysis): Analysis[] {
     ]
   }
   return [0, 1].flatMap((side) =>
-    fitting({
+    splitToFit({
       components: half(libraries, side).flat(),
       unidentified: half(unidentified, side),
       gaps: half(gaps, side),
@@ -140,7 +153,7 @@ function fitting(list: Analysis): Analysis[] {
   )
 }
 
-/** The analysis of a version from its lists. */
+/** Reassembles a version's analysis from its lists. */
 export function joinLists(lists: readonly Analysis[], version: string): Analysis {
   return {
     components: lists.flatMap((it) => it.components).map((it) => withVersion(it, version)),
@@ -151,7 +164,10 @@ export function joinLists(lists: readonly Analysis[], version: string): Analysis
   }
 }
 
-/** In a stored chain, a dependency with the version of its holder is written `g:a:`. */
+/**
+ * Restores the version in a stored chain. A dependency that has the same version as the analysed
+ * artifact is stored as `g:a:`.
+ */
 export function withVersion<T extends { chain: readonly string[] }>(item: T, version: string): T {
   return mapChain(item, ':', `:${version}`)
 }
@@ -161,26 +177,30 @@ function mapChain<T extends { chain: readonly string[] }>(item: T, from: string,
   return { ...item, chain: item.chain.map(mapped) }
 }
 
-/** How a list has one library: the value of a `holds` posting. */
+/** One occurrence of a library in a list. The value of a `holds` posting is an array of these. */
 export type Way = Placed<Pick<Component, 'evidence' | 'chain'>>
 
+/** Returns the operations that write a list's `holds`, `awaits` and `reads` postings. */
 export function postingsOfList(key: ArtifactKey, digest: string, list: Analysis): MapOperation[] {
-  const named = list.unidentified.flatMap(({ artifactId, version, chain, places }) =>
+  const fileNameMatches = list.unidentified.flatMap(({ artifactId, version, chain, places }) =>
     artifactId && version
       ? { groupId: '', artifactId, version, evidence: 'file-name' as const, chain, places }
       : [],
   )
   const classes = list.unidentified.flatMap(({ packages = [], chain, places }) =>
+    // In a posting for classes, the package name takes the place of the version.
     packages.map((version) => {
       const ids = { groupId: CLASSES, artifactId: organisationOf(version) }
       return { ...ids, version, evidence: 'file-name' as const, chain, places }
     }),
   )
   const holds = Array.from(
-    Map.groupBy([...list.components, ...named, ...classes], formatGav),
+    Map.groupBy([...list.components, ...fileNameMatches, ...classes], formatGav),
     ([name, all]) => {
-      const ways = all.map(({ evidence, chain, places }): Way => ({ evidence, chain, places }))
-      return { term: `${HOLDS}${name}`, value: encodeJson(ways) }
+      const occurrences = all.map(
+        ({ evidence, chain, places }): Way => ({ evidence, chain, places }),
+      )
+      return { term: `${HOLDS}${name}`, value: encodeJson(occurrences) }
     },
   )
   const reads = new Set(
@@ -197,13 +217,13 @@ export function pack(value: object): Uint8Array {
   return gzipSync(encodeJson(value))
 }
 
-/** No packed value was longer. */
+/** Limit on the uncompressed size of a stored value. */
 export const UNPACKED_BYTES_MAX = 16 * VALUE_BYTES_MAX
 
-/** An entry, with what follows the scanned prefix in its key. */
+/** A scanned entry. `rest` is the part of its key after the prefix. */
 type Scanned = { readonly rest: string; readonly value: Uint8Array }
 
-/** Reads the index. Rejects with `ReadFailure`. */
+/** Read access to the contents index. All methods reject with `ReadFailure`. */
 export class ContentsStore {
   readonly #space: MapSpace
 
@@ -216,7 +236,7 @@ export class ContentsStore {
     return value && decodeJson<Summary>(value)
   }
 
-  /** Undefined when the version was analysed again meanwhile. */
+  /** Reads a version's analysis. Returns undefined if a newer analysis has replaced its lists. */
   async analysis(
     key: ArtifactKey,
     version: string,
@@ -237,15 +257,15 @@ export class ContentsStore {
   }
 
   list(key: ArtifactKey, digest: string): Promise<Analysis | undefined> {
-    return this.#unpacked('list', key, digest)
+    return this.#readCompressed('list', key, digest)
   }
 
-  /** By the SHA-256 of their files. */
+  /** Returns a version's stored inventories, each with the SHA-256 of its file. */
   async inventories(key: ArtifactKey, version: string): Promise<readonly [string, Inventory][]> {
-    return (await this.#unpacked<[string, Inventory][]>('files', key, version)) ?? []
+    return (await this.#readCompressed<[string, Inventory][]>('files', key, version)) ?? []
   }
 
-  async #unpacked<T>(
+  async #readCompressed<T>(
     kind: 'list' | 'files',
     key: ArtifactKey,
     name: string,
@@ -254,38 +274,38 @@ export class ContentsStore {
     return value && decodeJson<T>(gunzipSync(value, { maxOutputLength: UNPACKED_BYTES_MAX }))
   }
 
-  /** The artifact's entries of one kind. `rest` is the version or the digest. */
+  /** Returns the artifact's entries of one kind. `rest` is the version or the digest. */
   below(key: ArtifactKey, kind: 'version' | 'list') {
     return this.#scan(bucketOf(key.artifactDirectory), contentsKey(kind, key, ''), (it) => it)
   }
 
   /**
-   * What `read` makes of the entries of all buckets whose key begins with `prefix`, unless that is
-   * undefined. The entries themselves are dropped page by page, since each artifact may have one.
+   * Maps the entries with `prefix` in all buckets through `read`, and omits undefined results. Raw
+   * entries are released page by page, because there may be one for every artifact.
    */
   async everywhere<T>(prefix: string, read: (entry: Scanned) => T | undefined): Promise<T[]> {
     return (await Promise.all(BUCKETS.map((bucket) => this.#scan(bucket, prefix, read)))).flat()
   }
 
   /**
-   * Those of the names that have a posting of this kind: an artifactId for `AWAITS`, and else
-   * `g:a` or `g:a:v`. It skips over the names that lie between two keys.
+   * Returns the names that have a posting of this kind. A name is an artifactId for `AWAITS`, and
+   * otherwise `g:a` or `g:a:v`. Names that sort between two adjacent keys cost no further read.
    */
   async withPostings(kind: PostingKind, names: Iterable<string>): Promise<string[]> {
     const prefixes = Array.from(names, (name) => `${kind}${name}:`).sort()
     const found = new Set<string>()
     const search = async (bucket: string) => {
-      let next = ''
+      let nextKey = ''
       for (const prefix of prefixes) {
         if (found.has(prefix)) continue
-        if (next < prefix) {
+        if (nextKey < prefix) {
           const page = await this.#space.scan(bucket, kind, { after: prefix, limit: 1 })
           if (!page.ok) throw new ReadFailure(storeRefusal(page.error))
           const [entry] = page.value.entries
           if (entry === undefined) return
-          next = entry.sortKey
+          nextKey = entry.sortKey
         }
-        if (next.startsWith(prefix)) found.add(prefix)
+        if (nextKey.startsWith(prefix)) found.add(prefix)
       }
     }
     await Promise.all(BUCKETS.map(search))
@@ -300,8 +320,8 @@ export class ContentsStore {
     const found: T[] = []
     for await (const page of pagesIn(this.#space, bucket, prefix)) {
       for (const { sortKey, value } of orThrow(page)) {
-        const made = read({ rest: sortKey.slice(prefix.length), value })
-        if (made !== undefined) found.push(made)
+        const mapped = read({ rest: sortKey.slice(prefix.length), value })
+        if (mapped !== undefined) found.push(mapped)
       }
     }
     return found

@@ -1,4 +1,4 @@
-/** Makes the indexed contents of one hosted artifact agree with its records. */
+/** Brings the contents index of one hosted artifact up to date with its file records. */
 import type { GapWeight, Inventory } from '../../../api-types/contents.ts'
 import { encodeJson } from '../../../base/json.ts'
 import { type MapOperation, VALUE_BYTES_MAX } from '../../../base/port.ts'
@@ -39,17 +39,18 @@ export type ContentsUpdateParts = WriterParts & {
   readonly tree: Tree
   readonly index: ContentsStore
   readonly inventories: Inventories
-  /** Called for each version. */
+  /** Returns the library lookup for a repository. Called for each version. */
   readonly libraries: (repository: string) => StoredLibraries
   /** Yields to builds. Rejects when the node stops. */
   readonly pause: () => Promise<void>
-  /** Called with the POMs that were missing, once the index says who waits for them. */
+  /** Receives the missing POMs, after the index has recorded which versions wait for them. */
   readonly onMissing: (poms: readonly Gav[], holder: ArtifactKey) => void
 }
 
 /**
- * Analyses the requested versions that are open, or whose files or inputs have changed. Writes
- * nothing if nothing has changed. Rejects with `ReadFailure`.
+ * Analyses each requested version whose files or inputs have changed, or that is marked `isOpen`.
+ * Writes nothing if nothing has changed. Returns whether the artifact has indexed versions. Rejects
+ * with `ReadFailure`.
  */
 export async function updateContents(
   parts: ContentsUpdateParts,
@@ -60,8 +61,8 @@ export async function updateContents(
   return new ContentsUpdate(parts, request, writer, entries).run()
 }
 
-/** An artifact with many versions takes long, so builds get their turn after this time. */
-const TURN_MS = 40
+/** The update yields to builds after this time, because an artifact may have many versions. */
+const TIME_SLICE_MS = 40
 
 class ContentsUpdate {
   readonly #parts: ContentsUpdateParts
@@ -69,11 +70,15 @@ class ContentsUpdate {
   readonly #key: ArtifactKey
   readonly #writer: IndexWriter
   readonly #entries: Map<string, VersionEntry>
-  /** The lists that are stored with all their postings. */
+  /** Digests of the lists that are stored with all their postings. */
   readonly #lists: Set<string>
-  /** The first lists of open versions that were analysed again with the same result. */
+  /**
+   * Digest of the first list of each `isOpen` version whose repeated analysis had the same result.
+   */
   readonly #unchanged = new Set<string | undefined>()
-  /** Whether the inputs in a list are unchanged, by its digest. */
+  /**
+   * Cached results of input validation, by list digest. True means that the inputs are unchanged.
+   */
   readonly #validated = new Map<string, boolean>()
   readonly #missing = new Map<string, Gav>()
   #hasChanged: boolean
@@ -97,44 +102,52 @@ class ContentsUpdate {
 
   async run(): Promise<boolean> {
     const { versions, isRebuilt } = this.#request
-    const isWhole = isRebuilt || this.#writer.isNew || this.#writer.wasInterrupted
-    const only = isWhole ? undefined : versions
-    const gone = new Set(only ?? this.#entries.keys())
-    for (const each of only ?? [undefined]) {
-      for await (const found of wholeVersionsIn(this.#parts, this.#key, each)) {
+    const isFullUpdate = isRebuilt || this.#writer.isNew || this.#writer.wasInterrupted
+    const selected = isFullUpdate ? undefined : versions
+    const removed = new Set(selected ?? this.#entries.keys())
+    // An undefined filter reads all versions.
+    for (const versionFilter of selected ?? [undefined]) {
+      for await (const found of wholeVersionsIn(this.#parts, this.#key, versionFilter)) {
         const { version, files } = orThrow(found)
-        if (await this.#compare(version, files)) gone.delete(version)
+        if (await this.#updateVersion(version, files)) removed.delete(version)
       }
     }
-    for (const version of gone) await this.#remove(version)
+    for (const version of removed) await this.#remove(version)
     if (this.#hasChanged || (await this.#hasOlderSummary())) await this.#finish()
     this.#parts.onMissing([...this.#missing.values()], this.#key)
     return this.#entries.size > 0
   }
 
-  /** An older node may have written the summary without touching a version. */
+  /**
+   * Reports whether the summary has an older format. An older node may have rewritten the summary
+   * without changing any version.
+   */
   async #hasOlderSummary(): Promise<boolean> {
     const summary = this.#writer.isNew ? undefined : await this.#parts.index.summary(this.#key)
     return summary !== undefined && summary.format !== CONTENTS_FORMAT
   }
 
-  /** Resolves with whether the version has files. */
-  async #compare(version: string, entries: readonly Entry[]): Promise<boolean> {
+  /** Reanalyses the version if necessary. Returns false if it has no files. */
+  async #updateVersion(version: string, entries: readonly Entry[]): Promise<boolean> {
     const content = contentOf(this.#parts.store, this.#key.repository, entries)
     if (content.files.length + content.others.length === 0) return false
-    await this.#giveWay()
-    const known = this.#entries.get(version)
-    const isSame =
+    await this.#pauseIfDue()
+    const indexed = this.#entries.get(version)
+    const isUnchanged =
       !this.#request.isRebuilt &&
-      known !== undefined &&
-      isEntryFor(known, content) &&
-      (await this.#hasCurrentInputs(known))
-    if (isSame && (!known.isOpen || this.#unchanged.has(known.lists[0]))) return true
-    const { analysis, fat } = await this.#analyse(version, content, known)
+      indexed !== undefined &&
+      isEntryFor(indexed, content) &&
+      (await this.#hasCurrentInputs(indexed))
+    if (isUnchanged && !indexed.isOpen) return true
+    if (isUnchanged && this.#unchanged.has(indexed.lists[0])) return true
+    const { analysis, packedInventories } = await this.#analyse(version, content, indexed)
     const lists = listsOf(analysis, version)
-    if (isSame && known.lists.join() === [...lists.keys()].join()) {
-      this.#unchanged.add(known.lists[0])
-    } else await this.#put(version, entryOf(content, analysis, lists, fat), lists, fat)
+    if (isUnchanged && indexed.lists.join() === [...lists.keys()].join()) {
+      this.#unchanged.add(indexed.lists[0])
+    } else {
+      const entry = entryOf(content, analysis, lists, packedInventories)
+      await this.#put(version, entry, lists, packedInventories)
+    }
     return true
   }
 
@@ -149,16 +162,16 @@ class ContentsUpdate {
     return lists.every((digest) => this.#validated.get(digest))
   }
 
-  async #giveWay(): Promise<void> {
+  async #pauseIfDue(): Promise<void> {
     const { store, pause } = this.#parts
-    if (store.nowMs() - this.#workingSinceMs < TURN_MS) return
+    if (store.nowMs() - this.#workingSinceMs < TIME_SLICE_MS) return
     await pause()
     this.#workingSinceMs = store.nowMs()
   }
 
-  async #analyse(version: string, content: VersionContent, known: VersionEntry | undefined) {
+  async #analyse(version: string, content: VersionContent, indexed: VersionEntry | undefined) {
     const { index, inventories } = this.#parts
-    if (known?.hasInventories && !this.#request.isRebuilt) {
+    if (indexed?.hasInventories && !this.#request.isRebuilt) {
       inventories.remember(await index.inventories(this.#key, version))
     }
     const own = { ...idsOf(this.#key.artifactDirectory), version }
@@ -166,15 +179,18 @@ class ContentsUpdate {
     const libraries = this.#parts.libraries(this.#key.repository)
     const { analysis, missing } = await analyse({ libraries, inventories }, subject)
     for (const gav of missing) this.#missing.set(formatGav(gav), gav)
-    return { analysis, fat: packFat(scanned) }
+    return { analysis, packedInventories: packInventories(scanned) }
   }
 
-  /** A list precedes its postings, and they precede the version, so that an interruption shows. */
+  /**
+   * Stores a version's analysis. Writes each list, then its postings, and the version entry last,
+   * so that an interrupted write can be detected.
+   */
   async #put(
     version: string,
     entry: VersionEntry,
     lists: ReadonlyMap<string, Analysis>,
-    fat: Uint8Array | undefined,
+    packedInventories: Uint8Array | undefined,
   ): Promise<void> {
     const key = this.#key
     for (const [digest, list] of lists) {
@@ -186,9 +202,11 @@ class ContentsUpdate {
       this.#lists.add(digest)
     }
     const sortKey = contentsKey('files', key, version)
-    if (fat !== undefined) await this.#write([{ kind: 'put', sortKey, value: fat }])
-    else if (this.#entries.get(version)?.hasInventories)
+    if (packedInventories !== undefined) {
+      await this.#write([{ kind: 'put', sortKey, value: packedInventories }])
+    } else if (this.#entries.get(version)?.hasInventories) {
       await this.#write([{ kind: 'delete', sortKey }])
+    }
     const value = encodeJson(entry)
     await this.#write([{ kind: 'put', sortKey: contentsKey('version', key, version), value }])
     this.#entries.set(version, entry)
@@ -204,10 +222,11 @@ class ContentsUpdate {
 
   async #finish(): Promise<void> {
     const { index } = this.#parts
-    const isUnsure = this.#request.isRebuilt || this.#writer.wasInterrupted
-    const stored = isUnsure ? (await index.below(this.#key, 'list')).map(({ rest }) => rest) : []
+    const mayHaveOrphans = this.#request.isRebuilt || this.#writer.wasInterrupted
+    const storedLists = mayHaveOrphans ? await index.below(this.#key, 'list') : []
+    const storedDigests = storedLists.map(({ rest }) => rest)
     const inUse = this.#listsInUse()
-    for (const digest of new Set([...this.#lists, ...stored])) {
+    for (const digest of new Set([...this.#lists, ...storedDigests])) {
       const list = inUse.has(digest) ? undefined : await index.list(this.#key, digest)
       if (list === undefined) continue
       const postings = postingsOfList(this.#key, digest, list).map(({ sortKey }) => sortKey)
@@ -216,8 +235,8 @@ class ContentsUpdate {
     }
     const sortKey = summaryKey(this.#key)
     const value = encodeJson(summaryOf(this.#entries))
-    const isGone = this.#entries.size === 0
-    const last: MapOperation = isGone
+    const isEmpty = this.#entries.size === 0
+    const last: MapOperation = isEmpty
       ? { kind: 'delete', sortKey }
       : { kind: 'put', sortKey, value }
     orThrow(await this.#writer.finishWith(last))
@@ -233,7 +252,7 @@ class ContentsUpdate {
   }
 }
 
-/** Tells whether this release has made the entry from exactly these files. */
+/** Reports whether the entry is in the current format and was built from exactly these files. */
 export function isEntryFor(entry: VersionEntry, content: VersionContent): boolean {
   const { format, hasInputs, fingerprint } = entry
   return (
@@ -251,7 +270,7 @@ function entryOf(
   content: VersionContent,
   analysis: Analysis,
   lists: ReadonlyMap<string, Analysis>,
-  fat: Uint8Array | undefined,
+  packedInventories: Uint8Array | undefined,
 ): VersionEntry {
   const records = recordsOf(content)
   const catalogued = content.files
@@ -259,6 +278,7 @@ function entryOf(
     .map(({ stored }) => stored.record)
   const worstGap = worstGapOf(analysis)
   const isIncomplete = worstGap !== undefined
+  const isOpen = isIncomplete || analysis.awaited.length > 0
   return {
     format: CONTENTS_FORMAT,
     fingerprint: fingerprintOf(records),
@@ -267,8 +287,8 @@ function entryOf(
     hasInputs: true,
     lists: [...lists.keys()],
     ...(isIncomplete && { isIncomplete, worstGap }),
-    ...((isIncomplete || analysis.awaited.length > 0) && { isOpen: true }),
-    ...(fat !== undefined && { hasInventories: true }),
+    ...(isOpen && { isOpen }),
+    ...(packedInventories !== undefined && { hasInventories: true }),
   }
 }
 
@@ -294,10 +314,13 @@ function summaryOf(byVersion: ReadonlyMap<string, VersionEntry>): Summary {
   }
 }
 
-/** The inventories of files with libraries in them, which take long to read, if they fit. */
-function packFat(scanned: ReadonlyMap<string, Inventory>): Uint8Array | undefined {
-  const fat = [...scanned].filter(([, it]) => it.archives.length > 1 || it.packages.length > 1)
-  if (fat.length === 0 || encodeJson(fat).length > UNPACKED_BYTES_MAX) return undefined
-  const packed = pack(fat)
+/**
+ * Compresses the inventories of files that bundle libraries, because such files are slow to scan.
+ * Returns undefined if there are none, or if they do not fit into a map value.
+ */
+function packInventories(scanned: ReadonlyMap<string, Inventory>): Uint8Array | undefined {
+  const fatJars = [...scanned].filter(([, it]) => it.archives.length > 1 || it.packages.length > 1)
+  if (fatJars.length === 0 || encodeJson(fatJars).length > UNPACKED_BYTES_MAX) return undefined
+  const packed = pack(fatJars)
   return packed.length <= VALUE_BYTES_MAX ? packed : undefined
 }

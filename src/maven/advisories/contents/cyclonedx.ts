@@ -1,4 +1,4 @@
-/** The contents of a version as a software bill of materials in CycloneDX 1.6. Pure. */
+/** Renders a version's contents as a CycloneDX 1.6 software bill of materials. */
 import type {
   Evidence,
   LicensedComponent,
@@ -13,13 +13,13 @@ import { parseGav } from './names.ts'
 
 export type SbomOptions = {
   readonly timeMs: number
-  /** Absent when nothing was checked. */
+  /** Absent if the components were not checked against advisories. */
   readonly vulnerabilities?: readonly object[] | undefined
-  /** Said of the whole document, by the names of their properties. */
+  /** Document-level properties. Each name gets the prefix `aether:`. */
   readonly notes: readonly (readonly [name: string, value: string])[]
 }
 
-/** The `bom-ref` of a component. */
+/** Returns the `bom-ref` of a component. */
 export function referenceOf(gav: Gav): string {
   return purlOf(gav)
 }
@@ -37,7 +37,7 @@ export function renderCycloneDx(contents: LicensedContents, options: SbomOptions
   return cycloneDxDocument(options.timeMs, metadata, {
     components: [...libraries.map((it) => componentOf(it)), ...unidentified.map(fileOf)],
     dependencies: own && dependenciesOf(own, libraries),
-    // Classes that were copied under another name leave no trace, so no list is called complete.
+    // Never claim `complete`: classes that were copied under another name cannot be detected.
     compositions: own && [
       { aggregate: doubts.length === 0 ? 'unknown' : 'incomplete', assemblies: [referenceOf(own)] },
     ],
@@ -59,7 +59,7 @@ function componentOf(component: LicensedComponent, file?: LicensedContents['file
   const { evidence, chain, licenses: licences } = component
   const library = { ...component, ...file, licences }
   const confidence = evidence === 'file-name' ? 0.5 : 1
-  const isPacked = evidence !== 'dependency' && chain.length > 0
+  const isBundled = evidence !== 'dependency' && chain.length > 0
   return {
     ...cycloneDxLibrary({ ...library, purl: purlOf(library) }),
     'bom-ref': referenceOf(component),
@@ -70,30 +70,33 @@ function componentOf(component: LicensedComponent, file?: LicensedContents['file
           methods: [{ technique: TECHNIQUES[evidence], confidence, value: evidence }],
         },
       ],
-      occurrences: isPacked ? [{ location: chain.join('!/') }] : undefined,
+      occurrences: isBundled ? [{ location: chain.join('!/') }] : undefined,
     },
   }
 }
 
-function fileOf({ chain, sha1 }: Unidentified, at: number): object {
+function fileOf({ chain, sha1 }: Unidentified, index: number): object {
   return {
     type: 'file',
-    'bom-ref': `unidentified-${at + 1}`,
+    'bom-ref': `unidentified-${index + 1}`,
     name: chain.join('!/'),
     description: 'This file could not be identified, so it was not checked.',
     hashes: cycloneDxHashes({ sha1 }),
   }
 }
 
-/** Each library hangs below the nearest one in its chain, as in Maven's resolved tree. */
+/**
+ * Builds the dependency graph. A library's parent is the nearest library in its chain, as in
+ * Maven's resolved tree.
+ */
 function dependenciesOf(own: Gav, libraries: readonly LicensedComponent[]): object[] {
   const known = new Set(libraries.map(formatGav))
-  const below = Map.groupBy(libraries, (library) => {
-    const isAbove = (step: string) => known.has(step) && step !== formatGav(library)
-    return (library.neededBy ?? library.chain).findLast(isAbove) ?? formatGav(own)
+  const byParent = Map.groupBy(libraries, (library) => {
+    const isAncestor = (step: string) => known.has(step) && step !== formatGav(library)
+    return (library.neededBy ?? library.chain).findLast(isAncestor) ?? formatGav(own)
   })
-  return Array.from(below, ([above, all]) => ({
-    ref: referenceOf(parseGav(above)),
+  return Array.from(byParent, ([parent, all]) => ({
+    ref: referenceOf(parseGav(parent)),
     dependsOn: all.map(referenceOf),
   }))
 }

@@ -1,4 +1,7 @@
-/** Finds the indexed versions whose analysis a change may outdate. Rejects with `ReadFailure`. */
+/**
+ * Finds the indexed versions whose analysis may be outdated by a change. All methods reject with
+ * `ReadFailure`.
+ */
 import { Batcher } from '../../../base/batcher.ts'
 import { idsOf } from '../../policy/access/scope.ts'
 import type { UpdateRequest } from '../../search/artifact-update.ts'
@@ -14,7 +17,10 @@ import {
 
 export class DependentVersions {
   readonly #index: ContentsStore
-  /** Few changes concern any version, and one look-up serves several names. */
+  /**
+   * Batched checks for the existence of a posting. Few changes affect any version, and one lookup
+   * serves several names.
+   */
   readonly #hasPosting: Readonly<Record<PostingKind, Batcher<string, boolean>>>
 
   constructor(index: ContentsStore, sleep: (ms: number) => Promise<void>) {
@@ -35,20 +41,26 @@ export class DependentVersions {
     }
   }
 
-  /** Finds those that wait for one of the versions, or without `versions` for any. */
+  /**
+   * Finds the versions that wait for one of the artifact's `versions`, or for any if it is
+   * undefined.
+   */
   async awaiting(
     artifactId: string,
     versions: readonly string[] | undefined,
   ): Promise<UpdateRequest[]> {
     if (!(await this.#hasPosting[AWAITS].add(artifactId))) return []
-    return this.#withPosting(`${AWAITS}${artifactId}:`, ([awaited]) => {
-      // The name of a file does not tell its version from its classifier.
-      const isMeant = (version: string) => `${awaited}-`.startsWith(`${version}-`)
-      return awaited === '*' || versions === undefined || versions.some(isMeant)
+    return this.#findByPosting(`${AWAITS}${artifactId}:`, ([awaited]) => {
+      // A version that was parsed from a file name may include a classifier, so match by prefix.
+      const isAwaited = (version: string) => `${awaited}-`.startsWith(`${version}-`)
+      return awaited === '*' || versions === undefined || versions.some(isAwaited)
     })
   }
 
-  /** Finds those that have read, or that hold, one of the changed versions. */
+  /**
+   * Finds the versions that have one of the changed versions as an input (`READS`) or library
+   * (`HOLDS`).
+   */
   async using(
     kind: typeof READS | typeof HOLDS,
     { artifactDirectory, versions }: UpdateRequest,
@@ -56,21 +68,22 @@ export class DependentVersions {
     const { groupId, artifactId } = idsOf(artifactDirectory)
     const artifact = `${groupId}:${artifactId}`
     const names = versions?.map((version) => `${artifact}:${version}`) ?? [artifact]
-    const lookups = names.map(async (name) =>
-      (await this.#hasPosting[kind].add(name))
-        ? this.#withPosting(`${kind}${name}:`, () => true)
-        : [],
-    )
+    const lookups = names.map(async (name) => {
+      const hasPosting = await this.#hasPosting[kind].add(name)
+      return hasPosting ? this.#findByPosting(`${kind}${name}:`, () => true) : []
+    })
     return (await Promise.all(lookups)).flat()
   }
 
-  /** Finds those that have resolved a version range. */
+  /** Finds the versions whose analysis resolved a version range. */
   withRanges(): Promise<UpdateRequest[]> {
-    return this.#withPosting(AWAITS, ([, version]) => version === '*')
+    return this.#findByPosting(AWAITS, ([, version]) => version === '*')
   }
 
-  /** `matches` gets the fields that follow `prefix` in a posting's key. */
-  async #withPosting(
+  /**
+   * Finds the versions with a matching posting. `matches` receives the key fields after `prefix`.
+   */
+  async #findByPosting(
     prefix: string,
     matches: (fields: readonly string[]) => boolean,
   ): Promise<UpdateRequest[]> {

@@ -1,4 +1,7 @@
-/** Where Gradle may have chosen other libraries than Maven's rules. Its resolution is not rebuilt. */
+/**
+ * Detects where Gradle may have resolved other libraries than Maven would, without reimplementing
+ * Gradle's resolution.
+ */
 import { type ModuleRequest, runtimeRequestsOf } from '../../dependencies/gradle-module.ts'
 import { readDescriptor } from '../../dependencies/stored-poms.ts'
 import { formatGav, type Gav } from '../../model/coordinates.ts'
@@ -12,7 +15,9 @@ import { isIndexable } from './names.ts'
 import type { RuntimeDependency } from './runtime-dependencies.ts'
 import type { StoredLibraries } from './stored-libraries.ts'
 
-/** What the module metadata among a version's files asks for. Rejects with `ReadFailure`. */
+/**
+ * Reads the runtime requests from a version's Gradle module metadata. Rejects with `ReadFailure`.
+ */
 export async function moduleAmong(
   store: ArtifactStore,
   files: readonly VersionFile[],
@@ -23,7 +28,10 @@ export async function moduleAmong(
   return (bytes && runtimeRequestsOf(bytes)) ?? 'damaged'
 }
 
-/** `requests` are those of the project's own metadata. Rejects with `ReadFailure`. */
+/**
+ * Returns a gap for each possible difference. `requests` come from the project's own module
+ * metadata. Rejects with `ReadFailure`.
+ */
 export async function gradleDifferences(
   libraries: StoredLibraries,
   requests: readonly ModuleRequest[],
@@ -32,50 +40,55 @@ export async function gradleDifferences(
   const chosen = Map.groupBy(dependencies, ({ file }) => artifactDirectoryOf(file))
   const gaps: Gap[] = []
   const compare = (request: ModuleRequest, { places }: Placed<object>) => {
-    const ours = chosen.get(artifactDirectoryOf(request)) ?? []
-    const text = differenceOf(
-      request,
-      ours.map(({ file }) => file),
-    )
+    const byMaven = chosen.get(artifactDirectoryOf(request)) ?? []
+    const files = byMaven.map(({ file }) => file)
+    const text = differenceOf(request, files)
     if (text === undefined) return
     gaps.push({
       text,
       weight: 'unidentified',
-      places: joinPlaces(places, ...ours.map((it) => it.places)),
+      places: joinPlaces(places, ...byMaven.map((it) => it.places)),
     })
   }
   for (const request of requests) compare(request, {})
   for (const { file, declared, placesBelow: places } of dependencies) {
     for (const gav of declared) compare({ ...gav, kind: 'constraint', isStrict: false }, { places })
     const module = await moduleAmong(libraries.store, await libraries.files(file))
-    if (module === 'damaged')
-      gaps.push({
-        text: `the module metadata of ${formatGav(file)} is damaged or too large`,
-        places,
-      })
+    if (module === 'damaged') {
+      const text = `the module metadata of ${formatGav(file)} is damaged or too large`
+      gaps.push({ text, places })
+    }
     if (typeof module === 'string') continue
-    const inPom = new Set(declared.map(artifactDirectoryOf))
+    const declaredInPom = new Set(declared.map(artifactDirectoryOf))
     for (const request of module) {
-      // What the POM names too, and is not among the dependencies, was excluded.
-      const isKnown = request.kind === 'dependency' && inPom.has(artifactDirectoryOf(request))
-      compare(isKnown ? { ...request, kind: 'constraint' } : request, { places })
+      // A dependency that the POM also declares is absent only if it was excluded, so compare only
+      // its version.
+      const isInPom =
+        request.kind === 'dependency' && declaredInPom.has(artifactDirectoryOf(request))
+      compare(isInPom ? { ...request, kind: 'constraint' } : request, { places })
     }
   }
   return gaps
 }
 
-/** Gradle takes the highest version that anything asks for, unless a request is strict. */
+/**
+ * Describes how Gradle's choice may differ from Maven's, if at all. Gradle picks the highest
+ * requested version, unless a request is strict.
+ */
 function differenceOf(request: ModuleRequest, chosen: readonly Gav[]): string | undefined {
   const { kind, version, isStrict } = request
   const name = formatGav(request)
-  if (kind === 'enforced-platform')
+  if (kind === 'enforced-platform') {
     return `Gradle uses ${name} as an enforced platform, so Gradle and Maven may resolve different dependency versions`
-  const [ours] = chosen
-  if (ours === undefined)
+  }
+  const [byMaven] = chosen
+  if (byMaven === undefined) {
     return kind === 'dependency' ? `Gradle also uses ${name}, which no POM declares` : undefined
+  }
   if (version === '' || chosen.some((it) => it.version === version)) return undefined
-  const mayDiffer = isStrict || (isIndexable(request) && compareVersions(version, ours.version) > 0)
+  const mayDiffer =
+    isStrict || (isIndexable(request) && compareVersions(version, byMaven.version) > 0)
   return mayDiffer
-    ? `Gradle may have resolved a dependency to ${name}, but Maven would resolve version ${ours.version}`
+    ? `Gradle may have resolved a dependency to ${name}, but Maven would resolve version ${byMaven.version}`
     : undefined
 }

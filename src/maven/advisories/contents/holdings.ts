@@ -1,5 +1,6 @@
 /**
- * Which hosted versions have a library, from the postings. All of it rejects with `ReadFailure`.
+ * Looks up the hosted versions that contain a library, using the postings of the contents index.
+ * The lookups reject with `ReadFailure`.
  */
 import type { Match } from '../../../api-types/contents.ts'
 import { assert } from '../../../base/assert.ts'
@@ -12,16 +13,16 @@ import type { ArtifactKey } from '../../store/partition-key.ts'
 import { mayRead, merged } from './analysis.ts'
 import { type ContentsStore, HOLDS, summaryKey, type Way, withVersion } from './contents-store.ts'
 
-/** One stored list of a hosted artifact has this version of a library. */
+/** A library version that occurs in one stored list of a hosted artifact. */
 export type Holding = Ids & {
   readonly version: string
   readonly artifact: ArtifactKey
   readonly list: string
-  /** Those that the reader may see; never none. */
+  /** The occurrences that the caller may see. Never empty. */
   readonly ways: readonly Way[]
 }
 
-/** A hosted version. `updatedMs` is the time of its latest file. */
+/** A hosted version that contains a library. `updatedMs` is the time of its newest file. */
 export type Holder = Ids & {
   readonly version: string
   readonly repository: string
@@ -29,21 +30,26 @@ export type Holder = Ids & {
   readonly holding: Holding
 }
 
-/** Versions of one artifact that have a library in the same way. */
+/** The versions of one artifact that share a holding. */
 export type HolderGroup = Ids & {
   readonly repository: string
   readonly holding: Holding
-  /** Never none. Groups share the array when the same versions have several libraries. */
+  /** Never empty. Groups share this array when the same versions contain several libraries. */
   readonly versions: readonly Pick<Holder, 'version' | 'updatedMs'>[]
 }
 
-/** Builds wait behind no more scans than these. */
-const SCANS_AT_ONCE = 8
+/** Limit on concurrent scans, so that builds are not delayed. */
+const CONCURRENT_SCANS_MAX = 8
 
-/** Where so many differ, sharing them saves nothing. */
-const SHARED_WAYS_MAX = 1_000
+/**
+ * Size limit of the cache of decoded occurrences. With more distinct values, it would save little.
+ */
+const CACHED_OCCURRENCES_MAX = 1_000
 
-/** With an empty `groupId`: the unidentified jars whose file names have the `artifactId`. */
+/**
+ * Finds the holdings of a library. An empty `groupId` finds the unidentified jars whose file names
+ * suggest the `artifactId`.
+ */
 export async function holdingsOf(
   index: ContentsStore,
   scope: Scope,
@@ -51,29 +57,32 @@ export async function holdingsOf(
   includes: (version: string) => boolean = () => true,
 ): Promise<Holding[]> {
   const isIncluded = new Map<string, boolean>()
-  // Most artifacts have a library in one of a few ways, and share these.
-  const waysByText = new Map<string, readonly Way[]>()
-  const waysIn = (value: Uint8Array) => {
+  // Most postings of a library have one of a few values, so decode each value once and share it.
+  const occurrencesByJson = new Map<string, readonly Way[]>()
+  const decodeOccurrences = (value: Uint8Array) => {
     const json = text(value)
-    const ways =
-      waysByText.get(json) ??
-      decodeJson<Way[]>(value).filter((way) => mayRead(scope.principal, way))
-    if (waysByText.size < SHARED_WAYS_MAX) waysByText.set(json, ways)
-    return ways
+    const occurrences =
+      occurrencesByJson.get(json) ??
+      decodeJson<Way[]>(value).filter((occurrence) => mayRead(scope.principal, occurrence))
+    if (occurrencesByJson.size < CACHED_OCCURRENCES_MAX) occurrencesByJson.set(json, occurrences)
+    return occurrences
   }
   return index.everywhere(`${HOLDS}${groupId}:${artifactId}:`, ({ rest, value }) => {
     const [version = '', artifactDirectory = '', repository = '', list = ''] = rest.split(':')
     const artifact = { artifactDirectory, repository }
     if (!isIncluded.has(version)) isIncluded.set(version, includes(version))
     if (!isIncluded.get(version) || !scope.sees(artifact)) return undefined
-    const ways = waysIn(value)
-    return ways.length === 0 ? undefined : { groupId, artifactId, version, artifact, list, ways }
+    const occurrences = decodeOccurrences(value)
+    return occurrences.length === 0
+      ? undefined
+      : { groupId, artifactId, version, artifact, list, ways: occurrences }
   })
 }
 
 /**
- * The versions that have these lists, in no order. Scans the versions of each artifact once. Most
- * versions share their lists, so there are far fewer groups than versions times libraries.
+ * Finds the versions that use the holdings' lists, in no particular order. Scans each artifact's
+ * versions once. Most versions share their lists, so there are far fewer groups than pairs of
+ * version and library.
  */
 export async function holderGroupsOf(
   index: ContentsStore,
@@ -81,18 +90,19 @@ export async function holderGroupsOf(
 ): Promise<HolderGroup[]> {
   const groups: HolderGroup[] = []
   const byArtifact = Map.groupBy(holdings, ({ artifact }) => summaryKey(artifact))
-  await concurrently(byArtifact.values(), SCANS_AT_ONCE, async (own) => {
-    const artifact = own[0]?.artifact
+  await concurrently(byArtifact.values(), CONCURRENT_SCANS_MAX, async (artifactHoldings) => {
+    const artifact = artifactHoldings[0]?.artifact
     if (artifact === undefined) return
     const { repository } = artifact
     const { groupId, artifactId } = idsOf(artifact.artifactDirectory)
-    const byList = Map.groupBy(own, ({ list }) => list)
-    const alike = Map.groupBy(await index.versions(artifact), ([, { lists }]) =>
+    const byList = Map.groupBy(artifactHoldings, ({ list }) => list)
+    const versionsByLists = Map.groupBy(await index.versions(artifact), ([, { lists }]) =>
       lists.filter((list) => byList.has(list)).join(),
     )
-    for (const [lists, entries] of alike) {
+    for (const [lists, entries] of versionsByLists) {
       const versions = entries.map(([version, { updatedMs }]) => ({ version, updatedMs }))
-      for (const holding of joined(lists.split(',').flatMap((list) => byList.get(list) ?? []))) {
+      const inLists = lists.split(',').flatMap((list) => byList.get(list) ?? [])
+      for (const holding of mergeHoldings(inLists)) {
         groups.push({ groupId, artifactId, repository, holding, versions })
       }
     }
@@ -100,23 +110,26 @@ export async function holderGroupsOf(
   return groups
 }
 
-/** One for each version. */
+/** Expands a group into one holder per version. */
 export function holdersIn({ versions, ...shared }: HolderGroup): Holder[] {
   return versions.map((each) => ({ ...shared, ...each }))
 }
 
-/** Both lists of a version may have the same library, each in its own way. */
-function joined(holdings: readonly Holding[]): readonly Holding[] {
+/** Merges the holdings of the same library, which may occur in several lists of a version. */
+function mergeHoldings(holdings: readonly Holding[]): readonly Holding[] {
   if (holdings.length < 2) return holdings
   return [...Map.groupBy(holdings, formatGav).values()].flatMap(([first, ...others]) =>
-    first ? { ...first, ways: [first, ...others].flatMap(({ ways }) => ways) } : [],
+    first ? { ...first, ways: [first, ...others].flatMap((it) => it.ways) } : [],
   )
 }
 
-/** The library, with the chain that leads to it in the holder. */
-export function matchOf({ holding, version: own }: Holder): Match {
-  const { groupId, artifactId, version, ways } = holding
-  const best = merged(ways.map((way) => withVersion({ groupId, artifactId, version, ...way }, own)))
+/** Returns the library match, with the chain that leads from the holder to the library. */
+export function matchOf({ holding, version: holderVersion }: Holder): Match {
+  const { groupId, artifactId, version, ways: occurrences } = holding
+  const components = occurrences.map((occurrence) =>
+    withVersion({ groupId, artifactId, version, ...occurrence }, holderVersion),
+  )
+  const best = merged(components)
   assert(best !== undefined, 'an indexed library has no dependency path')
   return { ...best, groupId: groupId || undefined }
 }

@@ -1,10 +1,14 @@
 /**
- * Says which libraries an archive is and has, be it stored, nested, needed, running or local.
+ * Identifies an archive and the libraries in it. The same rules apply to stored files, nested
+ * archives, dependencies, running jars and local files.
  *
- * Rule 1: coordinates, checksum, `pom.properties` and SBOMs all add identities. Advisories know
- * only one of the names under which the same bytes are stored.
- * Rule 2: only an upstream's copy overrules `pom.properties`, and only in the version of the same
- * artifact. Otherwise whoever may deploy could clear a flawed jar by storing it as a fixed version.
+ * Rule 1: coordinates, checksums, `pom.properties` and SBOMs all add identities. The same bytes may
+ * be stored under several names, of which an advisory lists only one.
+ *
+ * Rule 2: only an upstream's copy overrules `pom.properties`, and only with another version of the
+ * same artifact. Otherwise anyone who may deploy could hide a vulnerable jar by storing it as a
+ * fixed version.
+ *
  * Rule 3: classes that belong to none of these identities are a gap.
  */
 import type { Evidence, Inventory } from '../../../api-types/contents.ts'
@@ -33,32 +37,36 @@ export type IdentifierParts = {
   readonly inventories: Inventories
 }
 
-/** Where an archive is: what leads to it, and who may know that. */
+/** The context of an archive: the chain that leads to it, and the permissions needed to see it. */
 export type Position = Placed<{
   readonly chain: readonly string[]
-  /** The coordinates under which it is stored or needed. */
+  /** The coordinates under which the archive is stored or required. */
   readonly own?: Gav | undefined
   readonly isFromUpstream?: boolean
-  /** Libraries whose classes its build may have copied into it. */
+  /** Libraries whose classes the archive's build may have copied into it. */
   readonly builtWith?: readonly Gav[]
 }>
 
 type Archive = Inventory['archives'][number]
 
-/** What an archive is as a whole. */
+/** Coordinates that identify an archive as a whole, with the evidence for them. */
 type Identity = Placed<
   Gav & { readonly evidence: Evidence; readonly isFromUpstream?: boolean | undefined }
 >
 
-/** The plugin of Spring Boot writes its launcher and these tools itself, so no build fetches them. */
-const BOOT = 'org.springframework.boot'
+/**
+ * Spring Boot's plugin adds its launcher and these tools to a jar itself, so no build fetches them.
+ */
+const SPRING_BOOT = 'org.springframework.boot'
 const BOOT_TOOLS = ['spring-boot-jarmode-layertools', 'spring-boot-jarmode-tools']
-const BOOT_LAUNCHER = `${BOOT}.loader`
+const BOOT_LAUNCHER = `${SPRING_BOOT}.loader`
 
-/** Such a jar may be a library although it has no classes, as a WebJar is. */
+/** Matches jars that may be libraries even without classes, such as WebJars. */
 const LIBRARY_FILE = /(?<!-(?:sources|javadoc))\.jar$/i
 
-/** With this limit one unidentified jar fits into a value of the map. */
+/**
+ * Limit on the packages listed for an unidentified jar, so that its entry fits into a map value.
+ */
 const PACKAGES_NAMED_MAX = 500
 
 export class Identifier {
@@ -66,26 +74,31 @@ export class Identifier {
   readonly #draft: AnalysisDraft
   readonly #expected: Placed<Gav>[]
 
-  /** `expected` are the dependencies and listed components, which tell the group of a named jar. */
+  /**
+   * `expected` lists the dependencies and SBOM components. They supply the groupId of a jar that is
+   * known only by its file name.
+   */
   constructor(parts: IdentifierParts, draft: AnalysisDraft, expected: readonly Placed<Gav>[]) {
     this.#parts = parts
     this.#draft = draft
     this.#expected = [...expected]
   }
 
-  /** Adds a file with all archives and gaps in it. Rejects with `ReadFailure`. */
+  /** Adds a file with all its nested archives and gaps. Rejects with `ReadFailure`. */
   async addFile(inventory: Inventory, position: Position): Promise<void> {
-    const { chain: above, places } = position
-    for (const [at, gap] of inventory.gaps.entries()) {
-      const weight = inventory.isAborted && at === 0 ? 'aborted' : undefined
-      this.#draft.addGap({ text: [...above.slice(-1), gap].join(' → '), places, weight })
+    const { chain: parentChain, places } = position
+    for (const [index, gap] of inventory.gaps.entries()) {
+      const weight = inventory.isAborted && index === 0 ? 'aborted' : undefined
+      this.#draft.addGap({ text: [...parentChain.slice(-1), gap].join(' → '), places, weight })
     }
     for (const archive of inventory.archives) {
-      const chain = [...above, inventory.name, ...archive.path]
+      const chain = [...parentChain, inventory.name, ...archive.path]
       const isNested = archive.path.length > 0
-      // Unrelated projects have equal jars when these are empty.
+      // Ignore the checksum of a jar without code, because unrelated projects have identical empty
+      // jars.
       const hasCode = inventory.archives.length > 1 || inventory.packages.length > 0
-      const sha1 = isNested ? archive.sha1 : hasCode ? inventory.sha1 : undefined
+      const fileSha1 = hasCode ? inventory.sha1 : undefined
+      const sha1 = isNested ? archive.sha1 : fileSha1
       const copies = sha1 === undefined ? [] : await this.#parts.libraries.copiesOf(sha1)
       await this.#addArchive(
         { ...archive, sha1 },
@@ -101,7 +114,9 @@ export class Identifier {
       .map(parseGav)
       .filter((it) => !isOverruled(it, copies, position))
     const identities = identitiesOf(declared, copies, position)
-    if (identities.length === 0) identities.push(...this.#byFileName(archive, chain.at(-1) ?? ''))
+    if (identities.length === 0) {
+      identities.push(...this.#identifyByFileName(archive, chain.at(-1) ?? ''))
+    }
     for (const { evidence, ...gav } of identities) {
       if (evidence === 'itself') continue
       this.#draft.add(gav, {
@@ -122,80 +137,90 @@ export class Identifier {
       this.#draft.add(gav, { evidence: 'sbom', chain, places })
       this.#expected.push({ ...gav, places })
     }
-    const unknown = await this.#unexplained(foreignPackages(archive, identities), [
+    const unknownPackages = await this.#unattributedPackages(foreignPackages(archive, identities), [
       ...shaded,
       ...listed,
       ...builtWith,
     ])
     const isAnonymous = own === undefined && identities.length === 0
-    if (!(isAnonymous && this.#addAnonymous(archive, unknown, position)))
-      this.#addClasses(unknown, position)
+    if (isAnonymous && this.#addUnidentifiedArchive(archive, unknownPackages, position)) return
+    this.#addUnidentifiedClasses(unknownPackages, position)
   }
 
-  /** A dependency or an SBOM tells the group of a jar that has the artifactId in its name. */
-  #byFileName({ path }: Archive, name: string): Identity[] {
+  /**
+   * Identifies a nested jar by its file name. The groupId comes from a dependency or SBOM component
+   * with the same artifactId.
+   */
+  #identifyByFileName({ path }: Archive, name: string): Identity[] {
     if (path.length === 0) return []
     const suggested = parseFileName(name)
     if (suggested && BOOT_TOOLS.includes(suggested.artifactId)) {
-      return [{ groupId: BOOT, ...suggested, evidence: 'file-name' }]
+      return [{ groupId: SPRING_BOOT, ...suggested, evidence: 'file-name' }]
     }
     if (suggested) this.#draft.addAwaited(`${suggested.artifactId}:${suggested.version}`)
     const named = this.#expected.filter(({ artifactId }) => name.includes(artifactId))
     const exact = named.filter((it) => isFileOf(it, name))
     const similar = named.filter((it) => it.artifactId === suggested?.artifactId)
-    const [first, ...others] =
-      exact.length > 0 ? exact : similar.map((it) => ({ ...it, ...suggested }))
+    const candidates = exact.length > 0 ? exact : similar.map((it) => ({ ...it, ...suggested }))
+    const [first, ...others] = candidates
     if (first === undefined || others.some(({ groupId }) => groupId !== first.groupId)) return []
     return [{ ...first, evidence: 'file-name' }]
   }
 
-  /** The packages that none of the libraries has in its own jar, or else in its name. */
-  async #unexplained(packages: readonly string[], libraries: readonly Gav[]) {
-    let rest = packages
-    const absent: Gav[] = []
+  /**
+   * Returns the packages that belong to none of the libraries. A library's packages are read from
+   * its jar, or guessed from its name if the jar is not stored.
+   */
+  async #unattributedPackages(packages: readonly string[], libraries: readonly Gav[]) {
+    let remaining = packages
+    const withoutJar: Gav[] = []
     for (const library of libraries.filter(isIndexable)) {
-      if (rest.length === 0) break
+      if (remaining.length === 0) break
       const own = await storedPackages(this.#parts, library)
-      if (own === undefined) absent.push(library)
-      rest = rest.filter((name) => !(own?.has(name) ?? isNamedAfter(library, name)))
+      if (own === undefined) withoutJar.push(library)
+      const isInLibrary = (name: string) => (own ? own.has(name) : isNamedAfter(library, name))
+      remaining = remaining.filter((name) => !isInLibrary(name))
     }
-    for (const it of rest.length > 0 ? absent : [])
-      this.#draft.addAwaited(`${it.artifactId}:${it.version}`)
-    return rest
+    if (remaining.length > 0) {
+      for (const it of withoutJar) this.#draft.addAwaited(`${it.artifactId}:${it.version}`)
+    }
+    return remaining
   }
 
-  /** Notes an archive without an identity, if it may be a library. Returns whether it did. */
-  #addAnonymous(
+  /** Records an archive as unidentified if it may be a library. Returns whether it was recorded. */
+  #addUnidentifiedArchive(
     archive: Archive,
-    unknown: readonly string[],
+    unknownPackages: readonly string[],
     { chain, places }: Position,
   ): boolean {
     const name = chain.at(-1) ?? ''
     const suggested = parseFileName(name)
     const isNamedJar = suggested !== undefined && LIBRARY_FILE.test(name) && archive.path.length > 0
-    if (unknown.length === 0 && !isNamedJar) return false
+    if (unknownPackages.length === 0 && !isNamedJar) return false
     this.#draft.addUnidentified({
       chain,
       sha1: archive.sha1,
       ...suggested,
-      packages: shortened(unknown),
+      packages: shortenPackages(unknownPackages),
       places,
     })
     return true
   }
 
-  #addClasses(unknown: readonly string[], { chain, places }: Position): void {
-    for (const [organisation, all] of Map.groupBy(unknown, organisationOf)) {
+  #addUnidentifiedClasses(unknownPackages: readonly string[], { chain, places }: Position): void {
+    for (const [organisation, all] of Map.groupBy(unknownPackages, organisationOf)) {
       this.#draft.addUnidentified({
         chain: [...chain, `classes in ${organisation}`],
-        packages: shortened(all),
+        packages: shortenPackages(all),
         places,
       })
     }
   }
 }
 
-/** The packages that a library has of its own. Undefined when its jar is not here. */
+/**
+ * Returns a library's own packages, read from its jar. Returns undefined if the jar is not stored.
+ */
 export async function storedPackages(
   { libraries, inventories }: IdentifierParts,
   library: Gav,
@@ -206,7 +231,10 @@ export async function storedPackages(
   return new Set(ownPackages(library, archives[0]?.packages ?? [], libraries.isFromUpstream(jar)))
 }
 
-/** Rule 2. A file's own coordinates may also add a qualifier, as in `12.8.2.jre11`. */
+/**
+ * Reports whether a `pom.properties` entry is overruled under rule 2. A file's own coordinates also
+ * overrule it if they only add a qualifier, as in `12.8.2.jre11`.
+ */
 function isOverruled(
   declared: Gav,
   copies: readonly Copy[],
@@ -222,7 +250,10 @@ function isOverruled(
   return upstream.length > 0 && !upstream.some(({ version }) => version === declared.version)
 }
 
-/** Rule 1. Many versions of an artifact may have the same bytes, and one of them counts. */
+/**
+ * Collects an archive's identities under rule 1. If several versions of an artifact have the same
+ * bytes, only one of them is used.
+ */
 function identitiesOf(
   declared: readonly Gav[],
   copies: readonly Copy[],
@@ -234,12 +265,13 @@ function identitiesOf(
   const isNamed = (copy: Copy) => named !== undefined && formatGav(copy) === formatGav(named)
   const identities: Identity[] = []
   if (named !== undefined) {
-    const same = copies.filter(isNamed)
-    const evidence = own ? 'itself' : same.length > 0 ? 'checksum' : 'pom.properties'
+    const namedCopies = copies.filter(isNamed)
+    const contentEvidence = namedCopies.length > 0 ? 'checksum' : 'pom.properties'
+    const evidence = own ? 'itself' : contentEvidence
     identities.push({
       ...named,
       evidence,
-      isFromUpstream: isFromUpstream || same.some((it) => it.isFromUpstream),
+      isFromUpstream: isFromUpstream || namedCopies.some((it) => it.isFromUpstream),
     })
   }
   for (const versions of Map.groupBy(copies, artifactDirectoryOf).values()) {
@@ -252,7 +284,7 @@ function identitiesOf(
   return identities
 }
 
-/** The packages that are not of what the archive is itself. */
+/** Returns the archive's packages that belong to none of its identities. */
 function foreignPackages(
   { packages = [], startClass }: Archive,
   identities: readonly Identity[],
@@ -264,7 +296,7 @@ function foreignPackages(
   return packages.filter((name) => !own.has(name) && !roots.some((root) => isWithin(name, root)))
 }
 
-/** Each package gets a posting, so one level below the organisation must do. */
-function shortened(packages: readonly string[]): string[] {
+/** Truncates packages to one level below the organisation, because each package costs a posting. */
+function shortenPackages(packages: readonly string[]): string[] {
   return [...new Set(packages.map((name) => shortPackage(name, 1)))].slice(0, PACKAGES_NAMED_MAX)
 }

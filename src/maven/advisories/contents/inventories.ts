@@ -1,4 +1,4 @@
-/** The inventories of stored files. A file is read once, and only a few at a time. */
+/** Scans stored files and caches their inventories. Only a few files are scanned at a time. */
 import { LRUCache } from 'lru-cache'
 import type { Inventory } from '../../../api-types/contents.ts'
 import type { Digest } from '../../../base/ids.ts'
@@ -13,30 +13,35 @@ import type { ArtifactStore } from '../../store/store.ts'
 import type { Pieces } from '../archive/byte-reader.ts'
 import { CONTENTS_FORMAT, type InventoryParts, takeInventory } from '../archive/inventory.ts'
 
-/** A file in a repository, or a jar that the platform keeps. */
+/** A file in a repository, or a jar that the platform stores. */
 export type StoredArchive = {
-  /** Without its version, so that the chains of an artifact's versions are equal: `shop-all.jar`. */
+  /**
+   * File name without the version, such as `shop-all.jar`, so that all versions have equal chains.
+   */
   readonly name: string
   readonly digest: Digest
   readonly sizeBytes: number
   readonly source: () => Promise<Source>
 }
 
-/** A scan holds a megabyte for each level, and at its limits some ten for names and metadata. */
-const SCANS_AT_ONCE = 2
+/**
+ * Limits on scans. A scan uses about 1 MB per nesting level, and up to tens of megabytes for names
+ * and metadata.
+ */
+const CONCURRENT_SCANS_MAX = 2
 const SCANS_WAITING_MAX = 256
 
-/** The inventories of some thousand libraries. A forgotten one has to be read in full again. */
-const REMEMBERED_BYTES_MAX = 16 * 1_024 * 1_024
+/** Cache size, enough for a few thousand libraries. A cache miss costs a full scan of the file. */
+const CACHE_BYTES_MAX = 16 * 1_024 * 1_024
 
 export class Inventories {
   readonly #store: ArtifactStore
   readonly #parts: InventoryParts
-  readonly #scans = new Semaphore(SCANS_AT_ONCE, SCANS_WAITING_MAX)
-  /** The index and a check ask for a new file at the same time. */
-  readonly #reading = new SingleFlight<Inventory | undefined>()
-  readonly #known = new LRUCache<string, Inventory>({
-    maxSize: REMEMBERED_BYTES_MAX,
+  readonly #scans = new Semaphore(CONCURRENT_SCANS_MAX, SCANS_WAITING_MAX)
+  /** Scans in progress. The indexer and an advisory check often request a new file concurrently. */
+  readonly #inFlight = new SingleFlight<Inventory | undefined>()
+  readonly #cache = new LRUCache<string, Inventory>({
+    maxSize: CACHE_BYTES_MAX,
     sizeCalculation: (inventory) => JSON.stringify(inventory).length,
   })
 
@@ -58,18 +63,23 @@ export class Inventories {
     }
   }
 
-  /** Takes inventories by the SHA-256 of their files, which then need not be read. */
+  /**
+   * Adds inventories to the cache, each with its file's SHA-256. Ignores those in another format.
+   */
   remember(inventories: Iterable<readonly [string, Inventory]>): void {
     for (const [digest, each] of inventories) {
-      if (each.format === CONTENTS_FORMAT) this.#known.set(`${digest}:${each.name}`, each)
+      if (each.format === CONTENTS_FORMAT) this.#cache.set(`${digest}:${each.name}`, each)
     }
   }
 
-  /** Rejects with `ReadFailure` while the store is unavailable. Lost bytes are a gap. */
+  /**
+   * Returns a file's inventory. Corrupt content becomes a gap. Rejects with `ReadFailure` if the
+   * store is unavailable or too many scans are waiting.
+   */
   async of(archive: StoredArchive): Promise<Inventory> {
     const key = `${archive.digest}:${archive.name}`
-    const read = async () => this.#known.get(key) ?? this.#scans.take(() => this.#scan(archive))
-    const inventory = await this.#reading.of(key, read)
+    const read = async () => this.#cache.get(key) ?? this.#scans.take(() => this.#scan(archive))
+    const inventory = await this.#inFlight.of(key, read)
     if (inventory !== undefined) return inventory
     throw new ReadFailure(refusal('unavailable', 'Too many jars are being read. Try again.'))
   }
@@ -79,7 +89,7 @@ export class Inventories {
       const from = await source()
       const inventory = await takeInventory(this.#parts, name, {
         sizeBytes,
-        pieces: copied(pieces(this.#store.blobs, from)),
+        pieces: copyPieces(pieces(this.#store.blobs, from)),
       })
       this.remember([[digest, inventory]])
       return inventory
@@ -96,11 +106,11 @@ export class Inventories {
   }
 }
 
-/** A piece is hashed and searched in one go, while requests wait. */
+/** Maximum piece size. Each piece is hashed and searched synchronously, which blocks requests. */
 const PIECE_BYTES = 256 * 1_024
 
-/** The blob store reuses the memory of its pieces. */
-async function* copied(stored: Pieces): Pieces {
+/** Copies a stream in bounded pieces, because the blob store reuses its buffers. */
+async function* copyPieces(stored: Pieces): Pieces {
   for await (const piece of stored) {
     for (let at = 0; at < piece.length; at += PIECE_BYTES) {
       yield new Uint8Array(piece.subarray(at, at + PIECE_BYTES))

@@ -1,4 +1,4 @@
-/** The licences of components, from the stored POMs that the reader may read. */
+/** Looks up component licences in the stored POMs that the caller may read. */
 import type { Contents, Licence, LicensedContents } from '../../../api-types/contents.ts'
 import { concurrently } from '../../../base/concurrently.ts'
 import { ok, type Result } from '../../../base/result.ts'
@@ -13,19 +13,19 @@ import { fileOfKind, readVersions } from '../../read/stored-versions.ts'
 import { orRefusal, orThrow } from '../../store/read-failure.ts'
 import type { ArtifactStore } from '../../store/store.ts'
 
-/** Builds wait behind no more lookups than these. */
-const LOOKUPS_AT_ONCE = 8
+/** Limit on concurrent lookups, so that builds are not delayed. */
+const CONCURRENT_LOOKUPS_MAX = 8
 
-/** The POMs of bundles that list those of all their parts have a few dozen. */
+/** Limit on licences per component. A bundle that lists those of all its parts has a few dozen. */
 const LICENCES_MAX = 100
 
-/** A component whose POM is not here has no licences. */
+/** Adds licences to the components. A component whose POM is not stored gets an empty list. */
 export async function withLicences(
   store: ArtifactStore,
   scope: Scope,
   { components, unidentified, gaps, worstGap, file }: Contents,
 ): Promise<Result<LicensedContents, Refusal>> {
-  const about = new PomAbout(async (gav) => {
+  const pomDetails = new PomAbout(async (gav) => {
     if (!isValidGav(gav)) return undefined
     const places = scope.placesOf(artifactDirectoryOf(gav))
     const version = baseVersionOf(gav.version)
@@ -35,8 +35,8 @@ export async function withLicences(
   })
   const licensed = components.map((it) => ({ ...it, licenses: [] as Licence[] }))
   const read = await orRefusal(
-    concurrently(licensed, LOOKUPS_AT_ONCE, async (component) => {
-      const { licences } = await about.of(component)
+    concurrently(licensed, CONCURRENT_LOOKUPS_MAX, async (component) => {
+      const { licences } = await pomDetails.of(component)
       for (const { name, url } of licences.slice(0, LICENCES_MAX)) {
         component.licenses.push({ name: name || url || 'unnamed', spdx: spdxOf(name, url) })
       }

@@ -1,4 +1,7 @@
-/** Whose file a reader has sent the inventory of. Its dismissals then hold, whatever its name. */
+/**
+ * Identifies a local file from the inventory that a client has sent, so that the version's
+ * dismissals apply regardless of the file's name.
+ */
 import type { Inventory } from '../../../api-types/contents.ts'
 import type { Principal } from '../../../slice/index.ts'
 import { formatGav, type Gav } from '../../model/coordinates.ts'
@@ -12,10 +15,13 @@ import type { IdentifierParts } from './identifier.ts'
 import { isSameArtifact, ownAmong, parseGav } from './names.ts'
 import { descriptionsOf } from './version-subject.ts'
 
-/** `as` is what the reader says that the file is. */
+/** A file on the caller's machine. `as` holds the coordinates that the caller states for it. */
 export type LocalFile = { readonly inventory: Inventory; readonly as?: Gav | undefined }
 
-/** A file that is also stored has the POM of that version. Rejects with `ReadFailure`. */
+/**
+ * Builds the analysis subject for a local file. If the same file is stored, that version's POM is
+ * used. Rejects with `ReadFailure`.
+ */
 export async function localSubjectOf(
   { libraries, inventories }: IdentifierParts,
   principal: Principal,
@@ -23,29 +29,24 @@ export async function localSubjectOf(
 ): Promise<Subject> {
   const { name, sha1, pom, archives, format = 0 } = inventory
   const stated = as ?? (pom && parseGav(pom.artifact))
-  const copies = (sha1 ? await libraries.copiesOf(sha1) : []).filter((it) => mayRead(principal, it))
-  // Another hosted version with the same bytes has its own dependencies and dismissals.
+  const allCopies = sha1 ? await libraries.copiesOf(sha1) : []
+  const copies = allCopies.filter((it) => mayRead(principal, it))
+  // Skip other hosted versions with the same bytes: they have their own dependencies and
+  // dismissals.
   const others = as ? [] : copies.filter((it) => it.isFromUpstream || !isSameArtifact(it, stated))
   const copy =
     copies.find((it) => stated && formatGav(it) === formatGav(stated)) ??
     ownAmong(others, name) ??
     others[0]
-  const files = copy
-    ? orThrow(
-        await readVersion(
-          libraries.store,
-          { repository: copy.repository, artifactDirectory: artifactDirectoryOf(copy) },
-          copy.version,
-        ),
-      )
-    : []
-  const { gaps, ...described } = await descriptionsOf(
+  const key = copy && { repository: copy.repository, artifactDirectory: artifactDirectoryOf(copy) }
+  const files = key ? orThrow(await readVersion(libraries.store, key, copy.version)) : []
+  const { gaps, ...descriptors } = await descriptionsOf(
     { store: libraries.store, inventories },
     files,
   )
   const own = copy ? parseGav(formatGav(copy)) : stated
   const hasOwnPom = pom !== undefined && parseGav(pom.artifact).artifactId === own?.artifactId
-  if (described.pom === undefined && !hasOwnPom && archives.length === 1) {
+  if (descriptors.pom === undefined && !hasOwnPom && archives.length === 1) {
     gaps.push({ text: `${name} contains no POM that declares its dependencies` })
   }
   if (format < CONTENTS_FORMAT) {
@@ -53,5 +54,5 @@ export async function localSubjectOf(
       text: `${name} was only partly scanned: the aether command that scanned it is outdated and skips some archive entries`,
     })
   }
-  return { ...described, own, inventories: [inventory], gaps }
+  return { ...descriptors, own, inventories: [inventory], gaps }
 }

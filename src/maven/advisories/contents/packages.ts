@@ -1,8 +1,11 @@
-/** Which library a package of classes belongs to, as far as names tell. Pure. */
+/** Heuristics that attribute Java packages to libraries by name. */
 import type { Ids } from '../../policy/access/scope.ts'
 import { isDomain, organisationOf, SHARED_ROOT } from './names.ts'
 
-/** Widespread libraries with packages unlike their groups, by `groupId` or `groupId:artifactId`. */
+/**
+ * Packages of popular libraries that differ from their groupId. Keys are `groupId` or
+ * `groupId:artifactId`. Both keys and values are space-separated lists.
+ */
 const OTHER_PACKAGES: ReadonlyMap<string, readonly string[]> = new Map(
   Object.entries({
     'ch.qos.logback:logback-classic': 'org.slf4j.impl',
@@ -25,15 +28,15 @@ export function isWithin(name: string, root: string): boolean {
   return name === root || name.startsWith(`${root}.`)
 }
 
-/** The packages in which the classes of a library are to be expected. */
+/** Returns the packages in which a library's classes are expected. */
 export function expectedPackages({ groupId, artifactId }: Ids): string[] {
   const others = [groupId, `${groupId}:${artifactId}`].flatMap((it) => OTHER_PACKAGES.get(it) ?? [])
   return [groupId.replace(/^commons-/, 'org.apache.commons.'), ...others]
 }
 
 /**
- * The packages of a library's own jar that are its own: those of its organisation. An upstream's
- * jar with only one organisation has nothing else in it, whatever that is called.
+ * Filters the packages in a library's jar to those of the library's organisation. If an upstream's
+ * jar contains only one organisation, all its packages count, whatever their names.
  */
 export function ownPackages(
   library: Ids,
@@ -43,13 +46,13 @@ export function ownPackages(
   if (isFromUpstream && new Set(packages.map(organisationOf)).size === 1) return packages
   const roots = expectedPackages(library)
   return packages.filter(
-    (name) => roots.some((root) => isWithin(name, root)) || isOfOrganisation(library, name),
+    (name) => roots.some((root) => isWithin(name, root)) || belongsToOrganisation(library, name),
   )
 }
 
 /**
- * Whether a package in another jar is named after a library whose own jar is not here. The
- * organisation is not enough: log4j-api must not answer for the classes of log4j-core.
+ * Reports whether a package is named after a library. Used when the library's jar is not stored. A
+ * matching organisation is not enough: log4j-core's classes must not be attributed to log4j-api.
  */
 export function isNamedAfter(library: Ids, name: string): boolean {
   const lastWord = library.artifactId.split('-').at(-1) ?? ''
@@ -57,15 +60,19 @@ export function isNamedAfter(library: Ids, name: string): boolean {
   return name.split('.').includes(lastWord) && ownPackages(library, [name], false).length > 0
 }
 
-/** Also `org.h2` of `com.h2database`, and `okio` of `com.squareup.okio`. */
-function isOfOrganisation({ groupId, artifactId }: Ids, name: string): boolean {
-  const [ofGroup, ofPackage] = [organisationOf(groupId), organisationOf(name)]
-  if (ofGroup === ofPackage) return true
-  const word = lastWordOf(ofPackage)
+/**
+ * Reports whether a package belongs to the library's organisation. Also accepts near matches, such
+ * as `org.h2` for `com.h2database` and `okio` for `com.squareup.okio`.
+ */
+function belongsToOrganisation({ groupId, artifactId }: Ids, name: string): boolean {
+  const groupOrganisation = organisationOf(groupId)
+  const packageOrganisation = organisationOf(name)
+  if (groupOrganisation === packageOrganisation) return true
+  const word = lastWordOf(packageOrganisation)
   if (!isDomain(name)) return [...groupId.split('.'), artifactId].map(lastWordOf).includes(word)
   const [sharedRoot = ''] = SHARED_ROOT.exec(name) ?? []
-  const isOfRoot = !isDomain(groupId) || groupId.startsWith(sharedRoot)
-  return isOfRoot && lastWordOf(ofGroup).startsWith(word)
+  const hasCompatibleRoot = !isDomain(groupId) || groupId.startsWith(sharedRoot)
+  return hasCompatibleRoot && lastWordOf(groupOrganisation).startsWith(word)
 }
 
 function lastWordOf(name: string): string {

@@ -11,7 +11,10 @@ import type { ContentsStore, Summary } from './contents-store.ts'
 
 export type SummarisedArtifact = ArtifactKey & { readonly summary: Summary }
 
-/** The worst gaps first, and then the artifacts that were deployed last. Rejects with `ReadFailure`. */
+/**
+ * Returns up to `limit` versions, ordered by worst gap and then by most recent deploy. Rejects with
+ * `ReadFailure`.
+ */
 export async function partlyKnownVersions(
   index: ContentsStore,
   artifacts: readonly SummarisedArtifact[],

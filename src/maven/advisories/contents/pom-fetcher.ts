@@ -1,4 +1,4 @@
-/** Fetches the POMs that the analyses lack, slowly, as a build would from `public`. */
+/** Fetches the POMs that analyses are missing, at a low rate, as a build would through `public`. */
 import type { Job, Jobs } from '../../../base/jobs.ts'
 import { parseDeclaredPom } from '../../dependencies/declared-pom.ts'
 import { readDescriptor } from '../../dependencies/stored-poms.ts'
@@ -18,19 +18,19 @@ export type PomFetcherParts = {
   readonly reader: Reader
   readonly jobs: Jobs
   readonly sleep: (ms: number) => Promise<void>
-  /** The POM is here now, or has been since it was missed. */
+  /** Called when a missing POM has been fetched, or turns out to be stored already. */
   readonly onFound: (pom: Gav) => Promise<void>
 }
 
-/** At most five requests for POMs in a second. A build makes a hundred. */
+/** Pause between upstream requests. It allows five per second, while a build makes a hundred. */
 const PAUSE_MS = 200
 
-/** An hour's work. What has no room is asked for again after the daily sweep. */
-const WANTED_MAX = 20_000
+/** Queue limit, about an hour of work. Dropped POMs are queued again after the daily sweep. */
+const QUEUE_LENGTH_MAX = 20_000
 
 export class PomFetcher {
   readonly #parts: PomFetcherParts
-  readonly #wanted = new Map<string, { readonly gav: Gav; readonly mayAskUpstream: boolean }>()
+  readonly #queue = new Map<string, { readonly gav: Gav; readonly mayAskUpstream: boolean }>()
   readonly #job: Job
   #stop: (() => void) | undefined
 
@@ -45,28 +45,30 @@ export class PomFetcher {
   }
 
   /**
-   * No upstream learns the names in the organisation of `groupId`, who needs them: while a
-   * repository is imported, its own libraries are missing too.
+   * Queues POMs for fetching. `groupId` is that of the artifact that needs them. POMs of the same
+   * organisation are never requested from an upstream, which would leak internal names: while a
+   * repository is being imported, its own libraries are missing too.
    */
   want(poms: readonly Gav[], groupId?: string): void {
     for (const gav of poms.filter(isIndexable)) {
-      if (this.#wanted.size >= WANTED_MAX) break
-      const isOwn = groupId !== undefined && organisationOf(gav.groupId) === organisationOf(groupId)
-      this.#wanted.set(formatGav(gav), { gav, mayAskUpstream: !isOwn })
+      if (this.#queue.size >= QUEUE_LENGTH_MAX) break
+      const isInternal =
+        groupId !== undefined && organisationOf(gav.groupId) === organisationOf(groupId)
+      this.#queue.set(formatGav(gav), { gav, mayAskUpstream: !isInternal })
     }
-    if (this.#wanted.size > 0) this.#job.wake()
+    if (this.#queue.size > 0) this.#job.wake()
   }
 
   close(): void {
-    this.#wanted.clear()
+    this.#queue.clear()
     this.#stop?.()
   }
 
   async #run(signal: AbortSignal): Promise<void> {
-    for (const [name, { gav, mayAskUpstream }] of this.#wanted) {
+    for (const [name, { gav, mayAskUpstream }] of this.#queue) {
       if (signal.aborted) return
-      this.#wanted.delete(name)
-      // An upstream that does not answer must not hold up the stop of the node.
+      this.#queue.delete(name)
+      // An unresponsive upstream must not delay the node's shutdown.
       const { promise: stopped, resolve } = Promise.withResolvers<void>()
       this.#stop = resolve
       await Promise.race([this.#fetch(gav, mayAskUpstream), stopped])
@@ -81,27 +83,29 @@ export class PomFetcher {
     const members = [...repositories.hosted().filter(({ name }) => name !== UNINDEXED), ...proxies]
     const found = await reader.file({ type: 'group', name: 'public', members }, layout)
     if (found.ok) await onFound({ groupId, artifactId, version })
-    if (found.ok && found.value.isFetched) {
+    const wasFetched = found.ok && found.value.isFetched
+    if (wasFetched) {
       const bytes = await readDescriptor(store, found.value)
       const pom = bytes.ok && bytes.value ? parseDeclaredPom(bytes.value) : undefined
       if (pom?.ok && pom.value.parent !== undefined) this.want([pom.value.parent])
     }
-    if (proxies.length > 0 && (!found.ok || found.value.isFetched)) await sleep(PAUSE_MS)
+    const hasQueriedUpstream = proxies.length > 0 && (!found.ok || wasFetched)
+    if (hasQueriedUpstream) await sleep(PAUSE_MS)
   }
 
   /**
-   * The proxies of `public` from which builds have fetched something of the group. Asking for
-   * another group could reveal an internal name, and an answer would end the group's protection
-   * against dependency confusion.
+   * Returns the proxies in `public` that have already cached a file of the groupId. Requesting any
+   * other groupId could reveal an internal name, and a successful response would remove the
+   * groupId's protection against dependency confusion.
    */
   async #proxiesWith(groupId: string): Promise<Member[]> {
     const { repositories, tree } = this.#parts
-    const usual = repositories.find('public')
+    const publicGroup = repositories.find('public')
     const proxies: Member[] = []
-    for (const member of usual.ok ? membersOf(usual.value) : []) {
+    for (const member of publicGroup.ok ? membersOf(publicGroup.value) : []) {
       if (member.type !== 'proxy') continue
-      const has = await tree.has(member.name, groupId.replaceAll('.', '/'))
-      if (has.ok && has.value) proxies.push(member)
+      const hasGroup = await tree.has(member.name, groupId.replaceAll('.', '/'))
+      if (hasGroup.ok && hasGroup.value) proxies.push(member)
     }
     return proxies
   }

@@ -12,8 +12,9 @@ export type DownloadParts = { readonly downloads: DownloadStore; readonly nowMs:
 const DAY_MS = 24 * 60 * 60_000
 
 /**
- * The versions of a library whose jars were downloaded lately, the latest first. The rights are
- * those of `aether usage`. A build also reads the POM of a version that it does not use.
+ * Lists the library versions whose jars were downloaded recently, most recent first. Applies the
+ * same permissions as `aether usage`. POM downloads do not count, because builds also read the POMs
+ * of versions that they do not use.
  */
 export async function recentDownloads(
   { downloads: store, nowMs }: DownloadParts,

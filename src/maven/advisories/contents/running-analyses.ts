@@ -1,4 +1,7 @@
-/** What the jars of applications contain. They are read where the platform keeps them. */
+/**
+ * Analyses the jars of applications, reading them from the platform's blobs, and caches the
+ * results.
+ */
 import { LRUCache } from 'lru-cache'
 import { sha256Hex } from '../../../base/hash.ts'
 import type { PinnedJar, RunningBuild } from '../../../slice/index.ts'
@@ -23,17 +26,20 @@ type Parts = {
   readonly inventories: Inventories
 }
 
-/** Those of some hundred applications. */
-const COMPONENTS_MAX = 50_000
+/** Cache size in components, enough for a few hundred applications. */
+const CACHED_COMPONENTS_MAX = 50_000
 
-/** The jars of a build never change, but what is stored meanwhile may tell more of them. */
+/**
+ * Cache lifetimes. A build's jars never change, but newly stored files may identify more of their
+ * contents. The shorter lifetime applies to analyses that wait for such files.
+ */
 const AGE_MS_MAX = 10 * 60_000
-const OPEN_AGE_MS_MAX = 60_000
+const AWAITING_AGE_MS_MAX = 60_000
 
 export class RunningAnalyses {
   readonly #parts: Parts
-  readonly #known = new LRUCache<string, { analysis: Analysis; untilMs: number }>({
-    maxSize: COMPONENTS_MAX,
+  readonly #cache = new LRUCache<string, { analysis: Analysis; untilMs: number }>({
+    maxSize: CACHED_COMPONENTS_MAX,
     sizeCalculation: ({ analysis }) => analysis.components.length + 1,
   })
 
@@ -41,17 +47,20 @@ export class RunningAnalyses {
     this.#parts = parts
   }
 
-  /** Rejects with `ReadFailure`. */
+  /**
+   * Returns the analysis of the jars, from the cache if it is still valid. Rejects with
+   * `ReadFailure`.
+   */
   async of(jars: Jars, libraries: StoredLibraries): Promise<Analysis> {
     const all = [jars.jar, ...(jars.classPath ?? [])]
     const key = sha256Hex(all.map(({ artifact, digest }) => `${artifact} ${digest}`).join())
     const nowMs = this.#parts.store.nowMs()
-    const known = this.#known.get(key)
-    const isRecent = known !== undefined && nowMs < known.untilMs
-    if (isRecent && (await areCurrent(libraries, known.analysis.inputs))) return known.analysis
+    const cached = this.#cache.get(key)
+    const isRecent = cached !== undefined && nowMs < cached.untilMs
+    if (isRecent && (await areCurrent(libraries, cached.analysis.inputs))) return cached.analysis
     const analysis = await this.#analyse(jars, libraries)
-    const ageMs = analysis.awaited.length > 0 ? OPEN_AGE_MS_MAX : AGE_MS_MAX
-    this.#known.set(key, { analysis, untilMs: nowMs + ageMs })
+    const ageMs = analysis.awaited.length > 0 ? AWAITING_AGE_MS_MAX : AGE_MS_MAX
+    this.#cache.set(key, { analysis, untilMs: nowMs + ageMs })
     return analysis
   }
 
@@ -59,7 +68,7 @@ export class RunningAnalyses {
     const { index, inventories } = this.#parts
     const own = gavOf(jar)
     const files = (await libraries.everywhere(own, own.version)).get(own.version) ?? []
-    // The version may have been deleted since, or have a newer build.
+    // The version may have been deleted or replaced by a newer build, so match by digest.
     const stored = newestBuild(files).find((it) => it.stored.record.sums.sha256 === jar.digest)
     if (stored !== undefined) {
       const key = { repository: stored.repository, artifactDirectory: artifactDirectoryOf(own) }
@@ -67,26 +76,30 @@ export class RunningAnalyses {
     }
     const name = stored ? inventories.archiveOf(stored).name : `${own.artifactId}.jar`
     const inventory = await inventories.of(archiveOf(jar, name))
-    const beside = files.filter(({ repository }) => repository === stored?.repository)
-    const { pom, gradle, sboms, gaps } = await descriptionsOf(this.#parts, beside)
+    const siblings = files.filter(({ repository }) => repository === stored?.repository)
+    const { pom, gradle, sboms, gaps } = await descriptionsOf(this.#parts, siblings)
     const pinned = classPath?.map((each) => {
       const gav = gavOf(each)
       return { gav, archive: archiveOf(each, `${gav.artifactId}.jar`) }
     })
+    const defaultClassPath = hasOwnLibraries(inventory) ? [] : undefined
     const subject = {
       own,
       inventories: [inventory],
       pom,
       gradle,
       sboms: pinned ? [] : sboms,
-      classPath: pinned ?? (hasOwnLibraries(inventory) ? [] : undefined),
+      classPath: pinned ?? defaultClassPath,
       gaps,
     }
     return (await analyse({ libraries, inventories }, subject)).analysis
   }
 }
 
-/** The coordinates may have an extension and a classifier before the version. */
+/**
+ * Parses a pinned jar's coordinates, which may have an extension and a classifier before the
+ * version.
+ */
 export function gavOf({ artifact }: PinnedJar): Gav {
   const parts = artifact.split(':')
   const [groupId = '', artifactId = ''] = parts

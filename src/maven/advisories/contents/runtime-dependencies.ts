@@ -1,4 +1,4 @@
-/** The transitive runtime dependencies of a POM, as far as the stored POMs tell. */
+/** Resolves the transitive runtime dependencies of a POM, using only stored POMs. */
 import { assert } from '../../../base/assert.ts'
 import { faultIn, needsPom } from '../../dependencies/class-path.ts'
 import { type Dependency, fileOf } from '../../dependencies/dependency.ts'
@@ -14,9 +14,9 @@ import type { StoredLibraries } from './stored-libraries.ts'
 
 export type RuntimeDependency = Placed<{
   readonly file: Coordinates
-  /** `g:a:v` of those above it, from the direct dependency down. */
+  /** `g:a:v` of each ancestor, starting with the direct dependency. */
   readonly chain: readonly string[]
-  /** What its own POM asks for at run time, and who may know that. */
+  /** Runtime dependencies declared in this dependency's POM. Seeing them requires `placesBelow`. */
   readonly declared: readonly Gav[]
   readonly placesBelow: string | undefined
 }>
@@ -24,17 +24,17 @@ export type RuntimeDependency = Placed<{
 export type RuntimeDependencies = {
   readonly dependencies: readonly RuntimeDependency[]
   readonly gaps: readonly Placed<{ readonly text: string }>[]
-  /** `artifactId:version` of SNAPSHOTs. */
+  /** `artifactId:version` of each SNAPSHOT dependency. */
   readonly changing: readonly string[]
   /** The POMs and ranges on which the result depends. */
   readonly consulted: readonly Gav[]
 }
 
-const AT_RUNTIME = ['compile', 'runtime']
+const RUNTIME_SCOPES = ['compile', 'runtime']
 
 /**
- * Unlike a class path, it goes on past whatever is missing. `pom` is that of `project` itself, and
- * `requests` those of its Gradle metadata.
+ * Resolves the dependencies of `project`, given its POM and the `requests` in its Gradle metadata.
+ * Unlike class path resolution, it records anything missing as a gap and continues.
  */
 export async function runtimeDependenciesOf(
   libraries: StoredLibraries,
@@ -51,42 +51,43 @@ export async function runtimeDependenciesOf(
   const requested = new Set<string>()
   const tree = await resolveTree(
     { ...effective, dependencies: direct },
-    recording(libraries.descriptors, requested),
+    recordLookups(libraries.descriptors, requested),
   )
   const inherited = [...requested].flatMap((name) => [...(libraries.poms.sources.get(name) ?? [])])
   const consulted = [...new Set([...effective.sources, ...requested, ...inherited])]
     .filter((name) => name !== own)
     .map(parseGav)
-  if (!tree.ok)
+  if (!tree.ok) {
     return { dependencies: [], gaps: [...gaps, { text: tree.error }], changing: [], consulted }
+  }
 
-  const below = new Map<TreeNode | undefined, string | undefined>([[undefined, ownPlaces]])
+  const placesByNode = new Map<TreeNode | undefined, string | undefined>([[undefined, ownPlaces]])
   const placesBelow = (node: TreeNode | undefined): string | undefined => {
-    if (node !== undefined && !below.has(node)) {
+    if (node !== undefined && !placesByNode.has(node)) {
       const sources = libraries.poms.sources.get(formatGav(node.dependency)) ?? []
-      below.set(node, joinPlaces(placesBelow(node.parent), libraries.placesOf(sources)))
+      placesByNode.set(node, joinPlaces(placesBelow(node.parent), libraries.placesOf(sources)))
     }
-    return below.get(node)
+    return placesByNode.get(node)
   }
   const scopes = scopesOf(tree.value)
   const dependencies: RuntimeDependency[] = []
   const changing: string[] = []
   for (const conflict of tree.value) {
-    if (!AT_RUNTIME.includes(scopes.get(conflict) ?? '')) continue
+    if (!RUNTIME_SCOPES.includes(scopes.get(conflict) ?? '')) continue
     const { winner, nodes } = conflict
     const node = winner ?? nodes[0]
     if (node === undefined) continue
     const { dependency, descriptor, parent, range } = node
     const warning = descriptor.warning?.replace(/^(.*) has no POM$/, 'the POM of $1 is not here')
     const text =
-      faultIn(conflict) ?? (needsPom(node) ? warning : undefined) ?? faultOfName(dependency)
+      faultIn(conflict) ?? (needsPom(node) ? warning : undefined) ?? coordinatesFault(dependency)
     if (text !== undefined) gaps.push({ text, places: placesBelow(node) })
 
     if (winner === undefined || !isIndexable(dependency)) continue
     const file = { ...fileOf(dependency), version: baseVersionOf(dependency.version) }
     if (isSnapshot(file.version)) changing.push(`${file.artifactId}:${file.version}`)
     const chain = parent ? pathTo(parent).map((it) => formatGav(it.dependency)) : []
-    // What a range resolves to is not in the POM that declares it.
+    // A range's resolved version is not in the declaring POM, so it needs its own permissions.
     const places = placesBelow(range === undefined ? parent : node)
     const declared = descriptor.dependencies.filter((it) => isAtRuntime(it) && !it.isOptional)
     dependencies.push({ file, chain, places, declared, placesBelow: placesBelow(node) })
@@ -94,8 +95,8 @@ export async function runtimeDependenciesOf(
   return { dependencies, gaps, changing, consulted }
 }
 
-/** Adds each version and range that is looked up to `requested`. */
-function recording(descriptors: DescriptorSource, requested: Set<string>): DescriptorSource {
+/** Wraps `descriptors` so that each version and range that is looked up is added to `requested`. */
+function recordLookups(descriptors: DescriptorSource, requested: Set<string>): DescriptorSource {
   return {
     of(dependency) {
       requested.add(formatGav(dependency))
@@ -108,12 +109,12 @@ function recording(descriptors: DescriptorSource, requested: Set<string>): Descr
   }
 }
 
-function faultOfName(gav: Gav): string | undefined {
+function coordinatesFault(gav: Gav): string | undefined {
   return isIndexable(gav) ? undefined : `${formatGav(gav)} has no usable coordinates`
 }
 
 function isAtRuntime({ scope }: Dependency): boolean {
-  return AT_RUNTIME.includes(scope || 'compile')
+  return RUNTIME_SCOPES.includes(scope || 'compile')
 }
 
 function onlyInModule(

@@ -1,4 +1,4 @@
-/** The stored libraries, as the builds that use one repository or stage get them. */
+/** Looks up stored libraries as a build would resolve them from one repository or stage. */
 import { LRUCache } from 'lru-cache'
 import type { MapSpace } from '../../../base/port.ts'
 import type { Principal } from '../../../slice/index.ts'
@@ -31,39 +31,49 @@ export type LibraryParts = ResolverParts & { readonly space: MapSpace }
 type LibraryView = {
   /** The repository or stage of the version that is analysed. */
   readonly origin?: Member | undefined
-  /** What this caller may not read counts as missing, so no result reveals whether it exists. */
+  /**
+   * Files that this caller may not read count as missing, so no result reveals whether they exist.
+   */
   readonly caller?: Principal | undefined
 }
 
-/** A stored version that has a file with certain bytes. */
+/** A stored version that contains a file with a given checksum. */
 export type Copy = Gav & {
   readonly repository: string
   readonly places: string
   readonly isFromUpstream: boolean
 }
 
-/** Profiles for a JDK or a system are decided as on a usual server. */
+/** System properties of a typical server, used to activate JDK and OS profiles. */
 const SYSTEM = systemPropertiesOf(17, 'linux', 'x64')
 
-/** The same jar is deployed with thousands of versions, and a few tell as much as all. */
+/**
+ * Limits on checksum lookups. The same jar may be deployed in thousands of versions, and a few of
+ * them are enough to identify it.
+ */
 const COPIES_PER_ARTIFACT_MAX = 8
 const HOSTED_COPIES_MAX = 64
 const POSTINGS_MAX = 10_000
 
-/** The versions and checksums of several large applications. */
-const REMEMBERED_MAX = 5_000
+/** Entries per cache, enough for the versions and checksums of several large applications. */
+const CACHE_ENTRIES_MAX = 5_000
 
-/** Remembers what it has read, so it serves for seconds. Rejects with `ReadFailure`. */
+/**
+ * A short-lived view of the stored libraries. It never invalidates its caches, so use an instance
+ * only for seconds. Lookups reject with `ReadFailure`.
+ */
 export class StoredLibraries implements PomSource {
-  readonly poms = new NotedPoms(this, SYSTEM)
+  readonly poms = new SourceTrackingPoms(this, SYSTEM)
   readonly descriptors = new Descriptors(this.poms, this)
   readonly #parts: LibraryParts
   readonly #resolver: Resolver
   readonly #caller: Principal | undefined
-  readonly #versions = new LRUCache<string, Promise<readonly string[]>>({ max: REMEMBERED_MAX })
-  readonly #files = new LRUCache<string, Promise<readonly VersionFile[]>>({ max: REMEMBERED_MAX })
-  readonly #copies = new LRUCache<string, Promise<readonly Copy[]>>({ max: REMEMBERED_MAX })
-  /** Of each POM that was asked for, by its coordinates. Undefined when it is missing. */
+  readonly #versions = new LRUCache<string, Promise<readonly string[]>>({ max: CACHE_ENTRIES_MAX })
+  readonly #files = new LRUCache<string, Promise<readonly VersionFile[]>>({
+    max: CACHE_ENTRIES_MAX,
+  })
+  readonly #copies = new LRUCache<string, Promise<readonly Copy[]>>({ max: CACHE_ENTRIES_MAX })
+  /** Place of each requested POM, by its coordinates. The value is undefined for a missing POM. */
   readonly #places = new Map<string, string | undefined>()
 
   constructor(parts: LibraryParts, { origin, caller }: LibraryView = {}) {
@@ -76,27 +86,29 @@ export class StoredLibraries implements PomSource {
     return this.#parts.store
   }
 
-  /** Returns the file of each kind that builds get. A hidden file has no substitute. */
+  /**
+   * Returns the files that a build would get for the version. A file that is hidden from the caller
+   * is omitted, and is not replaced by another repository's file.
+   */
   async files(gav: Gav): Promise<readonly VersionFile[]> {
     return (await this.#resolved(gav)).filter((file) => this.#mayRead(this.placeOf(file)))
   }
 
-  /** Tells whether the input was an upstream's file of which no copy is left. */
+  /** Reports whether the input was a cached upstream file that has since been evicted. */
   async isEvicted(input: Input): Promise<boolean> {
     const { repository, extension, classifier } = input
     if (repository === undefined || !this.isFromUpstream({ repository })) return false
-    return (
-      this.#mayRead(repository) && !fileOfKind(await this.#resolved(input), extension, classifier)
-    )
+    if (!this.#mayRead(repository)) return false
+    return !fileOfKind(await this.#resolved(input), extension, classifier)
   }
 
-  /** Reads an artifact's files by version from all repositories, whether or not builds get them. */
-  async everywhere(ids: Omit<Gav, 'version'>, only?: string) {
+  /** Reads an artifact's files by version from all repositories, ignoring the resolution rules. */
+  async everywhere(ids: Omit<Gav, 'version'>, onlyVersion?: string) {
     const { store, repositories: all } = this.#parts
     const names = [...all.hosted(), ...all.proxies()].map(({ name }) => name)
     const repositories = names.filter((name) => name !== UNINDEXED)
     const artifactDirectory = artifactDirectoryOf(ids)
-    return orThrow(await readVersions(store, { repositories, artifactDirectory }, only))
+    return orThrow(await readVersions(store, { repositories, artifactDirectory }, onlyVersion))
   }
 
   async pom(gav: Gav): Promise<Uint8Array | Withheld | undefined> {
@@ -109,16 +121,16 @@ export class StoredLibraries implements PomSource {
 
   versions(groupId: string, artifactId: string): Promise<readonly string[]> {
     const artifactDirectory = artifactDirectoryOf({ groupId, artifactId })
-    const known = this.#versions.get(artifactDirectory) ?? this.#list(artifactDirectory, groupId)
-    this.#versions.set(artifactDirectory, known)
-    return known
+    const cached = this.#versions.get(artifactDirectory) ?? this.#list(artifactDirectory, groupId)
+    this.#versions.set(artifactDirectory, cached)
+    return cached
   }
 
-  /** Some of the versions that have a file with this SHA-1 or SHA-256. */
+  /** Returns a bounded sample of the versions that have a file with this SHA-1 or SHA-256. */
   copiesOf(hex: string): Promise<readonly Copy[]> {
-    const known = this.#copies.get(hex) ?? this.#findCopies(hex)
-    this.#copies.set(hex, known)
-    return known
+    const cached = this.#copies.get(hex) ?? this.#findCopies(hex)
+    this.#copies.set(hex, cached)
+    return cached
   }
 
   isFromUpstream({ repository }: { readonly repository: string }): boolean {
@@ -129,18 +141,20 @@ export class StoredLibraries implements PomSource {
     return this.#placeIn(repository, layout.coordinates.groupId)
   }
 
-  /** Where these POMs are. */
+  /** Returns the combined places of the given POMs. */
   placesOf(poms: Iterable<string>): string | undefined {
     return joinPlaces(...Array.from(poms, (name) => this.#places.get(name)))
   }
 
-  /** The POMs that are not here, of those that a fault names. */
+  /** Returns the coordinates in an error message whose POMs were requested and are missing. */
   missingIn(fault: string): string[] {
     const names = fault.match(/[\w.-]+:[\w.-]+:[^\s:]*[^\s:,)]/g) ?? []
     return names.filter((name) => this.#places.has(name) && this.#places.get(name) === undefined)
   }
 
-  /** An upstream's files are public in each of its groups, so its name is enough. */
+  /**
+   * Formats a place. A proxy's place has no groupId, because its files are public in every groupId.
+   */
   #placeIn(repository: string, groupId: string): string {
     if (this.isFromUpstream({ repository })) return repository
     return `${repository}/${encodeURIComponent(groupId)}`
@@ -152,9 +166,9 @@ export class StoredLibraries implements PomSource {
 
   #resolved(gav: Gav): Promise<readonly VersionFile[]> {
     const name = formatGav(gav)
-    const known = this.#files.get(name) ?? this.#read(gav)
-    this.#files.set(name, known)
-    return known
+    const cached = this.#files.get(name) ?? this.#read(gav)
+    this.#files.set(name, cached)
+    return cached
   }
 
   async #read(gav: Gav): Promise<readonly VersionFile[]> {
@@ -162,7 +176,10 @@ export class StoredLibraries implements PomSource {
     return newestBuild(orThrow(files))
   }
 
-  /** A part of the list would select another version than builds get. */
+  /**
+   * Lists an artifact's versions, or none unless the caller may read all repositories involved. A
+   * partial list could resolve a range to a different version than builds get.
+   */
   async #list(artifactDirectory: string, groupId: string): Promise<readonly string[]> {
     const { versions, members } = orThrow(await this.#resolver.versions(artifactDirectory))
     return members.every(({ name }) => this.#mayRead(this.#placeIn(name, groupId))) ? versions : []
@@ -171,28 +188,30 @@ export class StoredLibraries implements PomSource {
   async #findCopies(hex: string): Promise<readonly Copy[]> {
     const { store, space } = this.#parts
     const copies: Copy[] = []
-    let postings = 0
+    let postingCount = 0
     for await (const found of postingsOf(space, `${checksumTerm(hex)}:`)) {
-      if (++postings > POSTINGS_MAX) break
+      postingCount += 1
+      if (postingCount > POSTINGS_MAX) break
       const posting = orThrow(found)
       const { repository, detail: version } = posting
       const ids = idsOf(posting.artifactDirectory)
       const isFromUpstream = this.isFromUpstream(posting)
-      const alike = copies.filter((it) => it.repository === repository && isSameArtifact(it, ids))
-      if (alike.length >= COPIES_PER_ARTIFACT_MAX) continue
-      if (copies.length >= HOSTED_COPIES_MAX && !isFromUpstream) continue
-      const file = orThrow(await readVersion(store, posting, version)).find((it) =>
-        hasChecksum(it, hex),
+      const sameArtifact = copies.filter(
+        (it) => it.repository === repository && isSameArtifact(it, ids),
       )
-      if (file)
-        copies.push({ ...ids, version, repository, places: this.placeOf(file), isFromUpstream })
+      if (sameArtifact.length >= COPIES_PER_ARTIFACT_MAX) continue
+      if (copies.length >= HOSTED_COPIES_MAX && !isFromUpstream) continue
+      const files = orThrow(await readVersion(store, posting, version))
+      const file = files.find((it) => hasChecksum(it, hex))
+      if (file === undefined) continue
+      copies.push({ ...ids, version, repository, places: this.placeOf(file), isFromUpstream })
     }
     return copies
   }
 }
 
-/** Notes of which POMs each effective one is made. */
-class NotedPoms extends EffectivePoms {
+/** Builds effective POMs, and records the source POMs of each. */
+class SourceTrackingPoms extends EffectivePoms {
   readonly sources = new Map<string, ReadonlySet<string>>()
 
   override async of(gav: Gav, bytes?: Uint8Array): Promise<EffectivePom | undefined> {

@@ -1,4 +1,6 @@
-/** Singles out the unknown classes that lie in the packages of a library. */
+/**
+ * Finds unidentified classes in a library's packages, which may be shaded copies of that library.
+ */
 import type { SuspectClasses } from '../../../api-types/contents.ts'
 import { compareText } from '../../../base/text.ts'
 import { sortVersions } from '../../model/version.ts'
@@ -10,19 +12,21 @@ import type { Holding } from './holdings.ts'
 import { organisationOf, shortPackage } from './names.ts'
 import { isWithin } from './packages.ts'
 
-/** A row names at most so many versions. */
+/** Maximum number of versions listed in one result row. */
 const VERSIONS_MAX = 1_000
 
-/** Those that run first. Classes do not tell their version, so all count. Rejects with `ReadFailure`. */
+/**
+ * Lists the suspect classes, those in running slices first. Classes do not reveal their version, so
+ * there is no version filter. Rejects with `ReadFailure`.
+ */
 export async function suspectClasses(
   contents: ContentsService,
   scope: Scope,
   libraries: readonly Ids[],
   slices: RunningContents['slices'],
 ): Promise<SuspectClasses[]> {
-  const roots = orThrow(await contents.packagesOf(scope, libraries)).map((it) =>
-    shortPackage(it, 1),
-  )
+  const libraryPackages = orThrow(await contents.packagesOf(scope, libraries))
+  const roots = libraryPackages.map((it) => shortPackage(it, 1))
   const isSuspect = (name: string) => roots.some((root) => isWithin(name, root))
   const running = slices.flatMap(({ blueprint, slice, artifact, contents: { unidentified } }) =>
     unidentified.flatMap(({ packages = [], chain }) => {
@@ -39,20 +43,23 @@ export async function suspectClasses(
   }
   const groups = orThrow(await contents.holders(holdings.flat()))
   const byArtifact = Map.groupBy(groups, (it) => `${it.groupId}:${it.artifactId} ${it.repository}`)
-  const hosted = [...byArtifact.values()].flatMap((all) => {
-    const versions = sortVersions(
-      new Set(all.flatMap((it) => it.versions.map(({ version }) => version))),
-    ).toReversed()
+  const hosted = [...byArtifact.values()].flatMap((artifactGroups) => {
+    const distinct = new Set(
+      artifactGroups.flatMap((it) => it.versions.map(({ version }) => version)),
+    )
+    const versions = sortVersions(distinct).toReversed()
     const [highest = ''] = versions
-    const group = all.find((it) => it.versions.some(({ version }) => version === highest))
-    const way = group?.holding.ways[0]
-    if (group === undefined || way === undefined) return []
+    const group = artifactGroups.find((it) =>
+      it.versions.some(({ version }) => version === highest),
+    )
+    const occurrence = group?.holding.ways[0]
+    if (group === undefined || occurrence === undefined) return []
     return {
       holder: `${group.groupId}:${group.artifactId}`,
       repository: group.repository,
       versions: versions.slice(0, VERSIONS_MAX),
       package: group.holding.version,
-      chain: withVersion(way, highest).chain,
+      chain: withVersion(occurrence, highest).chain,
     }
   })
   return [...running, ...hosted.sort((a, b) => compareText(a.holder, b.holder))]

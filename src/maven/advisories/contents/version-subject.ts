@@ -1,4 +1,4 @@
-/** What the files of a stored version have to say of its contents. */
+/** Builds the analysis subject from the files of a stored version. */
 import type { Inventory } from '../../../api-types/contents.ts'
 import { hasGradleMarker } from '../../dependencies/gradle-metadata.ts'
 import { readDescriptor } from '../../dependencies/stored-poms.ts'
@@ -22,54 +22,59 @@ import type { Inventories, StoredArchive } from './inventories.ts'
 
 type Parts = { readonly store: ArtifactStore; readonly inventories: Inventories }
 
-/** A version with a signed jar for each platform has some dozen files. */
+/** Limit on scanned files. A version with a signed jar for each platform has a few dozen. */
 const FILES_MAX = 500
 
-/** Builds deploy one SBOM in each of a few formats. All are in memory together. */
+/** Limit on SBOMs, which are in memory together. Builds deploy one in each of a few formats. */
 const SBOMS_MAX = 8
 
 const SBOM = /(?:cyclonedx|cdx|s?bom|spdx)\.(?:json|xml)$|\.spdx$/
 
-/** Of a SNAPSHOT only the newest build counts. `scanned` are by SHA-256. Rejects with `ReadFailure`. */
+/**
+ * Scans a version's files, using only the newest build of a SNAPSHOT. `scanned` is keyed by
+ * SHA-256. Rejects with `ReadFailure`.
+ */
 export async function subjectOf(
   parts: Parts,
   own: Gav | undefined,
   { files, others }: VersionContent,
 ): Promise<{ subject: Subject; scanned: ReadonlyMap<string, Inventory> }> {
   const { inventories } = parts
-  const { gaps, ...described } = await descriptionsOf(parts, files, others)
+  const { gaps, ...descriptors } = await descriptionsOf(parts, files, others)
   const pomFile = fileOfKind(files, 'pom')
-  const all = newestBuild(files)
+  const buildFiles = newestBuild(files)
   const scanned = new Map<string, Inventory>()
-  const read = [...all.slice(0, FILES_MAX), ...archivesFirst(others).slice(0, FILES_MAX)]
-  for (const file of read.filter((it) => it !== pomFile)) {
+  const toScan = [...buildFiles.slice(0, FILES_MAX), ...archivesFirst(others).slice(0, FILES_MAX)]
+  for (const file of toScan.filter((it) => it !== pomFile)) {
     const archive = inventories.archiveOf(file)
     const inventory = await inventories.of(archive)
-    if (inventory.archives.length + inventory.gaps.length > 0)
+    if (inventory.archives.length + inventory.gaps.length > 0) {
       scanned.set(archive.digest, inventory)
+    }
   }
-  if (all.length > FILES_MAX) {
+  if (buildFiles.length > FILES_MAX) {
     gaps.push({
       text: `it has more than ${FILES_MAX} files, so its scan was aborted`,
       weight: 'aborted',
     })
   }
-  if (others.length > FILES_MAX)
+  if (others.length > FILES_MAX) {
     gaps.push({ text: `only ${FILES_MAX} of the files outside the Maven layout were scanned` })
-  const hasInnerPom = [...scanned.values()].some(({ pom }) =>
+  }
+  const hasEmbeddedPom = [...scanned.values()].some(({ pom }) =>
     pom?.artifact.includes(`:${own?.artifactId}:`),
   )
-  if (own && pomFile === undefined && !hasInnerPom) gaps.push({ text: 'it has no POM' })
-  return { subject: { ...described, own, inventories: [...scanned.values()], gaps }, scanned }
+  if (own && pomFile === undefined && !hasEmbeddedPom) gaps.push({ text: 'it has no POM' })
+  return { subject: { ...descriptors, own, inventories: [...scanned.values()], gaps }, scanned }
 }
 
-/** A version may hold a whole site, whose pages must not displace its archives. */
+/** Sorts archives first, so that the pages of a deployed site do not push them past `FILES_MAX`. */
 function archivesFirst(files: readonly PlacedFile[]): readonly PlacedFile[] {
-  const rank = ({ place }: PlacedFile) => (promisesArchive(place.path) ? 0 : 1)
-  return files.toSorted((a, b) => rank(a) - rank(b))
+  const precedence = ({ place }: PlacedFile) => (promisesArchive(place.path) ? 0 : 1)
+  return files.toSorted((a, b) => precedence(a) - precedence(b))
 }
 
-/** The POM, Gradle's metadata and the SBOMs among the files. */
+/** Reads the POM, the Gradle module metadata and the SBOMs among the files. */
 export async function descriptionsOf(
   { store, inventories }: Parts,
   files: readonly VersionFile[],
@@ -80,21 +85,23 @@ export async function descriptionsOf(
   const gaps: Gap[] = pomFile && !pom ? [{ text: 'its POM is damaged or too large' }] : []
   const module = await moduleAmong(store, files)
   if (module === 'damaged') gaps.push({ text: 'its module metadata is damaged or too large' })
-  const isMarked = pom !== undefined && hasGradleMarker(pom)
-  if (module === 'absent' && isMarked)
+  const expectsModule = pom !== undefined && hasGradleMarker(pom)
+  if (module === 'absent' && expectsModule) {
     gaps.push({ text: 'its Gradle module metadata is not on this server' })
+  }
   const gradle = typeof module === 'string' ? undefined : module
   const sboms: { name: string; listed: readonly Gav[] }[] = []
   const candidates = [...newestBuild(files), ...others].map((file) => inventories.archiveOf(file))
   for (const file of candidates.filter(({ name }) => SBOM.test(name))) {
-    const { listed, fault } = sboms.length < SBOMS_MAX ? await readSbom(store, file) : ONE_TOO_MANY
+    const { listed, fault } =
+      sboms.length < SBOMS_MAX ? await readSbom(store, file) : TOO_MANY_SBOMS
     if (fault !== undefined) gaps.push({ text: `${file.name} ${fault}` })
     sboms.push({ name: file.name, listed })
   }
   return { pom, gradle, sboms, gaps }
 }
 
-const ONE_TOO_MANY = { listed: [], fault: 'exceeds the limit on the number of SBOMs' }
+const TOO_MANY_SBOMS = { listed: [], fault: 'exceeds the limit on the number of SBOMs' }
 
 async function readSbom(store: ArtifactStore, { sizeBytes, source }: StoredArchive) {
   if (sizeBytes > METADATA_BYTES_MAX) return { listed: [], fault: 'is too large' }

@@ -1,4 +1,7 @@
-/** Announces new advisories that hit something, and counts the findings in what runs. */
+/**
+ * Sends alerts for new advisories that affect running applications or recent releases, and counts
+ * the findings in running applications.
+ */
 import { commonName, firstOf, SEVERITIES } from '../../../api-types/advisories-text.ts'
 import type { Job, Jobs } from '../../../base/jobs.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
@@ -29,14 +32,14 @@ export type AlertsOptions = {
   readonly sleep: (ms: number) => Promise<void>
 }
 
-/** How far the gauge may be behind a change of what runs. */
+/** Check interval. The gauge lags behind changes to running applications by at most this much. */
 const INTERVAL_MS = 2 * 60_000
 
-/** A release of this age is probably being rolled out somewhere. */
-const LATELY_MS = 30 * 86_400_000
+/** Releases up to this age trigger alerts, because they are probably still being rolled out. */
+const RECENT_RELEASE_MS = 30 * 86_400_000
 
-/** After this long without a result, the node that began an announcement is taken for dead. */
-const CLAIM_MS = 10 * 60_000
+/** A node's claim to send the alerts expires after this time, and the node is presumed dead. */
+const CLAIM_TIMEOUT_MS = 10 * 60_000
 
 const SERVER = createPrincipal({
   name: 'aether',
@@ -44,18 +47,21 @@ const SERVER = createPrincipal({
   permissions: [{ action: 'administer' }],
 })
 
-const NOT_MINE = refusal(
+const CLAIMED_ELSEWHERE = refusal(
   'precondition',
   'Another node is already sending the alerts for the new advisories.',
 )
 
-/** An alert is sent at least once. The first set announces nothing, since all of it is new. */
+/**
+ * The alert job. Each alert is sent at least once. The first advisory set triggers no alerts,
+ * because all its advisories are new.
+ */
 export class Alerts {
   readonly #options: AlertsOptions
   readonly #job: Job
   readonly #countAlert: (labels: { severity: string }, by?: number) => void
   #runningFindings: readonly { labels: { severity: string }; value: number }[] = []
-  /** The `announcingMs` that this node has written. */
+  /** The `announcingMs` value that this node wrote, which identifies its claim. */
   #claimMs: number | undefined
 
   constructor(options: AlertsOptions) {
@@ -81,7 +87,7 @@ export class Alerts {
     )
   }
 
-  /** The job starts with the first set. */
+  /** Starts the job as soon as an advisory set exists, and runs it after each change. */
   open(): void {
     const { advisories } = this.#options
     const wake = () => {
@@ -93,12 +99,12 @@ export class Alerts {
 
   async #run(signal: AbortSignal): Promise<void> {
     const { advisories, repositories, contents } = this.#options
-    // A counter that begins at 0 lets Prometheus see its first increase.
+    // Initialise the counters to 0, so that Prometheus sees their first increase.
     for (const severity of SEVERITIES) this.#countAlert({ severity }, 0)
     const matcher = orThrow(await advisories.current())
     const set = advisories.records.set?.value
     const scope = orThrow(scopeOf(repositories, SERVER, undefined))
-    // An update that came meanwhile has woken the job again.
+    // Skip a set that was replaced in the meantime. That update has already scheduled another run.
     if (set?.baseline !== undefined && matcher.status?.updatedMs === set.updatedMs) {
       orThrow(await this.#announce(set, matcher, scope, signal))
     }
@@ -116,27 +122,27 @@ export class Alerts {
     signal: AbortSignal,
   ): Promise<Result<unknown, Refusal>> {
     const { update, store, contents, sleep } = this.#options
-    const isSame = (set: SetRecord | undefined): set is SetRecord =>
+    const isSameSet = (set: SetRecord | undefined): set is SetRecord =>
       set?.index.digest === index.digest
     const claimed = await update.change((set) => {
-      if (!isSame(set) || set.baseline === undefined) return err(NOT_MINE)
+      if (!isSameSet(set) || set.baseline === undefined) return err(CLAIMED_ELSEWHERE)
       const { announcingMs } = set
       if (announcingMs !== undefined && announcingMs === this.#claimMs) return ok(set)
-      const isTaken = Math.abs(store.nowMs() - (announcingMs ?? 0)) < CLAIM_MS
-      return isTaken ? err(NOT_MINE) : ok({ ...set, announcingMs: store.nowMs() })
+      const isClaimed = Math.abs(store.nowMs() - (announcingMs ?? 0)) < CLAIM_TIMEOUT_MS
+      return isClaimed ? err(CLAIMED_ELSEWHERE) : ok({ ...set, announcingMs: store.nowMs() })
     })
-    if (!claimed.ok) return claimed.error === NOT_MINE ? ok(undefined) : claimed
+    if (!claimed.ok) return claimed.error === CLAIMED_ELSEWHERE ? ok(undefined) : claimed
     const { baseline, announcingMs } = claimed.value.after
     this.#claimMs = announcingMs
 
-    const before = baseline && (await loadIndex(store.blobs, baseline.digest, sleep))
-    // Without the earlier set nothing tells what is new.
-    if (before?.ok === false && before.error.kind !== 'corrupt') return before
-    if (before?.ok) {
+    const baselineSet = baseline && (await loadIndex(store.blobs, baseline.digest, sleep))
+    // If the baseline is corrupt, the new advisories cannot be determined, and no alerts are sent.
+    if (baselineSet && !baselineSet.ok && baselineSet.error.kind !== 'corrupt') return baselineSet
+    if (baselineSet?.ok) {
       const query = {
         scope,
-        baseline: before.value,
-        releasedSinceMs: updatedMs - LATELY_MS,
+        baseline: baselineSet.value,
+        releasedSinceMs: updatedMs - RECENT_RELEASE_MS,
         signal,
       }
       const alerts = await findNews(contents, matcher, query)
@@ -144,9 +150,12 @@ export class Alerts {
       await Promise.all(alerts.map((alert) => this.#send(alert)))
     }
     const done = await update.change((set) =>
-      isSame(set) ? ok({ ...set, baseline: undefined, announcingMs: undefined }) : err(NOT_MINE),
+      isSameSet(set)
+        ? ok({ ...set, baseline: undefined, announcingMs: undefined })
+        : err(CLAIMED_ELSEWHERE),
     )
-    return done.ok || done.error === NOT_MINE ? ok(undefined) : done
+    if (!done.ok && done.error !== CLAIMED_ELSEWHERE) return done
+    return ok(undefined)
   }
 
   #send(alert: Alert): Promise<void> {

@@ -1,4 +1,4 @@
-/** The findings in the contents of one version, jar or slice. */
+/** Matches the contents of one version, jar or slice against the advisories. */
 import type { Finding } from '../../../api-types/advisories.ts'
 import { allFindings, commonName, SEVERITIES } from '../../../api-types/advisories-text.ts'
 import type { Component, Contents } from '../../../api-types/contents.ts'
@@ -16,7 +16,7 @@ export function check(matcher: Matcher, contents: Contents): Checked {
   const findings = matcher
     .findings(components, itself)
     .map((finding) => ({ ...finding, where: chains.get(finding.component) ?? '' }))
-  const probable = namedFiles(contents)
+  const probable = guessedComponents(contents)
     .flatMap((file) => {
       const where = describeChain({ ...file, groupId: undefined })
       return matcher.findings([file], itself).map((finding) => ({ ...finding, where }))
@@ -35,8 +35,8 @@ export function check(matcher: Matcher, contents: Contents): Checked {
   }
 }
 
-/** What the names of unidentified files suggest, each once and with an empty group. */
-function namedFiles({ unidentified }: Contents): Component[] {
+/** Returns the distinct libraries that unidentified files' names suggest, with an empty groupId. */
+function guessedComponents({ unidentified }: Contents): Component[] {
   const all = unidentified.flatMap(({ artifactId, version, chain }): Component[] =>
     artifactId && version
       ? [{ groupId: '', artifactId, version, chain, evidence: 'file-name' }]
@@ -45,11 +45,15 @@ function namedFiles({ unidentified }: Contents): Component[] {
   return [...new Map(all.map((it) => [formatGav(it), it])).values()]
 }
 
+/** Reports whether a finding has not been dismissed. */
 export function isOpen({ dismissal }: Finding): boolean {
   return dismissal === undefined
 }
 
-/** Sentences on the open findings of `artifact`, and on what was not read; undefined for neither. */
+/**
+ * Returns a warning about the artifact's open findings and unread content, or undefined if there
+ * are none.
+ */
 export function warningOn(artifact: string, checked: Checked): string | undefined {
   const { worstGap, doubts } = checked
   const isUnread = worstGap === 'aborted' || worstGap === 'unread'
@@ -64,11 +68,12 @@ export function describeFindings(artifact: string, open: readonly Finding[]): st
   const [worst] = open
   if (worst === undefined) return undefined
   const counts = SEVERITIES.flatMap((severity) => {
-    const { length } = open.filter(({ advisory }) => advisory.severity === severity)
-    return length === 0 ? [] : `${length} ${severity}`
+    const count = open.filter(({ advisory }) => advisory.severity === severity).length
+    return count === 0 ? [] : `${count} ${severity}`
   })
   const fix = worst.fixedIn === undefined ? 'without a fix' : `fixed in ${worst.fixedIn}`
-  const first = `${commonName(worst.advisory)} ${worst.isProbable ? 'probably in' : 'in'} ${worst.component}, ${fix}`
+  const location = `${worst.isProbable ? 'probably in' : 'in'} ${worst.component}`
+  const worstText = `${commonName(worst.advisory)} ${location}, ${fix}`
   const total = showCount(open.length, 'finding')
-  return `${artifact} has ${total} (${counts.join(', ')}); the worst is ${first}.`
+  return `${artifact} has ${total} (${counts.join(', ')}); the worst is ${worstText}.`
 }

@@ -1,4 +1,7 @@
-/** The admin methods behind `aether advisories list` and `check`, and a library's page. */
+/**
+ * The admin methods behind `aether advisories list`, `aether advisories check` and the library
+ * page.
+ */
 
 import type { SetStatus } from '../../../api-types/advisories.ts'
 import { type Contents, listGaps } from '../../../api-types/contents.ts'
@@ -26,46 +29,55 @@ import { findAll } from './finding-list.ts'
 
 export type FindingsOptions = Pick<LibraryParts, 'advisories' | 'contents' | 'repositories'>
 
-type Answer<T> = Promise<Result<T, Refusal>>
+type AsyncResult<T> = Promise<Result<T, Refusal>>
 
-/** The inventory of a war with a thousand jars has a megabyte. */
+/** Size limit of an uploaded inventory. That of a war with a thousand jars is about 1 MB. */
 const INVENTORY_BYTES_MAX = 16 * 1_024 * 1_024
 
-/** Each reads every hosted artifact with a finding, and any reader may ask. */
-const LISTINGS_AT_ONCE = 1
+/**
+ * Limits on listings. Each reads every hosted artifact with a finding, and any reader may request
+ * one.
+ */
+const CONCURRENT_LISTINGS_MAX = 1
 const LISTINGS_WAITING_MAX = 16
 
 const BUSY = refusal('unavailable', 'Too many concurrent requests to list findings. Try again.')
 
 const NOT_CHECKED = { findings: [], components: 0, doubts: [] }
 
-/** The getter is called for each request, since the service may be started again. */
+/** Defines the methods. `options` is called for each request, because the service may restart. */
 export function findingMethods(options: () => LibraryParts): AdminMethod[] {
-  const listings = new Semaphore(LISTINGS_AT_ONCE, LISTINGS_WAITING_MAX)
+  const listings = new Semaphore(CONCURRENT_LISTINGS_MAX, LISTINGS_WAITING_MAX)
 
-  /** Does no work while there are no advisories. */
-  async function within<T extends object>(
+  /**
+   * Runs `work` with the matcher and the caller's scope. Returns `unchecked` instead if no
+   * advisories are loaded.
+   */
+  async function withMatcher<T extends object>(
     { principal, repository }: { principal: Principal; repository?: string | undefined },
     unchecked: T,
-    work: (matcher: Matcher, scope: Scope) => Answer<T>,
-  ): Answer<T & { advisories?: SetStatus | undefined }> {
+    work: (matcher: Matcher, scope: Scope) => AsyncResult<T>,
+  ): AsyncResult<T & { advisories?: SetStatus | undefined }> {
     const scope = scopeOf(options().repositories, principal, repository)
     if (!scope.ok) return scope
     const matcher = await options().advisories.current()
     if (!matcher.ok) return matcher
     const { status } = matcher.value
-    const answer = status === undefined ? ok(unchecked) : await work(matcher.value, scope.value)
-    return answer.ok ? ok({ ...answer.value, advisories: status }) : answer
+    const result = status === undefined ? ok(unchecked) : await work(matcher.value, scope.value)
+    return result.ok ? ok({ ...result.value, advisories: status }) : result
   }
 
   return [
     defineAdminMethod(api.listFindings, ({ running, repository, limit }, { principal, signal }) => {
-      const nothing: Listing = { findings: [], total: 0, dismissed: 0, doubts: [] }
-      return within<Listing>({ principal, repository }, nothing, async (matcher, scope) => {
-        if (running && repository !== undefined) return err(RUNS_IN_NO_REPOSITORY)
-        const parts = running ? RUNNING : repository === undefined ? BOTH : HOSTED
+      const emptyListing: Listing = { findings: [], total: 0, dismissed: 0, doubts: [] }
+      const requester = { principal, repository }
+      return withMatcher<Listing>(requester, emptyListing, async (matcher, scope) => {
+        if (running && repository !== undefined) return err(CONFLICTING_FILTERS)
+        const defaultParts = repository === undefined ? BOTH : HOSTED
+        const parts = running ? RUNNING : defaultParts
         const find = () => orRefusal(findAll(options().contents, matcher, { scope, parts, signal }))
-        const found = (await (running ? find() : listings.take(find))) ?? err(BUSY)
+        const pending = running ? find() : listings.take(find)
+        const found = (await pending) ?? err(BUSY)
         if (signal.aborted) return err(refusal('unavailable', 'The node is stopping. Try again.'))
         if (!found.ok) return found
         const { findings, libraries } = found.value
@@ -86,27 +98,27 @@ export function findingMethods(options: () => LibraryParts): AdminMethod[] {
     }),
 
     defineAdminMethod(getLibrary, async (input, { principal }) => {
-      // The library's users are in hosted repositories, whichever repository is browsed.
+      // Use all repositories: the library's users are in hosted repositories, whichever is browsed.
       const scope = scopeOf(options().repositories, principal, undefined)
       return scope.ok ? describeLibrary(options(), scope.value, input) : scope
     }),
 
     defineAdminMethod(api.checkVersion, ({ repository, ...version }, { principal }) =>
-      within<api.Checked>({ principal, repository }, NOT_CHECKED, async (matcher, scope) =>
-        checked(matcher, await options().contents.ofCheckedVersion(scope, version)),
+      withMatcher<api.Checked>({ principal, repository }, NOT_CHECKED, async (matcher, scope) =>
+        checkResult(matcher, await options().contents.ofCheckedVersion(scope, version)),
       ),
     ),
 
     defineAdminMethod(api.checkJar, async (_, call) => {
-      const inventory = await inventoryIn(call)
+      const inventory = await readInventory(call)
       if (!inventory.ok) return inventory
       const name = inventory.value.as
       const as = name === undefined ? undefined : parseGav(name)
       if (as !== undefined && !(isIndexable(as) && formatGav(as) === name)) {
         return err(refusal('invalid', `"${name}" is not group:artifact:version.`))
       }
-      return within<api.Checked>(call, NOT_CHECKED, async (matcher, scope) =>
-        checked(
+      return withMatcher<api.Checked>(call, NOT_CHECKED, async (matcher, scope) =>
+        checkResult(
           matcher,
           await options().contents.ofLocalFile(scope, { inventory: inventory.value, as }),
         ),
@@ -114,7 +126,7 @@ export function findingMethods(options: () => LibraryParts): AdminMethod[] {
     }),
 
     defineAdminMethod(api.checkApplication, ({ blueprint }, call) =>
-      within<Application>(call, { slices: [] }, async (matcher, scope) => {
+      withMatcher<Application>(call, { slices: [] }, async (matcher, scope) => {
         const running = await options().contents.running(scope, blueprint)
         if (!running.ok) return running
         const slices = running.value.slices.map(({ contents, ...slice }) => {
@@ -133,16 +145,16 @@ const RUNNING = ['running'] as const
 const HOSTED = ['hosted'] as const
 const BOTH = ['running', 'hosted'] as const
 
-const RUNS_IN_NO_REPOSITORY = refusal(
+const CONFLICTING_FILTERS = refusal(
   'invalid',
   'Request findings for either running applications or a repository, not both.',
 )
 
-function checked(matcher: Matcher, contents: Result<Contents, Refusal>) {
+function checkResult(matcher: Matcher, contents: Result<Contents, Refusal>) {
   return contents.ok ? ok(check(matcher, contents.value)) : contents
 }
 
-async function inventoryIn({ body }: AdminCall): Answer<api.SentInventory> {
+async function readInventory({ body }: AdminCall): AsyncResult<api.SentInventory> {
   const pieces: Uint8Array[] = []
   let sizeBytes = 0
   try {

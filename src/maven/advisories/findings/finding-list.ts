@@ -1,4 +1,7 @@
-/** All findings in what runs and what is hosted, one for each advisory and version of a library. */
+/**
+ * Lists the findings in running applications and hosted versions, one per advisory and library
+ * version.
+ */
 import type { Finding } from '../../../api-types/advisories.ts'
 import { allFindings, compareSeverities } from '../../../api-types/advisories-text.ts'
 import type { Coverage } from '../../../api-types/contents.ts'
@@ -22,7 +25,10 @@ export type FindingQuery = {
 }
 
 export type FindingList = {
-  /** Worst first; of equal ones, those that run. */
+  /**
+   * Sorted by severity, worst first. Within a severity, findings in running applications come
+   * first.
+   */
   readonly findings: readonly ListedFinding[]
   readonly libraries: readonly ListedLibrary[]
   readonly dismissed: number
@@ -30,13 +36,13 @@ export type FindingList = {
   readonly coverage: Coverage | undefined
 }
 
-/** Rejects with `ReadFailure`. */
+/** Collects the findings in the scope, individually and by library. Rejects with `ReadFailure`. */
 export async function findAll(
   contents: ContentsService,
   matcher: Matcher,
   { scope, parts, signal }: FindingQuery,
 ): Promise<FindingList> {
-  const tally = new Tally()
+  const tally = new FindingTally()
   const byLibrary = new LibraryTally()
   const runningIncomplete = new Set<string>()
   const running = parts.includes('running') ? orThrow(await contents.running(scope)) : undefined
@@ -52,8 +58,9 @@ export async function findAll(
   if (hosted !== undefined) {
     const isWanted = (library: Gav) => matcher.findings([library]).length > 0
     const query = { scope, set: matcher.set, isWanted, signal }
-    for await (const groups of hostedHolders(contents, query))
+    for await (const groups of hostedHolders(contents, query)) {
       addHolders({ tally, byLibrary }, matcher, groups)
+    }
   }
   const doubts = describeCoverage({
     coverage: hosted?.coverage ?? NO_VERSIONS,
@@ -71,7 +78,10 @@ export async function findAll(
   }
 }
 
-/** Without the lists of all artifacts, which would stay in memory during the walk. */
+/**
+ * Returns the index coverage without the artifact lists, which would otherwise stay in memory
+ * during the scan.
+ */
 async function indexStateOf(contents: ContentsService, scope: Scope) {
   const { coverage, isIndexing } = orThrow(await contents.catchUp(scope))
   return { coverage, isIndexing }
@@ -80,17 +90,17 @@ async function indexStateOf(contents: ContentsService, scope: Scope) {
 const NO_VERSIONS = { versions: 0, notIndexed: 0, incomplete: 0, incompleteArtifacts: [] }
 
 function addHolders(
-  { tally, byLibrary }: { readonly tally: Tally; readonly byLibrary: LibraryTally },
+  { tally, byLibrary }: { readonly tally: FindingTally; readonly byLibrary: LibraryTally },
   matcher: Matcher,
   groups: readonly HolderGroup[],
 ): void {
-  const known = new Map<HolderGroup['versions'], readonly Product[]>()
-  for (const [artifact, ofArtifact] of Map.groupBy(groups, nameOf)) {
+  const productCache = new Map<HolderGroup['versions'], readonly Product[]>()
+  for (const [artifact, artifactGroups] of Map.groupBy(groups, nameOf)) {
     const counted = new Set<string>()
     const addToLibraries = byLibrary.ofArtifact(artifact)
-    for (const group of ofArtifact) {
-      const products = known.get(group.versions) ?? productsOf(matcher, group)
-      known.set(group.versions, products)
+    for (const group of artifactGroups) {
+      const products = productCache.get(group.versions) ?? productsOf(matcher, group)
+      productCache.set(group.versions, products)
       for (const { gav, versions } of products) {
         const findings = matcher.findings([group.holding], gav)
         addToLibraries(findings.filter(isOpen), versions)
@@ -105,17 +115,20 @@ function addHolders(
   }
 }
 
-/** One version that stands for several with the same findings. */
+/** A representative version (`gav`), and the number of versions that have the same findings. */
 type Product = { readonly gav: Gav; readonly versions: number }
 
-/** The versions of a group have the same findings, except those with their own dismissals. */
+/**
+ * Splits a group's versions into sets with equal findings. Only a version with dismissals can
+ * differ.
+ */
 function productsOf(
   { dismissals }: Matcher,
   { groupId, artifactId, versions }: HolderGroup,
 ): Product[] {
   const gavs = versions.map(({ version }) => ({ groupId, artifactId, version }))
-  const alike = Map.groupBy(gavs, (gav) => dismissals.concerns(gav) && gav.version)
-  return [...alike.values()].flatMap((all) => (all[0] ? { gav: all[0], versions: all.length } : []))
+  const sets = Map.groupBy(gavs, (gav) => (dismissals.concerns(gav) ? gav.version : undefined))
+  return [...sets.values()].flatMap((set) => (set[0] ? { gav: set[0], versions: set.length } : []))
 }
 
 function keyOf({ advisory, component, isProbable = false }: Finding): string {
@@ -134,7 +147,7 @@ type Row = {
   totalVersions: number
 }
 
-class Tally {
+class FindingTally {
   readonly #open = new Map<string, Row>()
   readonly #dismissed = new Set<string>()
 
@@ -142,13 +155,17 @@ class Tally {
     this.#rowOf(finding)?.running.add(slice)
   }
 
-  /** `artifact` is undefined when it was counted for this finding before. */
+  /**
+   * Adds a finding in hosted versions. `artifact` is undefined if it was already counted for the
+   * finding.
+   */
   addHosted(finding: Finding, artifact: string | undefined, versions: number): void {
     const row = this.#rowOf(finding)
     if (row === undefined) return
     row.totalVersions += versions
     if (artifact === undefined) return
-    if (row.totalArtifacts++ < ARTIFACTS_SHOWN) row.artifacts.push(artifact)
+    if (row.totalArtifacts < ARTIFACTS_SHOWN) row.artifacts.push(artifact)
+    row.totalArtifacts += 1
   }
 
   findings(): ListedFinding[] {
@@ -168,10 +185,16 @@ class Tally {
     return [...this.#dismissed].filter((key) => !this.#open.has(key)).length
   }
 
-  /** Undefined for a dismissed finding. */
+  /**
+   * Returns the finding's row, creating it if needed. A dismissed finding is only counted, and has
+   * no row.
+   */
   #rowOf(finding: Finding): Row | undefined {
     const key = keyOf(finding)
-    if (!isOpen(finding)) return void this.#dismissed.add(key)
+    if (!isOpen(finding)) {
+      this.#dismissed.add(key)
+      return undefined
+    }
     let row = this.#open.get(key)
     if (row === undefined) {
       row = { finding, running: new Set(), artifacts: [], totalArtifacts: 0, totalVersions: 0 }

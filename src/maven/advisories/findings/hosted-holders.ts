@@ -1,4 +1,4 @@
-/** Walks the hosted versions that have a library with an advisory. */
+/** Iterates over the hosted versions that contain a library with an advisory. */
 
 import type { Gav } from '../../model/coordinates.ts'
 import type { Scope } from '../../policy/access/scope.ts'
@@ -7,41 +7,49 @@ import type { ContentsService } from '../contents/contents-service.ts'
 import type { HolderGroup, Holding } from '../contents/holdings.ts'
 import type { AdvisorySet } from '../osv/advisory-set.ts'
 
-/** Kept in memory before their versions are read. With fewer, each artifact is read more often. */
-const HOLDINGS_AT_ONCE = 50_000
+/**
+ * Holdings that are buffered before their versions are read. A smaller buffer means that each
+ * artifact is read more often.
+ */
+const BUFFERED_HOLDINGS_MAX = 50_000
 
-/** Their versions are in memory together. */
-const ARTIFACTS_AT_ONCE = 32
+/** Artifacts per batch. The versions of all these artifacts are in memory together. */
+const ARTIFACTS_PER_BATCH = 32
 
 export type HolderQuery = {
   readonly scope: Scope
   readonly set: AdvisorySet
   readonly isWanted: (library: Gav) => boolean
-  /** Ends the walk early. */
+  /** Stops the iteration early. */
   readonly signal: AbortSignal
 }
 
-/** A batch has all holders that an artifact has of a library. Rejects with `ReadFailure`. */
+/**
+ * Yields the holders in batches. All versions of an artifact that contain one library are in the
+ * same batch. Rejects with `ReadFailure`.
+ */
 export async function* hostedHolders(
   contents: ContentsService,
   { scope, set, isWanted, signal }: HolderQuery,
 ): AsyncGenerator<readonly HolderGroup[]> {
   const names = [...set.packages('low')]
-  // Without its group, a name finds the unidentified jars that are called so.
-  const ofFiles = new Set(names.map((name) => name.slice(name.indexOf(':'))))
-  const libraries = orThrow(await contents.occurring([...names, ...ofFiles]))
+  // A name with an empty groupId finds the unidentified jars that have such a file name.
+  const namesWithoutGroup = new Set(names.map((name) => name.slice(name.indexOf(':'))))
+  const libraries = orThrow(await contents.occurring([...names, ...namesWithoutGroup]))
   let holdings: Holding[] = []
-  for (const [at, name] of libraries.entries()) {
+  for (const [index, name] of libraries.entries()) {
     if (signal.aborted) return
     const [groupId = '', artifactId = ''] = name.split(':')
     const includes = (version: string) => isWanted({ groupId, artifactId, version })
     const found = orThrow(await contents.holdings(scope, { groupId, artifactId }, includes))
     holdings = holdings.concat(found)
-    if (holdings.length < HOLDINGS_AT_ONCE && at + 1 < libraries.length) continue
+    const isLast = index === libraries.length - 1
+    if (holdings.length < BUFFERED_HOLDINGS_MAX && !isLast) continue
     const artifacts = [...Map.groupBy(holdings, (it) => it.artifact.artifactDirectory).values()]
     holdings = []
     while (artifacts.length > 0 && !signal.aborted) {
-      yield orThrow(await contents.holders(artifacts.splice(0, ARTIFACTS_AT_ONCE).flat()))
+      const batch = artifacts.splice(0, ARTIFACTS_PER_BATCH).flat()
+      yield orThrow(await contents.holders(batch))
     }
   }
 }

@@ -1,4 +1,4 @@
-/** Sums up the open findings by library, with the upgrades that fix them. */
+/** Aggregates the open findings by library, with the upgrades that fix them. */
 import type { AdvisorySummary, Finding } from '../../../api-types/advisories.ts'
 import { compareSeverities } from '../../../api-types/advisories-text.ts'
 import type { ListedLibrary } from '../../../api-types/findings.ts'
@@ -8,7 +8,9 @@ import { parseGav } from '../contents/names.ts'
 import { compareAdvisories } from '../osv/advisory-set.ts'
 import type { Matcher } from '../osv/matcher.ts'
 
-/** Named for each finding and each library. `aether affected` has all. */
+/**
+ * Maximum number of artifacts named per finding or library. `aether affected` lists all of them.
+ */
 export const ARTIFACTS_SHOWN = 10
 
 type Row = {
@@ -21,7 +23,7 @@ type Row = {
   totalVersions: number
 }
 
-/** Takes only open findings. */
+/** Findings per library. Callers must pass only open findings. */
 export class LibraryTally {
   readonly #rows = new Map<string, Row>()
 
@@ -30,8 +32,8 @@ export class LibraryTally {
   }
 
   /**
-   * Returns a function that adds some versions of a hosted artifact, with their findings. The
-   * artifact counts once for each library.
+   * Returns a function that adds the findings of some versions of a hosted artifact. The artifact
+   * is counted once per library, however often the function is called.
    */
   ofArtifact(artifact: string): (findings: readonly Finding[], versions: number) => void {
     const counted = new Set<Row>()
@@ -40,14 +42,17 @@ export class LibraryTally {
         row.totalVersions += versions
         if (counted.has(row)) continue
         counted.add(row)
-        if (row.totalArtifacts++ < ARTIFACTS_SHOWN) row.artifacts.push(artifact)
+        if (row.totalArtifacts < ARTIFACTS_SHOWN) row.artifacts.push(artifact)
+        row.totalArtifacts += 1
       }
     }
   }
 
-  /** Lists the worst first; of equal ones, those that run. */
+  /**
+   * Lists the libraries by severity, worst first. Within a severity, running libraries come first.
+   */
   libraries(matcher: Matcher): ListedLibrary[] {
-    return Array.from(this.#rows.values(), (row) => listed(matcher, row)).sort(
+    return Array.from(this.#rows.values(), (row) => toListedLibrary(matcher, row)).sort(
       (a, b) =>
         compareSeverities(a.severity, b.severity) ||
         Math.sign(b.running.length) - Math.sign(a.running.length) ||
@@ -81,7 +86,7 @@ function emptyRow(first: Finding): Row {
   }
 }
 
-function listed(matcher: Matcher, row: Row): ListedLibrary {
+function toListedLibrary(matcher: Matcher, row: Row): ListedLibrary {
   const { first, totalArtifacts, totalVersions } = row
   const library = libraryOf(first.component)
   const advisories = [...row.advisories.values()].sort(compareAdvisories)

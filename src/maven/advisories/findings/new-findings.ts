@@ -1,4 +1,7 @@
-/** What a set finds in running and lately released versions that an earlier set did not. */
+/**
+ * Finds the findings in running applications and recent releases that the current advisory set has
+ * and the baseline set did not.
+ */
 import type { AdvisorySummary, Finding } from '../../../api-types/advisories.ts'
 import { allFindings } from '../../../api-types/advisories-text.ts'
 import type { AdvisoryAlert } from '../../../slice/index.ts'
@@ -28,21 +31,22 @@ export type NewsQuery = {
   readonly signal: AbortSignal
 }
 
-/** One alert for each advisory, worst first. Rejects with `ReadFailure`. */
+/** Returns one alert per advisory with new findings, worst first. Rejects with `ReadFailure`. */
 export async function findNews(
   contents: ContentsService,
   matcher: Matcher,
   { scope, baseline, releasedSinceMs, signal }: NewsQuery,
 ): Promise<Alert[]> {
-  // A record that gains a version is news for that version. A second record of a flaw is none.
-  const isNews = (finding: Finding) => {
+  // A finding is new if a known advisory was extended to this version. It is not new if it is only
+  // a second advisory for a known vulnerability.
+  const isNew = (finding: Finding) => {
     const { groupId, artifactId, version } = parseGav(finding.component)
     const known = baseline.match(`${groupId}:${artifactId}`, baseVersionOf(version))
     const knownNames = new Set(known.flatMap(({ advisory }) => namesOf(advisory)))
     return isOpen(finding) && !namesOf(finding.advisory).some((name) => knownNames.has(name))
   }
-  const newsIn = (library: Gav, product?: Gav) =>
-    matcher.findings([library], product).filter(isNews)
+  const newFindingsIn = (library: Gav, product?: Gav) =>
+    matcher.findings([library], product).filter(isNew)
   const alerts = new Map<string, Alert>()
   const alertOf = (advisory: AdvisorySummary) => {
     const alert = alerts.get(advisory.id) ?? { advisory, running: [], released: [] }
@@ -52,18 +56,18 @@ export async function findNews(
 
   const { slices } = orThrow(await contents.running(scope))
   for (const { blueprint, slice, artifact, contents } of slices) {
-    for (const finding of allFindings(check(matcher, contents)).filter(isNews)) {
+    for (const finding of allFindings(check(matcher, contents)).filter(isNew)) {
       alertOf(finding.advisory).running.push({ blueprint, slice, artifact, ...hitOf(finding) })
     }
   }
 
   orThrow(await contents.catchUp(scope))
-  const isWanted = (library: Gav) => newsIn(library).length > 0
+  const isWanted = (library: Gav) => newFindingsIn(library).length > 0
   const query = { scope, set: matcher.set, isWanted, signal }
   for await (const groups of hostedHolders(contents, query)) {
-    for (const holder of lateReleases(groups, releasedSinceMs)) {
+    for (const holder of recentReleases(groups, releasedSinceMs)) {
       const release = { repository: holder.repository, artifact: formatGav(holder) }
-      for (const finding of newsIn(holder.holding, holder)) {
+      for (const finding of newFindingsIn(holder.holding, holder)) {
         alertOf(finding.advisory).released.push({ ...release, ...hitOf(finding) })
       }
     }
@@ -75,8 +79,8 @@ function hitOf({ component, fixedIn, isProbable }: Finding) {
   return { component, fixedIn, isProbable }
 }
 
-/** The latest first. */
-function lateReleases(groups: readonly HolderGroup[], sinceMs: number): Holder[] {
+/** Returns the releases that were updated since `sinceMs`, newest first. */
+function recentReleases(groups: readonly HolderGroup[], sinceMs: number): Holder[] {
   return groups
     .flatMap((group) => {
       const versions = group.versions.filter(

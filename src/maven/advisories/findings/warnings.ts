@@ -1,4 +1,7 @@
-/** What `apply` and `promote` say of findings. They never refuse, and never wait long. */
+/**
+ * Produces the advisory warnings of `apply` and `promote`. The check never fails these commands,
+ * and has a time limit.
+ */
 
 import { staleness } from '../../../api-types/advisories-text.ts'
 import type { Contents } from '../../../api-types/contents.ts'
@@ -18,20 +21,20 @@ export type WarningsOptions = FindingsOptions & {
   readonly sleep: (ms: number) => Promise<void>
 }
 
-/** A large jar that was never read takes some seconds. */
+/** Time limit of a check. The first scan of a large jar takes several seconds. */
 export const WARNING_WAIT_MS_MAX = 15_000
 
-/** The modules of one build mostly have the same findings. */
+/** Maximum number of warnings shown. The modules of one build mostly have the same findings. */
 const WARNINGS_MAX = 10
 
-const TOO_SLOW = refusal('unavailable', 'It timed out.')
+const TIMED_OUT = refusal('unavailable', 'It timed out.')
 
 type Subject = {
   readonly artifact: string
   readonly contents: (scope: Scope) => Promise<Result<Contents, Refusal>>
 }
 
-type Reader = { readonly principal: Principal; readonly repository?: string }
+type Requester = { readonly principal: Principal; readonly repository?: string }
 
 export class FindingWarnings {
   readonly #options: WarningsOptions
@@ -40,7 +43,7 @@ export class FindingWarnings {
     this.#options = options
   }
 
-  /** Of the jars of a blueprint. */
+  /** Returns the warnings for a blueprint's jars. */
   ofJars({ builds, caller }: AdvisoryQuery): Promise<readonly string[]> {
     const subjects = builds.map((jars) => ({
       artifact: jars.jar.artifact,
@@ -49,33 +52,33 @@ export class FindingWarnings {
     return this.#warn(subjects, { principal: caller })
   }
 
-  /** Of versions `g:a:v` of a repository. */
-  ofVersions(names: readonly string[], reader: Reader): Promise<readonly string[]> {
+  /** Returns the warnings for versions in a repository, given as `g:a:v`. */
+  ofVersions(names: readonly string[], requester: Requester): Promise<readonly string[]> {
     const subjects = names.map((name) => {
       const [groupId, artifactId, version = ''] = name.split(':')
       const request = { artifact: `${groupId}:${artifactId}`, version }
       const contents = (scope: Scope) => this.#options.contents.ofCheckedVersion(scope, request)
       return { artifact: name, contents }
     })
-    return this.#warn(subjects, reader)
+    return this.#warn(subjects, requester)
   }
 
-  async #warn(subjects: readonly Subject[], reader: Reader): Promise<readonly string[]> {
+  async #warn(subjects: readonly Subject[], requester: Requester): Promise<readonly string[]> {
     const { advisories, sleep } = this.#options
     if (advisories.records.set === undefined) return []
     const deadline = { aborted: false }
     const timedOut = sleep(WARNING_WAIT_MS_MAX).then(() => {
       deadline.aborted = true
-      return err(TOO_SLOW)
+      return err(TIMED_OUT)
     })
-    const warnings = await Promise.race([this.#check(subjects, reader, deadline), timedOut])
+    const warnings = await Promise.race([this.#check(subjects, requester, deadline), timedOut])
     if (warnings.ok) return warnings.value
     return [`The advisory check was skipped. ${warnings.error.detail}`]
   }
 
   async #check(
     subjects: readonly Subject[],
-    { principal, repository }: Reader,
+    { principal, repository }: Requester,
     deadline: { readonly aborted: boolean },
   ): Promise<Result<readonly string[], Refusal>> {
     const scope = scopeOf(this.#options.repositories, principal, repository)
@@ -84,28 +87,27 @@ export class FindingWarnings {
     if (!matcher.ok) return matcher
     const warnings = new Map<string, string>()
     for (const { artifact, contents: read } of subjects) {
-      if (deadline.aborted) return err(TOO_SLOW)
+      if (deadline.aborted) return err(TIMED_OUT)
       const contents = await read(scope.value)
       if (!contents.ok) return contents
       const warning = warningOn(artifact, check(matcher.value, contents.value))
       if (warning !== undefined) warnings.set(artifact, warning)
     }
-    return ok(this.#sentences(warnings, matcher.value))
+    return ok(this.#formatWarnings(warnings, matcher.value))
   }
 
-  #sentences(warnings: ReadonlyMap<string, string>, { status }: Matcher): string[] {
+  #formatWarnings(warnings: ReadonlyMap<string, string>, { status }: Matcher): string[] {
     const [first] = warnings.keys()
     const stale = status && staleness(status, this.#options.store.nowMs())
-    const more = warnings.size - WARNINGS_MAX
-    return [
-      ...[...warnings.values()].slice(0, WARNINGS_MAX),
-      ...(more > 0
-        ? [
-            `${showCount(more, 'more artifact has', 'more artifacts have')} findings or could not be fully checked.`,
-          ]
-        : []),
-      ...(first === undefined ? [] : [`See them all: aether advisories check ${shellWord(first)}`]),
-      ...(stale === undefined ? [] : [`The advisories may be outdated. ${stale}`]),
-    ]
+    const omittedCount = warnings.size - WARNINGS_MAX
+    const lines = [...warnings.values()].slice(0, WARNINGS_MAX)
+    if (omittedCount > 0) {
+      lines.push(
+        `${showCount(omittedCount, 'more artifact has', 'more artifacts have')} findings or could not be fully checked.`,
+      )
+    }
+    if (first !== undefined) lines.push(`See them all: aether advisories check ${shellWord(first)}`)
+    if (stale !== undefined) lines.push(`The advisories may be outdated. ${stale}`)
+    return lines
   }
 }

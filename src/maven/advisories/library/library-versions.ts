@@ -1,4 +1,4 @@
-/** The versions of a proxied library: those that builds are offered, are cached, and are used. */
+/** Lists the versions of a proxied library that are available to builds, cached or in use. */
 import type { Library, LibraryVersion } from '../../../api-types/library.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import type { Gav } from '../../model/coordinates.ts'
@@ -41,16 +41,21 @@ type LibraryRequest = {
 
 type Offered = { readonly versions: readonly string[]; readonly problem?: string }
 
-/** A person is waiting. A healthy upstream responds well within this time. */
+/**
+ * Upstream timeout, short because a user is waiting. A healthy upstream responds well within it.
+ */
 const UPSTREAM_WAIT_MS = 10_000
 
-/** Named for each version. `affected` lists all. */
+/** Maximum number of dependents named per version. `aether affected` lists all of them. */
 const USERS_SHOWN = 10
 
-/** One page of `dependents`. Each costs a read. */
+/** Maximum number of direct dependents, which is one page of `dependents`. Each costs a read. */
 const DEPENDENTS_MAX = 500
 
-/** Requires a cached file, so it sends an upstream no name that builds have not requested. */
+/**
+ * Describes a library's versions. Fails unless a proxy has cached one of its files, so that no
+ * upstream receives a name that builds have not already requested.
+ */
 export async function describeLibrary(
   parts: LibraryParts,
   scope: Scope,
@@ -64,11 +69,13 @@ export async function describeLibrary(
   const repositories = proxies.map(({ name }) => name)
   const cached = await readVersions(parts.store, { repositories, artifactDirectory })
   if (!cached.ok) return cached
-  const holder = [...cached.value.values()][0]?.[0]?.repository
-  if (holder === undefined)
+  const [firstVersionFiles] = cached.value.values()
+  const proxyName = firstVersionFiles?.[0]?.repository
+  if (proxyName === undefined) {
     return err(refusal('not-found', `No proxy has cached a version of ${request.artifact}.`))
+  }
 
-  const repository = request.repository ?? usualRepository(parts.repositories, holder)
+  const repository = request.repository ?? defaultRepository(parts.repositories, proxyName)
   const [offered, users, matcher] = await Promise.all([
     request.offline ? undefined : offeredVersions(parts, scope, repository, library),
     usersByVersion(parts, scope, library),
@@ -84,7 +91,7 @@ export async function describeLibrary(
     const usedBy = [...(byVersion.get(version) ?? [])].sort()
     return {
       version,
-      cached: files && (files.some(isUsable) ? 'files' : 'pom'),
+      cached: files && (files.some(isContentFile) ? 'files' : 'pom'),
       usedBy: usedBy.slice(0, USERS_SHOWN),
       totalUsedBy: usedBy.length,
       findings: findingsOf(matcher.value, { ...library, version }),
@@ -101,16 +108,16 @@ export async function describeLibrary(
   })
 }
 
-/** Finds the repository through which builds reach `holder`, preferably `public`. */
-function usualRepository(repositories: Repositories, holder: string): string {
+/** Finds the repository through which builds reach the proxy, preferably `public`. */
+function defaultRepository(repositories: Repositories, proxyName: string): string {
   const groups = repositories
     .all()
-    .filter((it) => it.type === 'group' && membersOf(it).some(({ name }) => name === holder))
+    .filter((it) => it.type === 'group' && membersOf(it).some(({ name }) => name === proxyName))
     .map(({ name }) => name)
-  return groups.includes(PUBLIC) ? PUBLIC : (groups[0] ?? holder)
+  return groups.includes(PUBLIC) ? PUBLIC : (groups[0] ?? proxyName)
 }
 
-/** Reads the version list as this reader's builds would get it. */
+/** Reads the version list as the caller's builds would get it. */
 async function offeredVersions(
   { repositories, reader, sleep }: LibraryParts,
   { principal }: Scope,
@@ -135,8 +142,9 @@ async function offeredVersions(
 }
 
 /**
- * Finds the `g:a` of the hosted artifacts that have each version of the library at run time, or
- * whose latest POM names it, also as a parent, a BOM or a test dependency.
+ * Maps each version of the library to the `g:a` of the hosted artifacts that use it. An artifact
+ * uses a version if it has it at run time, or if its latest POM names it, even as a parent, a BOM
+ * or a test dependency.
  */
 async function usersByVersion(
   { contents, search }: LibraryParts,
@@ -152,12 +160,14 @@ async function usersByVersion(
   if (!direct.ok) return direct
   const byVersion = new Map<string, Set<string>>()
   const add = (version: string, user: Ids) => {
-    if (nameOf(user) !== artifact)
-      byVersion.set(version, (byVersion.get(version) ?? new Set()).add(nameOf(user)))
+    if (nameOf(user) === artifact) return
+    const users = byVersion.get(version) ?? new Set()
+    users.add(nameOf(user))
+    byVersion.set(version, users)
   }
   for (const it of holdings.value) add(it.version, idsOf(it.artifact.artifactDirectory))
   for (const { requires, ...user } of direct.value.dependents) {
-    // A range or an unresolved property is no version.
+    // Skip version ranges and unresolved properties.
     if (requires !== undefined && /^\w[\w.+-]*$/.test(requires)) add(requires, user)
   }
   return ok({ byVersion, isIndexing: caughtUp.value.isIndexing })
@@ -172,7 +182,7 @@ function findingsOf(matcher: Matcher, version: Gav): LibraryVersion['findings'] 
   return open[0] && { count: open.length, severity: open[0].advisory.severity }
 }
 
-function isUsable({ layout }: VersionFile): boolean {
+function isContentFile({ layout }: VersionFile): boolean {
   const { extension } = layout.coordinates
   return layout.signatureOf === undefined && extension !== 'pom' && extension !== 'module'
 }

@@ -5,10 +5,12 @@ import { latestOf } from '../../read/stored-versions.ts'
 const PRE_RELEASE =
   /(?<![a-z])(?:(?:alpha|beta|milestone|preview|rc|cr|ea)(?![a-z])|(?:[abm]|pr)-?\d+(?![a-z\d]))/i
 
-/** Builds from Maven 1's time, such as commons-io `20030203.000550`, sort above all releases. */
+/**
+ * Matches Maven 1 era builds, such as commons-io `20030203.000550`, which sort above all releases.
+ */
 const MAVEN_1_BUILD = /^200[0-5]\d{4}(?:\.\d+)?$/
 
-/** Chooses the version that a new user of a library wants: the highest stable one, if any. */
+/** Returns the highest stable version, or the latest version if none is stable. */
 export function newestRelease(versions: readonly string[]): string | undefined {
   const stable = versions.filter((it) => !PRE_RELEASE.test(it) && !MAVEN_1_BUILD.test(it))
   return sortVersions(stable).findLast((it) => !isSnapshot(it)) ?? latestOf(versions)

@@ -24,10 +24,12 @@ type Options = DismissalOptions & {
   readonly flushDownloads: () => Promise<boolean>
 }
 
-/** More records of one flaw than this would not be read. */
+/** Maximum number of records returned for one vulnerability. Nobody would read more. */
 const RECORDS_SHOWN = 20
 
-/** The getters are called for each request, since the service may be started again. */
+/**
+ * Defines the methods. The getters are called for each request, because the service may restart.
+ */
 export function advisoryMethods(
   options: () => Options,
   updates: () => AdvisoryUpdates,
@@ -74,7 +76,9 @@ export function advisoryMethods(
 }
 
 function updateMethods(options: () => Options, updates: () => AdvisoryUpdates): AdminMethod[] {
-  /** Audits an update, or says what is in force after its failure. */
+  /**
+   * Audits a successful update. After a failure, adds to the error which advisories remain in use.
+   */
   const finish = async (updated: Result<Updated, Refusal>, source: string, call: AdminCall) => {
     if (!updated.ok) {
       const hasSet = options().advisories.records.set !== undefined
@@ -89,10 +93,11 @@ function updateMethods(options: () => Options, updates: () => AdvisoryUpdates): 
     ),
 
     defineAdminMethod(api.uploadAdvisories, async ({ name, force }, call) => {
-      if (call.body === undefined)
+      if (call.body === undefined) {
         return err(refusal('invalid', 'The request body must be a zip file.'))
-      const given = { bytes: call.body(), source: name, force }
-      return finish(await updates().update.replace(given, call), name, call)
+      }
+      const upload = { bytes: call.body(), source: name, force }
+      return finish(await updates().update.replace(upload, call), name, call)
     }),
 
     defineAdminMethod(api.stopDailyAdvisories, async () => {

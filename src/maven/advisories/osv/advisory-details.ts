@@ -1,4 +1,7 @@
-/** The whole text of advisories, which stays in the export until somebody reads it. */
+/**
+ * Reads an advisory's full text on demand from the stored OSV export. The index does not contain
+ * it.
+ */
 import type { AdvisoryDetails } from '../../../api-types/advisory-methods.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { type Refusal, refusal } from '../../model/refusal.ts'

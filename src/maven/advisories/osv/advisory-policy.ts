@@ -1,4 +1,6 @@
-/** Keeps jars with advisories from builds, in the proxy repositories that have `refuse`. */
+/**
+ * Denies downloads of jars that have advisories, in proxy repositories with the `refuse` setting.
+ */
 import type { Finding, Severity } from '../../../api-types/advisories.ts'
 import { commonName, isAtLeast, SEVERITIES } from '../../../api-types/advisories-text.ts'
 import { shellWord } from '../../../base/shell-word.ts'
@@ -12,17 +14,25 @@ import { proxiesOf, type Repositories, type Repository } from '../../repositorie
 import type { AdvisoryStore } from './advisory-store.ts'
 import type { Matcher } from './matcher.ts'
 
-/** Builds also read these of a version that loses a conflict, and whose code never runs. */
-const DESCRIPTIONS: ReadonlySet<string> = new Set(['pom', 'module', 'json', 'xml'])
-const DOCUMENTATION: ReadonlySet<string | undefined> = new Set(['sources', 'javadoc'])
+/**
+ * Extensions of metadata files, which stay available. Builds also read them for versions that lose
+ * a version conflict, and whose code never runs.
+ */
+const METADATA_EXTENSIONS: ReadonlySet<string> = new Set(['pom', 'module', 'json', 'xml'])
+const DOCUMENTATION_CLASSIFIERS: ReadonlySet<string | undefined> = new Set(['sources', 'javadoc'])
 
-/** The same for files without Maven names, and their signatures and pages. */
+/**
+ * Matches metadata, documentation, signatures and pages among the files outside the Maven layout.
+ */
 const NO_CODE = /(?:\.(?:pom|module|json|xml|asc|sigstore|html?)|-(?:sources|javadoc)\.\w+)$/
 
-/** Named in one refusal. */
+/** Maximum number of advisories named in one error. */
 const ADVISORIES_SHOWN = 5
 
-/** Each step passes at least one advisory. No library has had this many in a row. */
+/**
+ * Iteration limit of the search for a fixed version. Each step gets past at least one advisory, and
+ * no library has had this many in a row.
+ */
 const FIX_STEPS_MAX = 100
 
 const LOADING: Refusal = {
@@ -42,7 +52,7 @@ export class AdvisoryPolicy {
     this.#advisories = advisories
   }
 
-  /** Why the repository with this name does not serve a file. It asks nobody. */
+  /** Returns the reason why the repository denies a file, if it does. Uses only data in memory. */
   check(repository: string, layout: LayoutPath): Refusal | undefined {
     const settings = this.#repositories.settings[repository]
     const threshold = settings?.type === 'proxy' ? thresholdOf(settings.refuse) : undefined
@@ -51,25 +61,31 @@ export class AdvisoryPolicy {
     for (const library of librariesWithCodeIn(layout)) {
       if (matcher === undefined) return LOADING
       const findings = refusedFor(matcher, library, threshold)
-      if (findings.length > 0)
-        return refusalOf(repository, library, findings, nextServed(matcher, library, threshold))
+      if (findings.length === 0) continue
+      const fixedIn = nextServed(matcher, library, threshold)
+      return refusalOf(repository, library, findings, fixedIn)
     }
     return undefined
   }
 
-  /** A file that all proxies of a repository refuse is not even fetched. */
+  /**
+   * Returns an error if all proxies of the repository deny the file, so that it is not fetched at
+   * all.
+   */
   checkBeforeFetch(repository: Repository, layout: LayoutPath): Refusal | undefined {
     const refusals = proxiesOf(repository).map(({ name }) => this.check(name, layout))
     return refusals.includes(undefined) ? undefined : refusals[0]
   }
 }
 
-/** The mildest severity of the setting: each stands for all worse ones too. */
+/** Returns the lowest severity in the `refuse` setting. Each severity includes all higher ones. */
 export function thresholdOf(refuse: readonly string[] | undefined): Severity | undefined {
   return refuse && SEVERITIES.findLast((severity) => refuse.includes(severity))
 }
 
-/** The findings for which a version is refused, worst first. No exemption covers malicious code. */
+/**
+ * Returns the findings that block a version, worst first. An exemption never covers malicious code.
+ */
 export function refusedFor(matcher: Matcher, library: Gav, threshold: Severity): Finding[] {
   return openFindings(matcher, library, matcher.isExempt(library) ? 'malicious' : threshold)
 }
@@ -80,7 +96,10 @@ function openFindings(matcher: Matcher, library: Gav, threshold: Severity): Find
     .filter(({ advisory, dismissal }) => !dismissal && isAtLeast(advisory.severity, threshold))
 }
 
-/** The first fix that is not refused itself. Undefined when an advisory names none. */
+/**
+ * Returns the first fixed version that is not blocked itself, or undefined if an advisory has no
+ * fix.
+ */
 export function nextServed(
   matcher: Matcher,
   library: Gav,
@@ -98,7 +117,10 @@ export function nextServed(
   return undefined
 }
 
-/** Returns the names of the file's version, or none if the file has no code. */
+/**
+ * Returns the coordinates of the file's version, with its sbt alias, or none if the file has no
+ * code.
+ */
 function librariesWithCodeIn(layout: LayoutPath): readonly Gav[] {
   const owner = isCode(layout) ? versionOfFile(layout) : undefined
   if (owner === undefined) return []
@@ -109,7 +131,10 @@ function isCode(layout: LayoutPath): boolean {
   if (layout.kind !== 'artifact') return layout.kind === 'other' && !NO_CODE.test(layout.path)
   const { coordinates, signatureOf } = layout
   if (signatureOf !== undefined) return false
-  return !DESCRIPTIONS.has(coordinates.extension) && !DOCUMENTATION.has(coordinates.classifier)
+  return (
+    !METADATA_EXTENSIONS.has(coordinates.extension) &&
+    !DOCUMENTATION_CLASSIFIERS.has(coordinates.classifier)
+  )
 }
 
 function refusalOf(
@@ -125,7 +150,7 @@ function refusalOf(
   const others = names.length > 1 ? ` and ${names.length - 1} more` : ''
   const name = formatGav(library)
   const worst = findings[0]?.advisory
-  const exception =
+  const exceptionCommand =
     worst?.severity === 'malicious'
       ? `aether advisories dismiss ${shellWord(commonName(worst))} --for ${shellWord(name)}`
       : `aether advisories exempt ${shellWord(name)}`
@@ -133,7 +158,7 @@ function refusalOf(
     kind: 'blocked',
     detail:
       `'${repository}' rejects ${name} because of ${shown.join(', ')}; ${fix}. ` +
-      `An administrator can make an exception: ${exception} --reason <why> --until 30d`,
+      `An administrator can make an exception: ${exceptionCommand} --reason <why> --until 30d`,
     summary: `${names[0]}${others}, ${fix}`,
   }
 }

@@ -1,27 +1,30 @@
-/** All advisories of one export, by their names and by the artifacts that they affect. */
+/** The advisories of one OSV export, indexed by ID, by alias and by affected artifact. */
 import type { Severity } from '../../../api-types/advisories.ts'
 import { compareSeverities, isAtLeast } from '../../../api-types/advisories-text.ts'
 import { memoize } from '../../../base/memoize.ts'
 import type { ZipEntry } from '../../../base/zip-directory.ts'
 import { type Advisory, type AffectedPackage, affects, fixOf, namesOf } from './advisory.ts'
 
-/** `entry` says where the whole record is in the export. */
+/** An advisory with the location (`entry`) of its full record in the export. */
 export type IndexedAdvisory = Advisory & { readonly entry: ZipEntry }
 
 export type Match = { readonly advisory: Advisory; readonly fixedIn: string | undefined }
 
-/** More versions of affected libraries than a large company uses; some megabytes. */
-const MATCHES_KEPT = 20_000
+/**
+ * Size of the match cache. It takes a few megabytes, and holds more versions of affected libraries
+ * than a large company uses.
+ */
+const CACHED_MATCHES_MAX = 20_000
 
-const NONE: readonly Match[] = []
+const NO_MATCHES: readonly Match[] = []
 
 export class AdvisorySet {
   readonly #byName = new Map<string, IndexedAdvisory[]>()
   readonly #byPackage = new Map<string, { advisory: Advisory; affected: AffectedPackage }[]>()
   readonly #groups = new Map<string, string[]>()
-  readonly #matches = memoize(MATCHES_KEPT, (key) => this.#match(key))
+  readonly #matches = memoize(CACHED_MATCHES_MAX, (key) => this.#match(key))
 
-  /** Add all before the first question. */
+  /** Adds an advisory. Add all advisories before the first query, because matches are cached. */
   add(advisory: IndexedAdvisory): void {
     for (const name of new Set(namesOf(advisory))) append(this.#byName, name, advisory)
     for (const affected of advisory.packages) {
@@ -32,36 +35,38 @@ export class AdvisorySet {
   }
 
   /**
-   * The advisories with this id or alias, and then those that share a name with these: OSV's
-   * aliases are symmetric and transitive. Withdrawn ones are included, but link no others.
+   * Returns the advisories with this ID or alias, and all that are linked to them by aliases, which
+   * OSV defines as symmetric and transitive. Withdrawn advisories are included, but their aliases
+   * are not followed. An exact ID match comes first.
    */
   find(name: string): IndexedAdvisory[] {
     const wanted = name.toUpperCase()
     const found = new Set(this.#byName.get(wanted))
     for (const advisory of found) {
-      for (const alias of advisory.isWithdrawn ? [] : namesOf(advisory)) {
+      if (advisory.isWithdrawn) continue
+      for (const alias of namesOf(advisory)) {
         for (const other of this.#byName.get(alias) ?? []) found.add(other)
       }
     }
-    const rank = ({ id }: Advisory) => Number(id.toUpperCase() !== wanted)
-    return [...found].sort((a, b) => rank(a) - rank(b))
+    const precedence = ({ id }: Advisory) => Number(id.toUpperCase() !== wanted)
+    return [...found].sort((a, b) => precedence(a) - precedence(b))
   }
 
-  /** `g:a` of each artifact that has an advisory at least this severe. */
+  /** Yields the `g:a` of each artifact that has an advisory of at least this severity. */
   *packages(threshold: Severity): Generator<string> {
     for (const [name, entries] of this.#byPackage) {
       if (entries.some(({ advisory }) => isAtLeast(advisory.severity, threshold))) yield name
     }
   }
 
-  /** The groups in which an artifact of this name has an advisory. */
+  /** Returns the groupIds in which an artifact with this artifactId has an advisory. */
   groupsOf(artifactId: string): readonly string[] {
     return this.#groups.get(artifactId) ?? []
   }
 
-  /** The advisories that affect a version of the artifact `g:a`, worst first. */
+  /** Returns the advisories that affect a version of the artifact `g:a`, worst first. */
   match(name: string, version: string): readonly Match[] {
-    return this.#byPackage.has(name) ? this.#matches(`${name}/${version}`) : NONE
+    return this.#byPackage.has(name) ? this.#matches(`${name}/${version}`) : NO_MATCHES
   }
 
   #match(key: string): readonly Match[] {
@@ -74,7 +79,7 @@ export class AdvisorySet {
   }
 }
 
-/** Worst first, then by id. */
+/** Orders advisories by severity, worst first, and then by ID. */
 export function compareAdvisories(
   a: Pick<Advisory, 'id' | 'severity'>,
   b: Pick<Advisory, 'id' | 'severity'>,

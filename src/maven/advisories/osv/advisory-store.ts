@@ -1,4 +1,7 @@
-/** Keeps this node's copy of the advisories and dismissals current, so that no request waits. */
+/**
+ * Keeps an up-to-date copy of the advisories and dismissals in memory, so that requests need not
+ * wait.
+ */
 import { ControlFollower } from '../../../base/control-follower.ts'
 import type { Job, Jobs } from '../../../base/jobs.ts'
 import { Mutex } from '../../../base/mutex.ts'
@@ -26,7 +29,7 @@ export class AdvisoryStore {
   readonly #loadJob: Job
   readonly #listeners: (() => void)[] = []
   #records: Records = parseRecords([])
-  /** The revisions of the records, which tell whether they have changed. */
+  /** The joined revisions of the records, used to detect changes. */
   #revisions = ''
   #loaded: { readonly record: SetRecord; readonly set: AdvisorySet } | undefined
   #matcher: Matcher | undefined
@@ -40,10 +43,13 @@ export class AdvisoryStore {
       run: () => this.#load(),
       failure: 'the advisories could not be loaded',
     })
-    this.#rebuild()
+    this.#rebuildMatcher()
   }
 
-  /** Resolves when it is known whether there is a set. That is loaded in the background. */
+  /**
+   * Starts following the control state. Resolves once it is known whether an advisory set exists.
+   * The set itself is loaded in the background.
+   */
   open(): Promise<void> {
     return this.#follower.follow(PREFIX, () => this.#follower.answer(() => this.read()))
   }
@@ -52,31 +58,31 @@ export class AdvisoryStore {
     this.#follower.close()
   }
 
-  /** The listener is called when the records have changed. */
+  /** Registers a listener that is called after the records have changed. */
   onChange(listener: () => void): void {
     this.#listeners.push(listener)
   }
 
-  /** The records as this node has last seen them. */
+  /** The records as this node last read them. */
   get records(): Records {
     return this.#records
   }
 
   /**
-   * What is in memory: during an update still the previous set. Undefined while there is a set and
-   * this node has loaded none.
+   * The matcher in memory. During an update it still uses the previous set. Undefined if a set
+   * exists but this node has not loaded any yet.
    */
   get matcher(): Matcher | undefined {
     return this.#matcher
   }
 
-  /** The committed set and dismissals. */
+  /** Returns a matcher for the committed set and dismissals, and loads the set if necessary. */
   async current(): Promise<Result<Matcher, Refusal>> {
     const read = await this.read()
     return read.ok ? this.#load() : read
   }
 
-  /** The committed records. Their dismissals are in force on this node when this resolves. */
+  /** Reads the committed records. Their dismissals are in effect on this node when it resolves. */
   async read(): Promise<Result<Records, Refusal>> {
     const listed = await this.#options.control.list(PREFIX)
     if (!listed.ok) return err(storeRefusal(listed.error))
@@ -84,13 +90,15 @@ export class AdvisoryStore {
     if (revisions === this.#revisions) return ok(this.#records)
     this.#revisions = revisions
     this.#records = parseRecords(listed.value)
-    this.#rebuild()
+    this.#rebuildMatcher()
     if (this.#records.set !== undefined) this.#loadJob.start(0)
     for (const listener of this.#listeners) listener()
     return ok(this.#records)
   }
 
-  /** Resolves with false when a precondition did not hold. */
+  /**
+   * Writes to the control state and rereads the records. Returns false if a precondition failed.
+   */
   async write(
     operations: readonly ControlOperation[],
     preconditions: readonly ControlPrecondition[] = [],
@@ -110,25 +118,23 @@ export class AdvisoryStore {
       if (record !== undefined && record.index.digest !== this.#loaded?.record.index.digest) {
         const set = await loadIndex(store.blobs, record.index.digest, sleep)
         if (!set.ok) {
-          // An update may have released the index while it was read.
+          // An update may have released the index blob while it was being read.
           await this.read()
           const isCurrent = record.index.digest === this.#records.set?.value.index.digest
-          return err(isCurrent ? notLoaded(set.error) : LOADING)
+          return err(isCurrent ? loadError(set.error) : LOADING)
         }
         this.#loaded = { record, set: set.value }
-        this.#rebuild()
+        this.#rebuildMatcher()
       }
       return this.#matcher === undefined ? err(LOADING) : ok(this.#matcher)
     })
   }
 
-  #rebuild(): void {
+  #rebuildMatcher(): void {
     const { set, download, dismissals, exemptions } = this.#records
-    if (
-      this.#loaded !== undefined &&
-      this.#loaded.record.index.digest === set?.value.index.digest
-    ) {
-      this.#loaded = { record: set.value, set: this.#loaded.set }
+    const previous = this.#loaded
+    if (previous !== undefined && previous.record.index.digest === set?.value.index.digest) {
+      this.#loaded = { record: set.value, set: previous.set }
     }
     const loaded = this.#loaded
     if (set !== undefined && loaded === undefined) {
@@ -140,7 +146,7 @@ export class AdvisoryStore {
       status: loaded && statusOf(loaded.record, download?.value),
       dismissals: new Dismissals(dismissals),
       exemptions,
-      // A dismissal ends by the node's own clock, like a token.
+      // Dismissals expire by the node's wall clock, as tokens do.
       nowMs: () => this.#options.store.wallMs(),
     })
   }
@@ -148,8 +154,8 @@ export class AdvisoryStore {
 
 export const LOADING = refusal('unavailable', 'This node is loading the advisories. Try again.')
 
-function notLoaded(why: Refusal): Refusal {
-  if (why.kind !== 'corrupt') return why
+function loadError(cause: Refusal): Refusal {
+  if (cause.kind !== 'corrupt') return cause
   const detail = 'The stored advisories are damaged. Load them again: aether advisories update'
   return refusal('unavailable', detail)
 }

@@ -1,4 +1,4 @@
-/** Connects the ways in which advisories arrive, and runs the daily download. */
+/** Wires up advisory uploads and downloads, and runs the daily download. */
 import type { Updated } from '../../../api-types/advisory-methods.ts'
 import type { Job, Jobs } from '../../../base/jobs.ts'
 import { showCount } from '../../../base/text.ts'
@@ -17,14 +17,14 @@ export type AdvisoryUpdatesOptions = {
   readonly sleep: (ms: number) => Promise<void>
 }
 
-/** How often each node looks whether the daily download is due. */
+/** How often each node checks whether the daily download is due. */
 const DUE_INTERVAL_MS = 10 * 60_000
 
 export class AdvisoryUpdates {
   readonly update: SetUpdate
   readonly download: SetDownload
   readonly #options: AdvisoryUpdatesOptions
-  readonly #daily: Job
+  readonly #dailyJob: Job
 
   constructor(options: AdvisoryUpdatesOptions) {
     const { context, advisories, store, jobs, sleep } = options
@@ -36,7 +36,7 @@ export class AdvisoryUpdates {
       remotes: context.remotes,
       nowMs: () => store.nowMs(),
     })
-    this.#daily = jobs.add({
+    this.#dailyJob = jobs.add({
       name: 'advisories-download',
       intervalMs: DUE_INTERVAL_MS,
       run: (signal) => this.#downloadIfDue(signal),
@@ -44,11 +44,11 @@ export class AdvisoryUpdates {
     })
   }
 
-  /** No job runs until the daily download is switched on. */
+  /** Registers the age metric, and starts the download job once the daily download is enabled. */
   open(): void {
     const { advisories, store } = this.#options
     const startDaily = () => {
-      if (advisories.records.download?.value.isDaily) this.#daily.start(0)
+      if (advisories.records.download?.value.isDaily) this.#dailyJob.start(0)
     }
     advisories.onChange(startDaily)
     startDaily()
@@ -58,8 +58,8 @@ export class AdvisoryUpdates {
       [],
       async () => {
         const set = advisories.records.set?.value
-        const ageS = set && Math.round((store.nowMs() - set.checkedMs) / 1_000)
-        return ageS === undefined ? [] : [{ labels: {}, value: Math.max(0, ageS) }]
+        const ageSeconds = set && Math.round((store.nowMs() - set.checkedMs) / 1_000)
+        return ageSeconds === undefined ? [] : [{ labels: {}, value: Math.max(0, ageSeconds) }]
       },
     )
   }

@@ -1,10 +1,12 @@
-/** An advisory as far as matching needs it, and which versions it affects. */
+/**
+ * The advisory fields that matching needs, and the rules for which versions an advisory affects.
+ */
 import { compare as compareSemver, valid as validSemver } from 'semver'
 import type { AdvisorySummary } from '../../../api-types/advisories.ts'
 import { compareVersions } from '../../model/version.ts'
 
 export type Advisory = AdvisorySummary & {
-  /** Each name once. A withdrawn advisory has none. */
+  /** The affected packages, each listed once. Empty for a withdrawn advisory. */
   readonly packages: readonly AffectedPackage[]
   readonly isWithdrawn?: true
 }
@@ -13,16 +15,19 @@ export type AffectedPackage = {
   /** `groupId:artifactId` */
   readonly name: string
   readonly intervals: readonly Interval[]
-  /** The listed versions that lie in none of the intervals. */
+  /** Explicitly listed affected versions that are outside all intervals. */
   readonly versions: readonly string[]
 }
 
-/** An absent end is unbounded. At most one of `fixed` and `lastAffected` is present. */
+/**
+ * A range of affected versions. A missing bound means unbounded. At most one of `fixed` and
+ * `lastAffected` is present.
+ */
 export type Interval = {
   readonly introduced?: string | undefined
   readonly fixed?: string | undefined
   readonly lastAffected?: string | undefined
-  /** Only versions below it are affected; it is no fix. */
+  /** Exclusive upper bound. Unlike `fixed`, it does not name a fixed version. */
   readonly limit?: string | undefined
   readonly isSemver?: true | undefined
 }
@@ -43,7 +48,7 @@ export function isWithin(interval: Interval, version: string): boolean {
   return introduced === undefined || compare(version, introduced) >= 0
 }
 
-/** The lowest fix above the version that no other interval takes back. */
+/** Returns the lowest fixed version above `version` that no other interval affects. */
 export function fixOf(affected: AffectedPackage, version: string): string | undefined {
   return affected.intervals
     .flatMap(({ fixed }) => fixed ?? [])
@@ -55,7 +60,10 @@ export function orderOf(isSemver: boolean | undefined): (a: string, b: string) =
   return isSemver ? compareAsSemver : compareVersions
 }
 
-/** Many Maven versions are no SemVer, such as `1.0`. */
+/**
+ * Compares by SemVer if both versions are valid SemVer, and otherwise by Maven's rules. Many Maven
+ * versions, such as `1.0`, are not SemVer.
+ */
 function compareAsSemver(a: string, b: string): number {
   return validSemver(a) && validSemver(b) ? compareSemver(a, b) : compareVersions(a, b)
 }
@@ -64,18 +72,21 @@ export function summaryOf({ id, aliases, summary, severity }: Advisory): Advisor
   return { id, aliases, summary, severity }
 }
 
-/** The id and the aliases, in capitals. Two advisories with a common name are of one flaw. */
+/**
+ * Returns the ID and aliases in upper case. Advisories that share a name describe one
+ * vulnerability.
+ */
 export function namesOf({ id, aliases }: AdvisorySummary): string[] {
   return [id, ...aliases].map((name) => name.toUpperCase())
 }
 
-/** For people: `from 2.13.0 before 2.15.0`. */
+/** Formats an interval for display, such as `from 2.13.0 before 2.15.0`. */
 export function describeInterval({ introduced, fixed, lastAffected, limit }: Interval): string {
-  const ends = [
+  const bounds = [
     introduced && `from ${introduced}`,
     fixed && `before ${fixed}`,
     lastAffected && `up to ${lastAffected}`,
     limit && `below ${limit}`,
   ]
-  return ends.filter(Boolean).join(' ') || 'all versions'
+  return bounds.filter(Boolean).join(' ') || 'all versions'
 }

@@ -1,4 +1,6 @@
-/** The credit that the licences of OSV's sources ask for, by the prefix of a record's id. */
+/**
+ * The attributions that the licences of OSV's sources require, selected by a record's ID prefix.
+ */
 import { ownValue } from '../../../base/own-value.ts'
 
 const CREDITS: Readonly<Record<string, string>> = {
@@ -11,10 +13,10 @@ const CREDITS: Readonly<Record<string, string>> = {
     'under Apache-2.0 (https://www.apache.org/licenses/LICENSE-2.0), without warranty.',
 }
 
-const OTHERS =
+const DEFAULT_CREDIT =
   'Contains records from other databases. OSV lists their licences: ' +
   'https://google.github.io/osv.dev/data/'
 
 export function attributionOf(id: string): string {
-  return ownValue(CREDITS, id.split('-', 1)[0] ?? '') ?? OTHERS
+  return ownValue(CREDITS, id.split('-', 1)[0] ?? '') ?? DEFAULT_CREDIT
 }

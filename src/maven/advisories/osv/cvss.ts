@@ -6,7 +6,7 @@ const VERSIONS = new Map<string, typeof cvss.Cvss3P0 | typeof cvss.Cvss3P1 | typ
   ['CVSS:4.0', cvss.Cvss4P0],
 ])
 
-/** The base score of a vector of CVSS 3 or 4. Undefined for any other text. */
+/** Returns the base score of a CVSS 3 or 4 vector, or undefined for any other text. */
 export function cvssScore(text: string): number | undefined {
   const Vector = VERSIONS.get(text.slice(0, text.indexOf('/')))
   if (Vector === undefined) return undefined

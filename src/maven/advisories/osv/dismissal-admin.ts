@@ -28,13 +28,13 @@ export type DismissalOptions = {
   readonly tree: Tree
 }
 
-/** The control state is in every node's memory: these take about two megabytes. */
+/** Limit on dismissals, about 2 MB in total. Every node holds the control state in memory. */
 const DISMISSALS_MAX = 5_000
 
 const DAY_MS = 86_400_000
 
-/** A dismissal is looked at again some day. */
-const TERM_MS_MAX = 5 * 365 * DAY_MS
+/** Maximum duration of a dismissal or exemption, so that each is eventually reviewed. */
+const DURATION_MS_MAX = 5 * 365 * DAY_MS
 
 export function dismissalMethods(options: () => DismissalOptions): AdminMethod[] {
   return [
@@ -54,10 +54,10 @@ export function dismissalMethods(options: () => DismissalOptions): AdminMethod[]
       const visible = await visibleDismissals(options(), principal)
       if (!visible.ok) return visible
       const nowMs = options().store.wallMs()
-      const inForce = visible.value.filter(({ untilMs }) => nowMs < untilMs)
-      // OpenVEX asks for at least one statement.
-      if (inForce.length === 0) return err(refusal('not-found', 'There are no active dismissals.'))
-      return ok(renderVex(inForce, matcher.value.set, { author: author ?? principal.name, nowMs }))
+      const active = visible.value.filter(({ untilMs }) => nowMs < untilMs)
+      // OpenVEX requires at least one statement.
+      if (active.length === 0) return err(refusal('not-found', 'There are no active dismissals.'))
+      return ok(renderVex(active, matcher.value.set, { author: author ?? principal.name, nowMs }))
     }),
   ]
 }
@@ -80,9 +80,9 @@ async function dismiss(
   if (!found.ok) return found
 
   const wanted = input.advisory.toUpperCase()
-  const spelled = found.value.flatMap(({ id, aliases }) => [id, ...aliases])
+  const knownNames = found.value.flatMap(({ id, aliases }) => [id, ...aliases])
   const dismissal: Dismissal = {
-    advisory: spelled.find((name) => name.toUpperCase() === wanted) ?? input.advisory,
+    advisory: knownNames.find((name) => name.toUpperCase() === wanted) ?? input.advisory,
     artifact: input.artifact,
     reason: input.reason.replace(/[\s\p{Cc}]+/gu, ' '),
     justification: input.justification,
@@ -92,7 +92,8 @@ async function dismiss(
   }
   const key = dismissalKey(dismissal)
   const { all } = matcher.value.dismissals
-  if (all.length >= DISMISSALS_MAX && !all.some((other) => dismissalKey(other) === key)) {
+  const isSameKey = (other: Dismissal) => dismissalKey(other) === key
+  if (all.length >= DISMISSALS_MAX && !all.some(isSameKey)) {
     const detail =
       `The limit of ${DISMISSALS_MAX} dismissals has been reached. Remove expired dismissals. ` +
       'To list them: aether advisories dismissals'
@@ -106,7 +107,8 @@ async function dismiss(
   if (!warnings.ok) return warnings
   const written = await advisories.write([{ kind: 'put', key, value: JSON.stringify(dismissal) }])
   if (!written.ok) return written
-  const terms = [`until ${new Date(untilMs.value).toISOString()}`, input.justification ?? []].flat()
+  const terms = [`until ${new Date(untilMs.value).toISOString()}`]
+  if (input.justification !== undefined) terms.push(input.justification)
   await audit(subjectOf(dismissal), { detail: `${dismissal.reason} (${terms.join(', ')})` })
   return ok({ dismissal, isLibrary: affected.length > 0, warnings: warnings.value })
 }
@@ -125,21 +127,21 @@ async function undismiss(
     .map(namesOf)
     .filter((names) => names.includes(wanted))
   const names = new Set([wanted, ...aliases.flat()])
-  const taken = dismissals.all.filter(
+  const matching = dismissals.all.filter(
     (it) => it.artifact === artifact && names.has(it.advisory.toUpperCase()),
   )
-  if (taken.length === 0) {
+  if (matching.length === 0) {
     const detail =
       `${advisory} is not dismissed for ${artifact}. The artifact must match exactly. List the dismissals: ` +
       'aether advisories dismissals'
     return err(refusal('not-found', detail))
   }
   const written = await advisories.write(
-    taken.map((dismissal) => ({ kind: 'delete', key: dismissalKey(dismissal) })),
+    matching.map((dismissal) => ({ kind: 'delete', key: dismissalKey(dismissal) })),
   )
   if (!written.ok) return written
-  for (const dismissal of taken) await audit(subjectOf(dismissal))
-  return ok({ dismissals: taken })
+  for (const dismissal of matching) await audit(subjectOf(dismissal))
+  return ok({ dismissals: matching })
 }
 
 function subjectOf({ advisory, artifact }: Dismissal): string {
@@ -151,12 +153,14 @@ const NO_RANGES = refusal(
   'A dismissal applies to one version (group:artifact:1.0) or to all versions (group:artifact).',
 )
 
-/** A day is included. */
+/**
+ * Parses an expiry, given as a duration or as a date. A date expires at the end of that day in UTC.
+ */
 export function endOf(until: string, nowMs: number): Result<number, Refusal> {
   const dayMs = /^\d{4}-\d\d-\d\d$/.test(until) ? Date.parse(until) : Number.NaN
   const isDay = !Number.isNaN(dayMs) && new Date(dayMs).toISOString().startsWith(until)
   const endMs = isDay ? dayMs + DAY_MS : nowMs + (parseDuration(until) ?? Number.NaN)
-  if (endMs > nowMs && endMs - nowMs <= TERM_MS_MAX) return ok(endMs)
+  if (endMs > nowMs && endMs - nowMs <= DURATION_MS_MAX) return ok(endMs)
   const example = new Date(nowMs + 90 * DAY_MS).toISOString().slice(0, 10)
   const detail =
     `"${until}" is not a valid expiry within the next five years. Use a duration such as 90d, ` +
@@ -164,7 +168,7 @@ export function endOf(until: string, nowMs: number): Result<number, Refusal> {
   return err(refusal('invalid', detail))
 }
 
-/** Says so when a dismissal has no effect today, as after a typing error. */
+/** Returns a warning if the dismissal currently has no effect, which suggests a typo. */
 async function warningsOn(
   { repositories, tree }: DismissalOptions,
   { groupId, artifactId, artifactDirectory, version }: ArtifactSelector,
@@ -172,19 +176,23 @@ async function warningsOn(
 ): Promise<Result<string[], Refusal>> {
   const name = `${groupId}:${artifactId}`
   if (affected.length > 0) {
-    const isHit = version === undefined || affected.some((each) => affects(each, version))
-    return ok(isHit ? [] : [`The advisory does not affect ${name}:${version}.`])
+    const isAffected = version === undefined || affected.some((each) => affects(each, version))
+    return ok(isAffected ? [] : [`The advisory does not affect ${name}:${version}.`])
   }
   for (const member of [...repositories.hosted(), ...repositories.proxies()]) {
-    const has = await tree.has(member.name, artifactDirectory)
-    if (!has.ok || has.value) return has.ok ? ok([]) : has
+    const exists = await tree.has(member.name, artifactDirectory)
+    if (!exists.ok) return exists
+    if (exists.value) return ok([])
   }
   return ok([
     `Check the spelling of ${name}. The artifact was not found in the advisory or in any repository.`,
   ])
 }
 
-/** A dismissal names an artifact and gives a reason, as a block does. */
+/**
+ * Returns the dismissals that the principal may see. A dismissal reveals an artifact name and a
+ * reason, so it has the same visibility as a block.
+ */
 async function visibleDismissals(
   options: DismissalOptions,
   principal: Principal,
@@ -194,7 +202,7 @@ async function visibleDismissals(
   return visibleOf(options, principal, records.value.dismissals, (it) => it.artifact)
 }
 
-/** The decisions on artifacts that the reader may know of, oldest first. */
+/** Filters dismissals or exemptions to those whose artifact the principal may see, oldest first. */
 export async function visibleOf<T extends { readonly timeMs: number }>(
   options: DismissalOptions,
   principal: Principal,

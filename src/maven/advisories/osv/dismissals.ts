@@ -1,10 +1,10 @@
-/** Which findings people have dismissed. Pure: `AdvisoryStore` says which dismissals there are. */
+/** An immutable lookup of dismissed findings. `AdvisoryStore` supplies the dismissals. */
 import type { AdvisorySummary, Dismissal } from '../../../api-types/advisories.ts'
 import { formatGav, type Gav } from '../../model/coordinates.ts'
 import { namesOf } from './advisory.ts'
 
 export class Dismissals {
-  /** Oldest first, with those that have ended. */
+  /** All dismissals, including expired ones, oldest first. */
   readonly all: readonly Dismissal[]
   readonly #byArtifact: ReadonlyMap<string, readonly Dismissal[]>
 
@@ -13,19 +13,19 @@ export class Dismissals {
     this.#byArtifact = Map.groupBy(this.all, ({ artifact }) => artifact)
   }
 
-  /** Whether any dismissal is for this version. */
+  /** Reports whether any dismissal, even an expired one, covers this version. */
   concerns(artifact: Gav): boolean {
-    return this.#for(artifact).length > 0
+    return this.#covering(artifact).length > 0
   }
 
-  /** The dismissal of the advisory for this version or for all, unless it has ended. */
+  /** Returns an unexpired dismissal of the advisory for this version or for the whole artifact. */
   of(advisory: AdvisorySummary, artifact: Gav, nowMs: number): Dismissal | undefined {
-    return this.#for(artifact).find(
+    return this.#covering(artifact).find(
       (it) => nowMs < it.untilMs && namesOf(advisory).includes(it.advisory.toUpperCase()),
     )
   }
 
-  #for(artifact: Gav): readonly Dismissal[] {
+  #covering(artifact: Gav): readonly Dismissal[] {
     if (this.all.length === 0) return []
     const names = [formatGav(artifact), `${artifact.groupId}:${artifact.artifactId}`]
     return names.flatMap((name) => this.#byArtifact.get(name) ?? [])

@@ -1,4 +1,7 @@
-/** The admin methods for exemptions, which lift a refusal and hide no finding. */
+/**
+ * The admin methods for exemptions. An exemption allows the download of a denied version, but does
+ * not hide its findings.
+ */
 import type * as z from 'zod/mini'
 import * as api from '../../../api-types/advisory-methods.ts'
 import { err, ok } from '../../../base/result.ts'
@@ -10,7 +13,7 @@ import { type DismissalOptions, endOf, visibleOf } from './dismissal-admin.ts'
 import type { Matcher } from './matcher.ts'
 import { exemptionKey } from './records.ts'
 
-/** The control state is in every node's memory, and these take about a megabyte. */
+/** Limit on exemptions, about 1 MB in total. Every node holds the control state in memory. */
 const EXEMPTIONS_MAX = 5_000
 
 export function exemptionMethods(options: () => DismissalOptions): AdminMethod[] {
@@ -60,9 +63,11 @@ async function exempt(
   { principal, audit }: AdminCall,
 ) {
   const components = [...new Set(input.components)]
-  const odd = components.find((name) => !isOneVersion(name))
-  if (odd !== undefined) {
-    return err(refusal('invalid', `"${odd}" is not a single version. Use group:artifact:version.`))
+  const malformed = components.find((name) => !isSingleVersion(name))
+  if (malformed !== undefined) {
+    return err(
+      refusal('invalid', `"${malformed}" is not a single version. Use group:artifact:version.`),
+    )
   }
   const timeMs = store.wallMs()
   const untilMs = endOf(input.until, timeMs)
@@ -92,12 +97,12 @@ async function exempt(
   return ok({ exemptions, warnings: components.flatMap((it) => warningsOn(matcher.value, it)) })
 }
 
-function isOneVersion(name: string): boolean {
+function isSingleVersion(name: string): boolean {
   const gav = parseGav(name)
   return formatGav(gav) === name && isIndexable(gav) && !/[[\](),*]/.test(name)
 }
 
-/** Says so when an exemption has no effect today, as after a typing error. */
+/** Returns a warning if the exemption currently has no effect, for example because of a typo. */
 function warningsOn(matcher: Matcher, component: string): string[] {
   const [worst] = matcher.findings([parseGav(component)])
   if (worst === undefined) return [`No advisory affects ${component}.`]

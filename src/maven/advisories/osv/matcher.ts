@@ -1,4 +1,4 @@
-/** Joins components with the advisories and the dismissals that are in force. */
+/** Matches components against the advisories, and applies the active dismissals. */
 import type { Exemption, Finding, SetStatus } from '../../../api-types/advisories.ts'
 import { NO_ADVISORIES } from '../../../api-types/advisories-text.ts'
 import type { Upgrade } from '../../../api-types/findings.ts'
@@ -12,7 +12,7 @@ import type { Dismissals } from './dismissals.ts'
 
 export type MatcherOptions = {
   readonly set: AdvisorySet
-  /** Undefined while there is no set: then `set` is empty. */
+  /** Undefined if no advisories are loaded. `set` is then empty. */
   readonly status: SetStatus | undefined
   readonly dismissals: Dismissals
   readonly exemptions?: readonly Exemption[]
@@ -34,17 +34,22 @@ export class Matcher {
     this.#nowMs = nowMs
   }
 
-  /** Whether a version is exempt from refusal. That has no effect on its findings. */
+  /**
+   * Reports whether a version is exempt from the `refuse` setting. Its findings are not affected.
+   */
   isExempt(library: Gav): boolean {
     return this.#nowMs() < (this.#exemptUntilMs.get(formatGav(library)) ?? 0)
   }
 
-  /** The advisories of one flaw, by an id or alias in any letter case. Never an empty list. */
+  /**
+   * Returns the advisories of one vulnerability by ID or alias, ignoring case. Fails if there are
+   * none.
+   */
   find(name: string): Result<readonly IndexedAdvisory[], Refusal> {
     if (this.status === undefined) return err(refusal('not-found', NO_ADVISORIES))
     const named = this.set.find(name.trim())
-    const inForce = named.filter(({ isWithdrawn }) => !isWithdrawn)
-    if (inForce.length > 0) return ok(inForce)
+    const active = named.filter(({ isWithdrawn }) => !isWithdrawn)
+    if (active.length > 0) return ok(active)
     if (named.length > 0) return err(refusal('not-found', `${name} was withdrawn by its authors.`))
     const day = new Date(this.status.newestMs).toISOString().slice(0, 10)
     const detail =
@@ -55,16 +60,16 @@ export class Matcher {
   }
 
   /**
-   * Worst first, and one for each component and flaw. `product` is the version that has the
-   * components: its dismissals count, and those of each component itself. A component with an
-   * empty group is known only by the name of its file, and has probable findings.
+   * Returns one finding per component and vulnerability, worst first. `product` is the version that
+   * contains the components. Both its dismissals and each component's own dismissals apply. A
+   * component with an empty groupId is known only by its file name, so its findings are probable.
    */
   findings(components: Iterable<Gav>, product?: Gav): Finding[] {
     const byComponent = new Map<string, Finding[]>()
     for (const component of components) {
       const found =
         component.groupId === ''
-          ? this.#probableOf(component, product)
+          ? this.#probableFindingsOf(component, product)
           : this.#findingsOf(component, product)
       if (found.length > 0) byComponent.set(formatGav(component), found)
     }
@@ -74,24 +79,26 @@ export class Matcher {
   }
 
   /**
-   * Finds the lowest version above `g:a:v` that has no advisory with a fix. A fix may have
-   * advisories of its own, which move the version further.
+   * Finds the lowest version above `g:a:v` that has no fixable advisory. A fixed version may have
+   * advisories of its own, so the search repeats from there.
    */
   upgradeOf(component: string): Upgrade {
-    const [groupId = '', artifactId = '', start = ''] = component.split(':')
+    const [groupId = '', artifactId = '', currentVersion = ''] = component.split(':')
     let to: string | undefined
     for (;;) {
-      const matches = this.set.match(`${groupId}:${artifactId}`, to ?? baseVersionOf(start))
+      const candidate = to ?? baseVersionOf(currentVersion)
+      const matches = this.set.match(`${groupId}:${artifactId}`, candidate)
       const next = sortVersions(matches.flatMap(({ fixedIn }) => fixedIn ?? [])).at(-1)
       if (next === undefined) break
       // Guava's advisories name its Android flavor, which sorts first.
-      to = start.endsWith('-jre') ? next.replace(/-android$/, '-jre') : next
+      to = currentVersion.endsWith('-jre') ? next.replace(/-android$/, '-jre') : next
     }
-    const left = this.#findingsOf({ groupId, artifactId, version: to ?? start }, undefined)
-    return { component, to, unfixed: left.length }
+    const target = { groupId, artifactId, version: to ?? currentVersion }
+    const remaining = this.#findingsOf(target, undefined)
+    return { component, to, unfixed: remaining.length }
   }
 
-  #probableOf({ artifactId, version }: Gav, product: Gav | undefined): Finding[] {
+  #probableFindingsOf({ artifactId, version }: Gav, product: Gav | undefined): Finding[] {
     return this.set
       .groupsOf(artifactId)
       .flatMap((groupId) => this.#findingsOf({ groupId, artifactId, version }, product))
@@ -108,9 +115,10 @@ export class Matcher {
     const reported = new Set<string>()
     for (const { advisory, fixedIn } of matches) {
       const names = namesOf(advisory)
-      // A second record of a flaw adds nothing, unless it is of a further CVE too.
-      const isNews = names.some((name) => name.startsWith('CVE-') && !reported.has(name))
-      if (!isNews && names.some((name) => reported.has(name))) continue
+      // Skip a second record of the same vulnerability, unless it adds another CVE.
+      const hasNewCve = names.some((name) => name.startsWith('CVE-') && !reported.has(name))
+      const isDuplicate = !hasNewCve && names.some((name) => reported.has(name))
+      if (isDuplicate) continue
       for (const name of names) reported.add(name)
       const dismissal =
         (product && this.dismissals.of(advisory, product, nowMs)) ??

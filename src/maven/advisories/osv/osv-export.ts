@@ -17,20 +17,20 @@ import { bytesOf } from '../../store/content.ts'
 import { orRefusal, orThrow } from '../../store/read-failure.ts'
 import { unpackSmall } from '../archive/zip-entries.ts'
 
-/** Thirty times what OSV has for Maven. Every node keeps about a kilobyte of each. */
+/** Limit on records, thirty times OSV's count for Maven. Each takes about 1 KB on every node. */
 const RECORDS_MAX = 200_000
 const DIRECTORY_BYTES_MAX = 32 * 1_024 * 1_024
 
-/** The largest real records have some hundred kilobytes. */
+/** Size limit of one record. The largest real records have a few hundred kilobytes. */
 const RECORD_BYTES_MAX = 4 * 1_024 * 1_024
 
-/** Of all records together, unpacked: bounds the time that a small archive can take. */
+/** Limit on the total unpacked size, which bounds the time spent on a highly compressed archive. */
 const UNPACKED_BYTES_MAX = 2 * 1_024 * 1_024 * 1_024
 
-/** One read of the blob store serves the thousands of records within it. */
+/** Read-ahead size. One blob store read then serves thousands of records. */
 const WINDOW_BYTES = 4 * 1_024 * 1_024
 
-/** Not the `__MACOSX/._name.json` that macOS adds when it packs a folder. */
+/** Matches record files, but not the `__MACOSX/._name.json` files that macOS adds to a zip file. */
 const RECORD_NAME = /(?:^|\/)[^./][^/]*\.json$/i
 
 export type Archive = { readonly digest: Digest; readonly sizeBytes: number }
@@ -42,15 +42,15 @@ export class OsvExport {
   readonly #windowBytes: number
   #window: { readonly start: number; readonly bytes: Uint8Array } | undefined
 
-  /** With `isReadWhole` it reads ahead. */
-  constructor(blobs: BlobStore, archive: Archive, isReadWhole: boolean) {
+  /** Set `readsAhead` when all records will be read in order. */
+  constructor(blobs: BlobStore, archive: Archive, readsAhead: boolean) {
     this.#blobs = blobs
     this.#archive = archive
-    this.#zip = { sizeBytes: archive.sizeBytes, read: (range) => this.#bytes(range) }
-    this.#windowBytes = isReadWhole ? WINDOW_BYTES : 0
+    this.#zip = { sizeBytes: archive.sizeBytes, read: (range) => this.#readRange(range) }
+    this.#windowBytes = readsAhead ? WINDOW_BYTES : 0
   }
 
-  /** The files of the records, in the order in which they are stored. */
+  /** Returns the zip entries of the records, in stored order. */
   async entries(): Promise<Result<ZipEntry[], Refusal>> {
     const read = await orRefusal(readDirectory(this.#zip, { bytesMax: DIRECTORY_BYTES_MAX }))
     if (!read.ok) return read
@@ -62,7 +62,10 @@ export class OsvExport {
     return ok(entries.sort((a, b) => a.offset - b.offset))
   }
 
-  /** The JSON of a file; undefined when it is intact, but too large or no JSON. */
+  /**
+   * Reads and parses an entry. Returns undefined if it is too large or not JSON, and fails if it is
+   * damaged.
+   */
   async json(entry: ZipEntry): Promise<Result<unknown, Refusal>> {
     const { storedBytes, sizeBytes } = entry
     if (Math.max(sizeBytes, storedBytes) > RECORD_BYTES_MAX) return ok(undefined)
@@ -73,15 +76,16 @@ export class OsvExport {
 
   async #unpack(entry: ZipEntry): Promise<Uint8Array | undefined> {
     const data = await locateData(this.#zip, entry)
-    return data && unpackSmall(entry, await this.#bytes(data), Math.max(1, entry.sizeBytes))
+    return data && unpackSmall(entry, await this.#readRange(data), Math.max(1, entry.sizeBytes))
   }
 
-  async #bytes({ start, end }: ByteRange): Promise<Uint8Array> {
+  async #readRange({ start, end }: ByteRange): Promise<Uint8Array> {
     const { digest, sizeBytes } = this.#archive
     if (start === end) return new Uint8Array()
     let window = this.#window
     if (window === undefined || start < window.start || end > window.start + window.bytes.length) {
-      const range = { start, end: Math.min(sizeBytes, Math.max(end, start + this.#windowBytes)) }
+      const readAheadEnd = Math.max(end, start + this.#windowBytes)
+      const range = { start, end: Math.min(sizeBytes, readAheadEnd) }
       const read = await bytesOf(this.#blobs, { kind: 'blob', digest }, range)
       window = { start, bytes: orThrow(read) }
       this.#window = window

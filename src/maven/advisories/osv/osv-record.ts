@@ -1,4 +1,4 @@
-/** Reads one record in the format of OSV (ossf.github.io/osv-schema), as far as it is of Maven. */
+/** Parses the Maven-related parts of a record in OSV format (ossf.github.io/osv-schema). */
 import * as z from 'zod/mini'
 import type { Severity } from '../../../api-types/advisories.ts'
 import { compareSeverities } from '../../../api-types/advisories-text.ts'
@@ -12,15 +12,15 @@ import {
 } from './advisory.ts'
 import { cvssScore } from './cvss.ts'
 
-/** The schema allows null for every list. */
+/** An optional list. The OSV schema allows null for every list. */
 const listOf = <Item extends z.ZodMiniType>(item: Item) => z.nullish(z.array(item))
 
 const Text = z.nullish(z.string())
 
-/** Ids go into status lines and URLs. */
+/** Matches IDs that are safe to use in HTTP status lines and URLs. */
 const ID = /^[A-Za-z0-9][\w.:-]{0,99}$/
 
-/** Far more than a real one has. A longer one would make each comparison slow. */
+/** A version string. The limit is far above real lengths, and keeps comparisons fast. */
 const Version = z.string().check(z.maxLength(256))
 
 const Event = z.object({
@@ -56,15 +56,15 @@ const OsvRecord = z.object({
 })
 export type OsvRecord = z.output<typeof OsvRecord>
 
-/** Undefined for JSON that does not follow the schema. */
+/** Validates a record. Returns undefined if the JSON does not follow the schema. */
 export function parseOsvRecord(json: unknown): OsvRecord | undefined {
   return OsvRecord.safeParse(json).data
 }
 
-/** The schema recommends at most 120 characters. */
+/** Length limit of a summary. The OSV schema recommends at most 120 characters. */
 const SUMMARY_LENGTH_MAX = 200
 
-/** Undefined for a record that names no Maven package. */
+/** Converts a record to an advisory. Returns undefined if it names no Maven package. */
 export function advisoryOf(record: OsvRecord): Advisory | undefined {
   const entries = (record.affected ?? []).filter((it) =>
     /^Maven(?::|$)/.test(it.package?.ecosystem ?? ''),
@@ -80,7 +80,7 @@ export function advisoryOf(record: OsvRecord): Advisory | undefined {
   const severity = isMalicious ? 'malicious' : severityOf(record, entries)
   if (record.withdrawn) return { id, aliases, summary, severity, packages: [], isWithdrawn: true }
   const byName = Map.groupBy(entries, (entry) => entry.package?.name ?? '')
-  const packages = [...byName].map(([name, ofName]) => packageOf(name, ofName))
+  const packages = [...byName].map(([name, packageEntries]) => packageOf(name, packageEntries))
   return { id, aliases, summary, severity, packages }
 }
 
@@ -92,7 +92,7 @@ const RATINGS: Readonly<Record<string, Severity>> = {
   LOW: 'low',
 }
 
-/** The database's own rating, or else the worst of the CVSS vectors. */
+/** Returns the database's own rating, or otherwise the worst rating among the CVSS vectors. */
 function severityOf(record: OsvRecord, entries: readonly Affected[]): Severity {
   const rating = record.database_specific?.severity
   const rated = typeof rating === 'string' ? ownValue(RATINGS, rating.toUpperCase()) : undefined
@@ -116,22 +116,26 @@ function packageOf(name: string, entries: readonly Affected[]): AffectedPackage 
     .flatMap(({ ranges }) => ranges ?? [])
     .filter(({ type }) => type === 'ECOSYSTEM' || type === 'SEMVER')
     .flatMap(({ type, events }) => intervalsOf(events, type === 'SEMVER' || undefined))
-  // OSV lists every version of a range too, which would be most of the index.
-  const versions = [...new Set(entries.flatMap((entry) => entry.versions ?? []))].filter(
+  // Drop the versions that a range covers. OSV lists them too, and they would be most of the index.
+  const listed = new Set(entries.flatMap((entry) => entry.versions ?? []))
+  const versions = [...listed].filter(
     (version) => !intervals.some((interval) => isWithin(interval, version)),
   )
   return { name, intervals, versions }
 }
 
-/** Of events at one version, a fix ends the interval before, and `last_affected` the new one. */
-const KINDS = ['fixed', 'introduced', 'last_affected'] as const
+/**
+ * Order of events at the same version: `fixed` closes the previous interval, and `last_affected`
+ * closes the interval that was just introduced.
+ */
+const EVENT_ORDER = ['fixed', 'introduced', 'last_affected'] as const
 
-/** The events of a range may come in any order. */
+/** Converts a range's events, which may come in any order, to intervals. */
 function intervalsOf(events: readonly Event[], isSemver: true | undefined): Interval[] {
   const compare = orderOf(isSemver)
   const limits = events.flatMap((event) => event.limit ?? [])
   const limit = limits.includes('*') ? undefined : limits.sort(compare).at(-1)
-  const steps = KINDS.flatMap((kind) =>
+  const steps = EVENT_ORDER.flatMap((kind) =>
     events.flatMap((event) => event[kind] ?? []).map((version) => ({ kind, version })),
   )
   // `introduced: 0` is below every version, even those that Maven sorts below 0.
@@ -147,7 +151,8 @@ function intervalsOf(events: readonly Event[], isSemver: true | undefined): Inte
       const isEmpty = unusedFix !== undefined && compare(unusedFix, version) === 0
       if (!isEmpty) open ??= { introduced: version, limit, isSemver }
     } else if (open !== undefined) {
-      intervals.push({ ...open, [kind === 'fixed' ? 'fixed' : 'lastAffected']: version })
+      const upperBound = kind === 'fixed' ? { fixed: version } : { lastAffected: version }
+      intervals.push({ ...open, ...upperBound })
       open = undefined
     } else if (kind === 'fixed') {
       unusedFix = version

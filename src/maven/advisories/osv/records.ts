@@ -1,4 +1,4 @@
-/** What the control state holds of advisories. All of it goes into backups. */
+/** The advisory records in the control state. All of them are included in backups. */
 import type { Dismissal, Exemption, SetStatus } from '../../../api-types/advisories.ts'
 import { sha256Hex } from '../../../base/hash.ts'
 import type { ControlEntry, Revision, StoredBlob } from '../../../base/port.ts'
@@ -6,32 +6,34 @@ import type { ControlEntry, Revision, StoredBlob } from '../../../base/port.ts'
 export const PREFIX = 'advisories/'
 export const SET_KEY = `${PREFIX}set`
 export const DOWNLOAD_KEY = `${PREFIX}download`
-const DISMISSALS = `${PREFIX}dismissal/`
+const DISMISSAL_PREFIX = `${PREFIX}dismissal/`
 
-/** A node of 0.4.0 ignores these keys, and so goes on refusing. */
-const EXEMPTIONS = `${PREFIX}exemption/`
+/** Key prefix of exemptions. A 0.4.0 node ignores these keys, and keeps denying the downloads. */
+const EXEMPTION_PREFIX = `${PREFIX}exemption/`
 
 export type KeptBlob = Pick<StoredBlob, 'digest' | 'reference' | 'sizeBytes'>
 
-/** Names the current set. An update replaces it as a whole. */
+/** The record of the current advisory set. An update replaces the whole record. */
 export type SetRecord = Omit<SetStatus, 'isDaily' | 'failure'> & {
-  /** The export as it came. */
+  /** The unmodified OSV export. */
   readonly archive: KeptBlob
   readonly index: KeptBlob
-  /** The index of an earlier set, until it was announced what this one adds. */
+  /**
+   * Index of an earlier set, kept until the alerts for the advisories added since then are sent.
+   */
   readonly baseline?: KeptBlob | undefined
-  /** When a node began to announce that. */
+  /** Time at which a node began to send the alerts. */
   readonly announcingMs?: number | undefined
-  /** For a conditional request to the URL that it came from. */
+  /** Source URL and ETag of the export, for conditional requests. */
   readonly origin?: { readonly url: string; readonly etag: string } | undefined
 }
 
-/** The latest download that an administrator has asked for. */
+/** The download that an administrator last requested. */
 export type DownloadRecord = {
   readonly url: string
   readonly isDaily: boolean
   readonly attemptMs: number
-  /** Why the attempt has failed. */
+  /** Error message of the last attempt, if it failed. */
   readonly failure?: string | undefined
 }
 
@@ -49,29 +51,30 @@ export function parseRecords(entries: readonly (ControlEntry & { key: string })[
     const entry = entries.find(({ key }) => key === wanted)
     return entry && { value: JSON.parse(entry.value), revision: entry.revision }
   }
-  const below = (prefix: string) =>
+  const valuesWithPrefix = (prefix: string) =>
     entries.filter(({ key }) => key.startsWith(prefix)).map(({ value }) => JSON.parse(value))
   return {
     set: stored(SET_KEY),
     download: stored(DOWNLOAD_KEY),
-    dismissals: below(DISMISSALS),
-    exemptions: below(EXEMPTIONS),
+    dismissals: valuesWithPrefix(DISMISSAL_PREFIX),
+    exemptions: valuesWithPrefix(EXEMPTION_PREFIX),
   }
 }
 
 export function exemptionKey(component: string): string {
-  return EXEMPTIONS + sha256Hex(component).slice(0, 32)
+  return EXEMPTION_PREFIX + sha256Hex(component).slice(0, 32)
 }
 
 export function dismissalKey({ advisory, artifact }: Dismissal): string {
-  return DISMISSALS + sha256Hex(`${advisory} ${artifact}`).slice(0, 32)
+  return DISMISSAL_PREFIX + sha256Hex(`${advisory} ${artifact}`).slice(0, 32)
 }
 
 export function statusOf(set: SetRecord, download: DownloadRecord | undefined): SetStatus {
   const { records, source, updatedMs, checkedMs, newestMs, attribution } = set
   const isDaily = download?.isDaily ?? false
   const status = { records, source, updatedMs, checkedMs, newestMs, attribution, isDaily }
-  // A file that came later has mended a failed download, unless downloads go on.
-  if (download?.failure === undefined || (!isDaily && download.attemptMs < checkedMs)) return status
+  if (download?.failure === undefined) return status
+  // A later upload supersedes a failed download, unless daily downloads are enabled.
+  if (!isDaily && download.attemptMs < checkedMs) return status
   return { ...status, failure: { timeMs: download.attemptMs, detail: download.failure } }
 }

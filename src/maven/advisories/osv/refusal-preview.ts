@@ -1,4 +1,4 @@
-/** Whose builds a refusal by advisory would break, by the downloads of a proxy repository. */
+/** Previews whose builds the `refuse` setting would break, based on a proxy's download counts. */
 import type { Severity } from '../../../api-types/advisories.ts'
 import { NO_ADVISORIES } from '../../../api-types/advisories-text.ts'
 import type { RefusedVersion } from '../../../api-types/advisory-methods.ts'
@@ -12,17 +12,20 @@ import { forEachOf, type Stream } from '../../store/walk.ts'
 import { nextServed, refusedFor } from './advisory-policy.ts'
 import type { Matcher } from './matcher.ts'
 
-/** Machines keep their copies, so that even a daily build may download a jar only now and then. */
+/**
+ * Period of downloads to consider. Build machines cache jars, so even a daily build may download a
+ * jar only rarely.
+ */
 const PREVIEW_DAYS = 90
 
 const DAY_MS = 86_400_000
 
-/** In one answer. */
+/** Maximum number of versions in one response. */
 const VERSIONS_MAX = 1_000
 
 export type PreviewQuery = {
   readonly repository: string
-  /** Undefined refuses nothing. */
+  /** Lowest severity to deny. If undefined, nothing is denied. */
   readonly threshold: Severity | undefined
   readonly nowMs: number
 }
@@ -38,7 +41,7 @@ export async function previewRefusals(
   const found: RefusedVersion[] = []
   if (threshold !== undefined) {
     const read = await forEachOf(streamOf(matcher.set.packages(threshold)), async (name) => {
-      const refused = await refusedOf(name, matcher, downloads, { ...query, threshold })
+      const refused = await deniedVersionsOf(name, matcher, downloads, { ...query, threshold })
       if (refused.ok) found.push(...refused.value)
       return refused
     })
@@ -53,8 +56,8 @@ export async function previewRefusals(
   })
 }
 
-/** The versions of the artifact `g:a` that would be refused, if their jars were downloaded. */
-async function refusedOf(
+/** Returns the versions of the artifact `g:a` that had recent jar downloads and would be denied. */
+async function deniedVersionsOf(
   name: string,
   matcher: Matcher,
   downloads: DownloadStore,
@@ -70,7 +73,7 @@ async function refusedOf(
     const { version, counts } = counted.value
     const jarDownloads = Object.entries(counts.days)
       .filter(([day]) => day >= dayOf(sinceMs))
-      .reduce((sum, [, [ofJars]]) => sum + ofJars, 0)
+      .reduce((sum, [, [jarCount]]) => sum + jarCount, 0)
     if (counted.value.repository !== repository || jarDownloads === 0) continue
     const library = { groupId, artifactId, version }
     const [worst] = refusedFor(matcher, library, threshold)

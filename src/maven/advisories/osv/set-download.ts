@@ -1,4 +1,4 @@
-/** Downloads the advisories when an administrator asks, and every day once one has said so. */
+/** Downloads the advisories on an administrator's request, and daily if that is enabled. */
 import type { Updated } from '../../../api-types/advisory-methods.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { retryOnConflict } from '../../../base/retry-on-conflict.ts'
@@ -10,10 +10,10 @@ import type { SetUpdate, UpdateRun } from './set-update.ts'
 
 const DAY_MS = 86_400_000
 
-/** After a failed download, or the death of the node that made it. */
+/** Retry delay after a failed download, or after the downloading node has crashed. */
 const RETRY_MS = 3_600_000
 
-/** A source that sends a byte now and then must not keep other updates waiting for ever. */
+/** Time limit of a download, so that a very slow source cannot block other updates indefinitely. */
 const DOWNLOAD_MS_MAX = 30 * 60_000
 
 export type DownloadRequest = {
@@ -29,7 +29,7 @@ export type SetDownloadOptions = {
   readonly nowMs: () => number
 }
 
-/** Without the query, which may be a secret. */
+/** Returns the URL for display. The query is removed, because it may contain a secret. */
 export function shownUrl(url: string): string {
   const { origin, pathname } = new URL(url)
   return origin + pathname
@@ -42,7 +42,10 @@ export class SetDownload {
     this.#options = options
   }
 
-  /** A URL is kept for later downloads only once it has worked. */
+  /**
+   * Downloads and loads the advisories. A new URL is saved for later downloads only after a
+   * success.
+   */
   async download(request: DownloadRequest, run: UpdateRun): Promise<Result<Updated, Refusal>> {
     const { url, daily } = request
     const { username, password } = new URL(url)
@@ -51,38 +54,43 @@ export class SetDownload {
     const attemptMs = this.#options.nowMs()
     if (!updated.ok) {
       const failure = updated.error.detail
-      await this.#change((it) => (it?.url === url ? { ...it, attemptMs, failure } : undefined))
+      await this.#updateRecord((it) =>
+        it?.url === url ? { ...it, attemptMs, failure } : undefined,
+      )
       return updated
     }
-    const noted = await this.#change((before) => {
+    const saved = await this.#updateRecord((before) => {
       return { url, isDaily: daily ?? before?.isDaily ?? false, attemptMs }
     })
-    if (!noted.ok) return noted
+    if (!saved.ok) return saved
     const { failure: _, ...status } = updated.value.advisories
     return ok({
       ...updated.value,
-      advisories: { ...status, isDaily: noted.value?.isDaily === true },
+      advisories: { ...status, isDaily: saved.value?.isDaily === true },
     })
   }
 
-  /** Resolves with whether it was on. */
+  /** Disables the daily download. Returns whether it was enabled. */
   async stopDaily(): Promise<Result<boolean, Refusal>> {
-    const written = await this.#change((it) =>
+    const written = await this.#updateRecord((it) =>
       it?.isDaily ? { ...it, isDaily: false } : undefined,
     )
     return written.ok ? ok(written.value !== undefined) : written
   }
 
-  /** The daily download, on the node that first notices that it is due. Undefined if it is not. */
+  /**
+   * Runs the daily download if it is due and this node claims it first. Otherwise returns
+   * undefined.
+   */
   async downloadIfDue(signal: AbortSignal): Promise<Result<Updated | undefined, Refusal>> {
     const { advisories, nowMs } = this.#options
-    const claimed = await this.#change((download) => {
-      // The distance, since a time may be that of a clock that was ahead.
-      const since = (timeMs: number) => Math.abs(nowMs() - timeMs)
+    const claimed = await this.#updateRecord((download) => {
+      // Use the absolute difference, because the time may come from a clock that was ahead.
+      const elapsedMs = (timeMs: number) => Math.abs(nowMs() - timeMs)
       const isDue =
         download?.isDaily &&
-        since(download.attemptMs) >= RETRY_MS &&
-        since(advisories.records.set?.value.checkedMs ?? 0) >= DAY_MS
+        elapsedMs(download.attemptMs) >= RETRY_MS &&
+        elapsedMs(advisories.records.set?.value.checkedMs ?? 0) >= DAY_MS
       return isDue ? { ...download, attemptMs: nowMs() } : undefined
     })
     if (!claimed.ok) return claimed
@@ -92,22 +100,26 @@ export class SetDownload {
 
   async #fetch({ url, force }: DownloadRequest, run: UpdateRun): Promise<Result<Updated, Refusal>> {
     const { advisories, update, remotes } = this.#options
-    // A set that cannot be loaded is downloaded again, although it has not changed.
+    // Download unconditionally if the stored set cannot be loaded, even if the source is unchanged.
     const isIntact = (await advisories.current()).ok
     const set = advisories.records.set?.value
-    const known = isIntact && !force && set?.origin?.url === url ? set : undefined
-    const headers = known?.origin ? { 'if-none-match': known.origin.etag } : {}
+    const cachedSet = isIntact && !force && set?.origin?.url === url ? set : undefined
+    const headers = cachedSet?.origin ? { 'if-none-match': cachedSet.origin.etag } : {}
     const { origin, pathname, search } = new URL(url)
     run.progress?.({ message: 'downloading advisories' })
-    const answer = await remotes.get({ url: origin }, pathname.slice(1) + search, headers)
-    if (!answer.ok)
-      return err(refusal('unavailable', `The server did not respond: ${answer.error.reason}.`))
-    const { status, body, discard } = answer.value
+    const response = await remotes.get({ url: origin }, pathname.slice(1) + search, headers)
+    if (!response.ok) {
+      return err(refusal('unavailable', `The server did not respond: ${response.error.reason}.`))
+    }
+    const { status, body, discard } = response.value
     try {
-      if (status === 304 && known !== undefined) return await update.confirm(known.archive.digest)
-      if (status !== 200)
+      if (status === 304 && cachedSet !== undefined) {
+        return await update.confirm(cachedSet.archive.digest)
+      }
+      if (status !== 200) {
         return err(refusal('invalid', `The server responded with status ${status}.`))
-      const { etag } = answer.value.headers
+      }
+      const { etag } = response.value.headers
       const bytes = this.#untilDeadline(body, run)
       const from = etag === undefined ? undefined : { url, etag }
       return await update.replace({ bytes, source: shownUrl(url), origin: from, force }, run)
@@ -126,8 +138,11 @@ export class SetDownload {
     }
   }
 
-  /** Writes what `change` returns, and resolves with that. Undefined writes nothing. */
-  #change(
+  /**
+   * Updates the download record, and returns the new value. Writes nothing if `change` returns
+   * undefined.
+   */
+  #updateRecord(
     change: (download: DownloadRecord | undefined) => DownloadRecord | undefined,
   ): Promise<Result<DownloadRecord | undefined, Refusal>> {
     const { advisories } = this.#options

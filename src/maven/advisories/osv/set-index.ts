@@ -1,6 +1,6 @@
 /**
- * The index of an export: a blob with a line of JSON for each advisory, a tenth of the records'
- * size. One node makes it at an update, so that every node can load a set in a moment.
+ * The index of an OSV export: a blob with one line of JSON per advisory, about a tenth of the size
+ * of the records. One node builds it during an update, so that every node can load the set quickly.
  */
 import { concat, text, utf8 } from '../../../base/bytes.ts'
 import type { Digest } from '../../../base/ids.ts'
@@ -14,20 +14,20 @@ import { attributionOf } from './attribution.ts'
 import type { OsvExport } from './osv-export.ts'
 import { advisoryOf, parseOsvRecord } from './osv-record.ts'
 
-/** Thirty times the index of what OSV has for Maven. */
+/** Size limit of an index, thirty times that of OSV's Maven advisories. */
 const INDEX_BYTES_MAX = 96 * 1_024 * 1_024
 
-/** Read within a few milliseconds; then requests have their turn. */
-const BYTES_PER_TURN = 64 * 1_024
+/** Bytes processed between two yields to the event loop. A batch takes a few milliseconds. */
+const BATCH_BYTES = 64 * 1_024
 
 const LINE_FEED = 0x0a
 
 export type BuiltIndex = {
-  /** The blob's bytes. */
+  /** The content of the index blob. */
   readonly blocks: readonly Uint8Array[]
-  /** Those that are not withdrawn. */
+  /** Number of advisories that are not withdrawn. */
   readonly records: number
-  /** Files that do not follow OSV's schema. */
+  /** Number of files that do not follow the OSV schema. */
   readonly unreadable: number
   readonly newestMs: number
   readonly attribution: readonly string[]
@@ -49,7 +49,7 @@ export async function buildIndex(
   const attribution = new Set<string>()
   const total = entries.value.length
   const counts = { records: 0, unreadable: 0, newestMs: 0 }
-  let turn = { lines: '', readBytes: 0 }
+  let batch = { lines: '', readBytes: 0 }
   let indexBytes = 0
   for (const [done, entry] of entries.value.entries()) {
     const json = await archive.json(entry)
@@ -61,16 +61,18 @@ export async function buildIndex(
       if (!advisory.isWithdrawn) counts.records++
       counts.newestMs = Math.max(counts.newestMs, Date.parse(record.modified) || 0)
       attribution.add(attributionOf(advisory.id))
-      turn.lines += `${JSON.stringify({ ...advisory, entry } satisfies IndexedAdvisory)}\n`
+      batch.lines += `${JSON.stringify({ ...advisory, entry } satisfies IndexedAdvisory)}\n`
     }
-    turn.readBytes += entry.sizeBytes
-    if (turn.readBytes < BYTES_PER_TURN && done + 1 < total) continue
+    batch.readBytes += entry.sizeBytes
+    const isLast = done === total - 1
+    if (batch.readBytes < BATCH_BYTES && !isLast) continue
 
-    blocks.push(utf8(turn.lines))
-    indexBytes += turn.lines.length
-    turn = { lines: '', readBytes: 0 }
-    if (indexBytes > INDEX_BYTES_MAX)
+    blocks.push(utf8(batch.lines))
+    indexBytes += batch.lines.length
+    batch = { lines: '', readBytes: 0 }
+    if (indexBytes > INDEX_BYTES_MAX) {
       return err(refusal('invalid', 'The advisories in the OSV export are too large to index.'))
+    }
     if (signal?.aborted) return err(refusal('unavailable', 'The update was interrupted.'))
     progress?.({ message: 'reading advisories', done, total })
     await sleep(0)
@@ -84,15 +86,15 @@ export async function loadIndex(
   sleep: (ms: number) => Promise<void>,
 ): Promise<Result<AdvisorySet, Refusal>> {
   const set = new AdvisorySet()
-  let rest: Uint8Array = new Uint8Array()
+  let partialLine: Uint8Array = new Uint8Array()
   const read = await eachPiece(blobs, { kind: 'blob', digest }, async (piece) => {
-    for (let at = 0; at < piece.length; at += 4 * BYTES_PER_TURN) {
-      const bytes = concat([rest, piece.subarray(at, at + 4 * BYTES_PER_TURN)])
+    for (let at = 0; at < piece.length; at += 4 * BATCH_BYTES) {
+      const bytes = concat([partialLine, piece.subarray(at, at + 4 * BATCH_BYTES)])
       const end = bytes.lastIndexOf(LINE_FEED) + 1
       for (const line of text(bytes.subarray(0, end)).split('\n')) {
         if (line !== '') set.add(JSON.parse(line))
       }
-      rest = bytes.slice(end)
+      partialLine = bytes.slice(end)
       await sleep(0)
     }
   })

@@ -1,4 +1,4 @@
-/** Replaces the set of advisories as a whole, or not at all. */
+/** Replaces the advisory set atomically. */
 import type { Updated } from '../../../api-types/advisory-methods.ts'
 import type { Digest } from '../../../base/ids.ts'
 import type { BlobExpectation } from '../../../base/port.ts'
@@ -14,22 +14,25 @@ import { OsvExport } from './osv-export.ts'
 import { type KeptBlob, SET_KEY, type SetRecord, statusOf } from './records.ts'
 import { type BuiltIndex, buildIndex, type IndexRun } from './set-index.ts'
 
-/** Fifty times OSV's export for Maven. */
+/** Size limit of an export, fifty times that of OSV's Maven export. */
 const EXPORT_BYTES_MAX = 512 * 1_024 * 1_024
 
-/** Advisories are withdrawn one by one. A set that has lost more than this share is a mistake. */
-const SHRINK_SHARE_MAX = 0.5
+/**
+ * A new set with less than this share of the current records is presumably a mistake, because
+ * advisories are withdrawn only one by one.
+ */
+const RECORDS_SHARE_MIN = 0.5
 
-/** Each update holds its index in memory, so they take turns. */
+/** Limit on queued updates. They run one at a time, because each holds its index in memory. */
 const UPDATES_WAITING_MAX = 2
 
 export type NewSet = Pick<SetRecord, 'source' | 'origin'> & {
   readonly bytes: AsyncIterable<Uint8Array>
-  /** Of an export that was announced, as in a bundle. */
+  /** Expected digest of the export, if it is known in advance, as for a bundle. */
   readonly digest?: Digest | undefined
-  /** When it was known to be current; by default now. */
+  /** Time at which the export was known to be up to date. Defaults to the current time. */
   readonly checkedMs?: number | undefined
-  /** Takes it even if it is much smaller than the current set. */
+  /** Accepts the export even if it is much smaller than the current set. */
   readonly force?: boolean | undefined
 }
 
@@ -43,33 +46,36 @@ export type SetUpdateOptions = {
 
 export class SetUpdate {
   readonly #options: SetUpdateOptions
-  readonly #turns = new Semaphore(1, UPDATES_WAITING_MAX)
+  readonly #updateSlots = new Semaphore(1, UPDATES_WAITING_MAX)
 
   constructor(options: SetUpdateOptions) {
     this.#options = options
   }
 
-  /** After a refusal other than `outcome-unknown` the previous set is still in force. */
-  async replace(given: NewSet, run: UpdateRun): Promise<Result<Updated, Refusal>> {
-    const kept: KeptBlob[] = []
-    const updated = (await this.#turns.take(() => this.#replace(given, run, kept))) ?? err(BUSY)
-    if (!updated.ok && updated.error.kind !== 'outcome-unknown') await this.release(kept)
-    // So that the caller's next question is answered by the new set.
+  /**
+   * Replaces the set. After any error except `outcome-unknown`, the previous set remains in use.
+   */
+  async replace(newSet: NewSet, run: UpdateRun): Promise<Result<Updated, Refusal>> {
+    const storedBlobs: KeptBlob[] = []
+    const updated =
+      (await this.#updateSlots.take(() => this.#replace(newSet, run, storedBlobs))) ?? err(BUSY)
+    if (!updated.ok && updated.error.kind !== 'outcome-unknown') await this.release(storedBlobs)
+    // Load the new set, so that the caller's next request already uses it.
     if (updated.ok) await this.#options.advisories.current()
     return updated
   }
 
-  /** Notes that the source has nothing newer than the set with this export. */
+  /** Records that the source has nothing newer than the export with this digest. */
   async confirm(digest: Digest): Promise<Result<Updated, Refusal>> {
     const changed = await this.change((set) =>
       set?.archive.digest === digest
         ? ok({ ...set, checkedMs: this.#options.store.nowMs() })
         : err(BUSY),
     )
-    return changed.ok ? ok(this.#outcome(changed.value, 0)) : changed
+    return changed.ok ? ok(this.#describeChange(changed.value, 0)) : changed
   }
 
-  /** Writes what `change` makes of the set's record, and releases the blobs that it drops. */
+  /** Updates the set record through `change`, and releases the blobs that it stops referencing. */
   change(
     change: (set: SetRecord | undefined) => Result<SetRecord, Refusal>,
   ): Promise<Result<Change, Refusal>> {
@@ -98,25 +104,25 @@ export class SetUpdate {
   }
 
   async #replace(
-    given: NewSet,
+    newSet: NewSet,
     { signal, progress }: UpdateRun,
-    kept: KeptBlob[],
+    storedBlobs: KeptBlob[],
   ): Promise<Result<Updated, Refusal>> {
     const { store, sleep } = this.#options
-    const expected = { maxBytes: EXPORT_BYTES_MAX, ...(given.digest && { digest: given.digest }) }
-    const archive = await this.#put(given.bytes, expected, kept)
+    const expected = { maxBytes: EXPORT_BYTES_MAX, ...(newSet.digest && { digest: newSet.digest }) }
+    const archive = await this.#put(newSet.bytes, expected, storedBlobs)
     if (!archive.ok) return archive
     const files = new OsvExport(store.blobs, archive.value, true)
     const built = await buildIndex(files, { signal, progress, sleep })
     if (!built.ok) return built
-    if (built.value.records === 0) return err(withoutRecords(built.value))
-    const index = await this.#put(each(built.value.blocks), {}, kept)
+    if (built.value.records === 0) return err(noAdvisoriesError(built.value))
+    const index = await this.#put(streamBlocks(built.value.blocks), {}, storedBlobs)
     if (!index.ok) return index
 
     const { records, newestMs, attribution, unreadable } = built.value
     const nowMs = store.nowMs()
     const changed = await this.change((before) => {
-      if (before !== undefined && !given.force && records < before.records * SHRINK_SHARE_MAX) {
+      if (before !== undefined && !newSet.force && records < before.records * RECORDS_SHARE_MIN) {
         const detail =
           `The file has only ${showCount(records, 'advisory', 'advisories')}, ` +
           `and the current set has ${before.records}. To load it anyway, add --force.`
@@ -127,19 +133,19 @@ export class SetUpdate {
         archive: archive.value,
         index: index.value,
         baseline: before?.baseline ?? (isSame ? undefined : before?.index),
-        source: given.source,
-        origin: given.origin,
+        source: newSet.source,
+        origin: newSet.origin,
         records,
         attribution,
         newestMs: Math.min(newestMs, nowMs),
         updatedMs: isSame ? before.updatedMs : nowMs,
-        checkedMs: given.checkedMs ?? nowMs,
+        checkedMs: newSet.checkedMs ?? nowMs,
       })
     })
-    return changed.ok ? ok(this.#outcome(changed.value, unreadable)) : changed
+    return changed.ok ? ok(this.#describeChange(changed.value, unreadable)) : changed
   }
 
-  #outcome({ before, after }: Change, unreadable: number): Updated {
+  #describeChange({ before, after }: Change, unreadable: number): Updated {
     return {
       advisories: statusOf(after, this.#options.advisories.records.download?.value),
       isChanged: before?.archive.digest !== after.archive.digest,
@@ -151,12 +157,12 @@ export class SetUpdate {
   async #put(
     bytes: AsyncIterable<Uint8Array>,
     expected: BlobExpectation,
-    kept: KeptBlob[],
+    storedBlobs: KeptBlob[],
   ): Promise<Result<KeptBlob, Refusal>> {
     const put = await this.#options.store.blobs.put(bytes, expected)
     if (put.ok) {
       const { digest, reference, sizeBytes } = put.value
-      kept.push({ digest, reference, sizeBytes })
+      storedBlobs.push({ digest, reference, sizeBytes })
       return ok({ digest, reference, sizeBytes })
     }
     switch (put.error.kind) {
@@ -179,16 +185,16 @@ type Change = { readonly before: SetRecord | undefined; readonly after: SetRecor
 
 const BUSY = refusal('unavailable', 'Another advisory update is in progress. Try again.')
 
-function withoutRecords({ unreadable }: BuiltIndex): Refusal {
-  const others =
+function noAdvisoriesError({ unreadable }: BuiltIndex): Refusal {
+  const skipped =
     unreadable === 0 ? '' : ` (skipped ${showCount(unreadable, 'file')} of another format)`
-  return refusal('invalid', `It contains no Maven advisories${others}.`)
+  return refusal('invalid', `It contains no Maven advisories${skipped}.`)
 }
 
 function blobsOf(set: SetRecord | undefined): KeptBlob[] {
   return [set?.archive, set?.index, set?.baseline].filter((blob) => blob !== undefined)
 }
 
-async function* each(blocks: readonly Uint8Array[]): AsyncGenerator<Uint8Array> {
+async function* streamBlocks(blocks: readonly Uint8Array[]): AsyncGenerator<Uint8Array> {
   yield* blocks
 }

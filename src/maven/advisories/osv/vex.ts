@@ -1,4 +1,4 @@
-/** Dismissals as an OpenVEX document (github.com/openvex/spec, version 0.2.0). */
+/** Renders dismissals as an OpenVEX document (github.com/openvex/spec, version 0.2.0). */
 import type { Dismissal } from '../../../api-types/advisories.ts'
 import { sha256Hex } from '../../../base/hash.ts'
 import { purlOf } from '../../../bundle-format/index.ts'
@@ -13,7 +13,7 @@ export function renderVex(
   const statements = dismissals.map((dismissal) => statementOf(dismissal, set))
   return {
     '@context': 'https://openvex.dev/ns/v0.2.0',
-    // The namespace that OpenVEX keeps for documents without an address of their own.
+    // OpenVEX reserves this namespace for documents that have no URL of their own.
     '@id': `https://openvex.dev/docs/public/vex-${sha256Hex(JSON.stringify(statements))}`,
     author,
     timestamp: new Date(nowMs).toISOString(),
