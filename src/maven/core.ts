@@ -42,20 +42,23 @@ import { Reservations } from './write/reservations.ts'
 import { Remover } from './write/trash/remover.ts'
 import { Trash } from './write/trash/trash.ts'
 
-/** What the repository needs of its process, besides the context. */
+/** Process facilities that the repository needs in addition to its context. */
 export type Runtime = {
   readonly jobs: Jobs
   readonly sleep: (ms: number) => Promise<void>
   readonly decompress: Decompress
 }
 
-/** A feature declares the parts of this that it uses, and gets the whole. */
+/**
+ * All core components. Each feature receives the whole object, and declares the components that it
+ * uses.
+ */
 export type Core = ReturnType<typeof createCore>
 
-/** A node of release 0.2.0 gives its services no audit log. */
+/** Fallback for 0.2.0 nodes, which do not provide an audit log to their services. */
 const NO_AUDIT: AuditRecorder = { record: async () => {}, enqueue: () => {} }
 
-/** The stores, the download policy, admission and removal, and the reader. */
+/** Creates the stores, the download policy, admission and removal, and the reader. */
 export function createCore(context: InlineContext, runtime: Runtime) {
   const stores = createStores(context, runtime)
   const rules = createPolicy(stores, (proxy, layout) => reads.proxies.fetchForAge(proxy, layout))
@@ -91,7 +94,7 @@ function createStores(context: InlineContext, runtime: Runtime) {
     privateGroups,
     serverId: context.newRequestId(),
     newRequestId: () => context.newRequestId(),
-    // A node of release 0.2.0 cannot tell.
+    // `cluster` is undefined on a 0.2.0 node.
     keepsHistory: async () => (await context.cluster?.supports('file-history')) === true,
     repositories: new Repositories(repositories, offline),
     store,

@@ -45,7 +45,10 @@ const admin = new RepositoryAdmin()
 
 let running: Features | undefined
 
-/** Methods are declared once and look up their parts for each call, since a service can restart. */
+/**
+ * Returns the running features. Methods are declared once, and call this on every request because
+ * the service can restart.
+ */
 function active(): Features {
   assert(running !== undefined, 'artifact-repo was called while it was not ACTIVE')
   return running
@@ -57,8 +60,8 @@ const advisories = () => active().advisories
 const registry = () => active().registry
 
 /**
- * The artifact repository: Maven's protocol below `/repository/`, and methods for other slices and
- * the node.
+ * The artifact repository: serves Maven's protocol under `/repository/`, and methods for other
+ * slices and the node.
  */
 export const slice = defineSlice({
   settings,

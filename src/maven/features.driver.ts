@@ -22,12 +22,15 @@ import { stageFeature } from './stages/stage-feature.ts'
 import { OutboxRecovery } from './write/outbox-recovery.ts'
 import { trashFeature } from './write/trash/trash-feature.ts'
 
-/** Something with jobs, or with state to load or to write down. */
+/** A component that runs jobs, or has state to load at startup or to save at shutdown. */
 type Feature = { open?(): unknown; close?(): unknown }
 
 export type Features = ReturnType<typeof createFeatures>
 
-/** One run of the service: its core, and a line for each feature. They open in this order. */
+/**
+ * Creates the core and the features for one run of the service. Features are opened in the order in
+ * which they are added.
+ */
 export function createFeatures(context: InlineContext) {
   const jobs = systemJobs((fields, message) => context.log.warn(fields, message))
   context.metrics.jobs?.(() => jobs.statuses())
@@ -74,7 +77,7 @@ export function createFeatures(context: InlineContext) {
     },
     async close(): Promise<void> {
       await Promise.all([jobs.close(), ...features.map((feature) => feature.close?.())])
-      // The outbox is empty only when nothing writes any more.
+      // Close these last, because the outbox can be drained only after all writers have stopped.
       await Promise.all([core.proxies.close(), recovery.close()])
     },
   }

@@ -1,7 +1,4 @@
-/**
- * The part of the Maven rules that clients of a repository need too. The service itself is loaded
- * from its jar.
- */
+/** The Maven rules that repository clients also need. The service itself is loaded from its jar. */
 
 export type { Backend } from './admin/backend.ts'
 export { takeInventory } from './advisories/archive/inventory.ts'

@@ -8,19 +8,19 @@ import type { Repositories } from './repositories/repository.ts'
 import type { ArtifactService } from './service.ts'
 import { clientActor } from './write/entry-points.ts'
 
-/** With what is around them in JSON, a call has at most 4 MiB. */
+/** Content size limit, so that a call with its base64 encoding and JSON stays within 4 MiB. */
 const CONTENT_BYTES_MAX = 3_000_000
 
-const Wanted = z.strictObject({ artifact: z.string(), repository: z.optional(z.string()) })
-const Given = z.strictObject({
+const ReadInput = z.strictObject({ artifact: z.string(), repository: z.optional(z.string()) })
+const DeployInput = z.strictObject({
   artifact: z.string(),
   repository: z.string(),
   content: z.string().check(z.regex(/^[A-Za-z0-9+/]*={0,2}$/, 'must be base64')),
 })
 
 /**
- * The repository for slices and administrators that call it by name: JSON in and out, with the
- * rights of the caller's token.
+ * The repository's JSON interface, for slices and administrators that call the service by name.
+ * Calls run with the permissions of the caller's token.
  */
 export class JsonService {
   readonly #service: ArtifactService
@@ -51,18 +51,18 @@ export class JsonService {
       case 'deploy':
         return this.#deploy(input, caller)
       default:
-        return err(refusal('not-found', METHODS))
+        return err(refusal('not-found', UNKNOWN_METHOD))
     }
   }
 
   async #read(
     input: unknown,
     caller: Principal,
-    read: (wanted: z.infer<typeof Wanted>) => Awaitable<Result<unknown, Refusal>>,
+    read: (request: z.infer<typeof ReadInput>) => Awaitable<Result<unknown, Refusal>>,
   ): Promise<Result<unknown, Refusal>> {
     if (!maySomewhere(caller, 'read')) return err(forbidden())
-    const wanted = Wanted.safeParse(input)
-    return wanted.success ? read(wanted.data) : err(invalid(wanted.error))
+    const request = ReadInput.safeParse(input)
+    return request.success ? read(request.data) : err(invalid(request.error))
   }
 
   async #resolve(
@@ -86,13 +86,13 @@ export class JsonService {
 
   async #deploy(input: unknown, caller: Principal): Promise<Result<unknown, Refusal>> {
     if (!maySomewhere(caller, 'deploy')) return err(forbidden())
-    const given = Given.safeParse(input)
-    if (!given.success) return err(invalid(given.error))
-    const { repository, artifact, content } = given.data
+    const parsed = DeployInput.safeParse(input)
+    if (!parsed.success) return err(invalid(parsed.error))
+    const { repository, artifact, content } = parsed.data
     const allowed = findWritable(this.#repositories, caller, repository, 'deploy')
     if (!allowed.ok) return allowed
     const actor = clientActor('deploy', caller, 'call')
-    return this.#service.deploy(repository, artifact, once(content), actor)
+    return this.#service.deploy(repository, artifact, decodeAsStream(content), actor)
   }
 }
 
@@ -101,9 +101,10 @@ type Awaitable<T> = T | Promise<T>
 /** The repository from which builds resolve. */
 const PUBLIC = 'public'
 
-const METHODS = 'there is no such method; artifact-repo supports deploy, resolve, versions, exists'
+const UNKNOWN_METHOD =
+  'there is no such method; artifact-repo supports deploy, resolve, versions, exists'
 
-async function* once(base64: string): AsyncGenerator<Uint8Array> {
+async function* decodeAsStream(base64: string): AsyncGenerator<Uint8Array> {
   yield Uint8Array.fromBase64(base64)
 }
 

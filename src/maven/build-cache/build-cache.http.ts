@@ -1,7 +1,7 @@
 /**
- * `/repository/<cache>/<path>`: the protocols of Gradle's HTTP build cache and of Apache's Maven
- * extension. One error switches Gradle's cache off for the rest of the build. So a GET that cannot
- * be served gets 404, and a PUT that cannot be stored gets 202 and is discarded.
+ * Serves `/repository/<cache>/<path>` for Gradle's HTTP build cache and Apache's Maven build cache
+ * extension. A single error disables Gradle's cache for the rest of the build, so a GET that cannot
+ * be served returns 404, and a PUT that cannot be stored returns 202 and is discarded.
  */
 import { finished } from 'node:stream/promises'
 import type { BlobStore } from '../../base/port.ts'
@@ -22,7 +22,7 @@ export type BuildCacheHttpParts = {
   readonly blobs: BlobStore
 }
 
-const ACTIONS: Readonly<Record<string, Action>> = {
+const ACTION_BY_METHOD: Readonly<Record<string, Action>> = {
   GET: 'read',
   HEAD: 'read',
   PUT: 'deploy',
@@ -31,7 +31,7 @@ const ACTIONS: Readonly<Record<string, Action>> = {
 
 const MISS = refusal('not-found', 'The build cache has no such entry.')
 
-const NO_ENTRY =
+const INVALID_PATH_MESSAGE =
   'This is a build cache, which stores only Gradle entries (<key>) and Maven extension ' +
   'entries (v1.1/<groupId>/<artifactId>/<hash>/<file>). ' +
   'Artifacts belong in a hosted repository.'
@@ -43,36 +43,38 @@ export class BuildCacheHttp {
     this.#parts = parts
   }
 
-  /** A handler that answers the requests to build caches, and passes all others on. */
-  before(others: HttpHandler): HttpHandler {
+  /** Returns a handler that serves build cache requests and passes all other requests to `next`. */
+  before(next: HttpHandler): HttpHandler {
     const { repositories } = this.#parts
     return (exchange) => {
-      if (repositories.caches.size === 0) return others(exchange)
+      if (repositories.caches.size === 0) return next(exchange)
       const target = parseRequestUrl(exchange.request.url ?? '')
       const cache = target.ok ? repositories.caches.get(target.value.repository) : undefined
-      if (!target.ok || cache === undefined) return others(exchange)
-      return this.#answer(exchange, cache, target.value.path).then((refused) => {
-        if (refused !== undefined) refuse(exchange, refused)
+      if (!target.ok || cache === undefined) return next(exchange)
+      return this.#handle(exchange, cache, target.value.path).then((denial) => {
+        if (denial !== undefined) refuse(exchange, denial)
       })
     }
   }
 
-  async #answer(
+  async #handle(
     exchange: Exchange,
     cache: CacheRepository,
-    given: string,
+    rawPath: string,
   ): Promise<Refusal | undefined> {
-    const action = ACTIONS[exchange.request.method ?? '']
+    const action = ACTION_BY_METHOD[exchange.request.method ?? '']
     if (action === undefined) {
-      const methods = Object.keys(ACTIONS).join(', ')
+      const methods = Object.keys(ACTION_BY_METHOD).join(', ')
       const detail = `A build cache accepts ${methods}.`
       exchange.refuse({ status: 405, title: 'Method not allowed', detail }, { Allow: methods })
       return undefined
     }
     const target = { repository: cache.name }
     if (!exchange.principal.may(action, target)) return forbidden({ action, ...target })
-    const path = parseEntryPath(given)
-    if (path === undefined) return refusal(action === 'read' ? 'not-found' : 'invalid', NO_ENTRY)
+    const path = parseEntryPath(rawPath)
+    if (path === undefined) {
+      return refusal(action === 'read' ? 'not-found' : 'invalid', INVALID_PATH_MESSAGE)
+    }
     if (action === 'read') return this.#read(exchange, cache, path)
     if (action === 'deploy') return this.#write(exchange, cache, path)
     const removed = await this.#parts.caches.remove(cache, path)
@@ -92,7 +94,7 @@ export class BuildCacheHttp {
     return isHit ? undefined : MISS
   }
 
-  /** False when nothing was sent. */
+  /** Sends a cached file. Returns false if nothing was sent. */
   async #send(exchange: Exchange, { file, source }: FoundOutput): Promise<boolean> {
     if (source.kind === 'inline') {
       sendBytes(exchange, cachedOutputHead(source.bytes.length), source.bytes)
@@ -117,7 +119,7 @@ export class BuildCacheHttp {
       return undefined
     }
     if (stored.error.kind === 'interrupted') return stored.error
-    // The clients read the answer only when they have sent everything.
+    // Clients read the response only after they have sent the whole body, so drain the body first.
     await Promise.allSettled([finished(request.resume())])
     response.writeHead(202, { 'Content-Type': 'text/plain; charset=utf-8' })
     response.end(`Discarded. ${stored.error.detail}\n`)

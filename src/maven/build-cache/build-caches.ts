@@ -23,29 +23,36 @@ export type BuildCachesParts = Pick<InlineContext, 'map' | 'blobs' | 'metrics'> 
 
 export type FoundOutput = { readonly file: CachedFile; readonly source: Source }
 
-/** Backups leave this space out by its name. */
+/** Name of the map space. Backups exclude the space by this name. */
 const SPACE = 'build-cache'
 
-/** Shares its wake-ups with the trash's job, which also watches the disks. */
+/**
+ * Same interval as the trash job, which also monitors the disks, so the two jobs share wake-ups.
+ */
 const POLL_INTERVAL_MS = 2_000
 
-/** A file is checked whole before its first byte is sent, and Gradle waits 30 s for that. */
+/**
+ * File size limit. A file is fully verified before its first byte is sent, and Gradle waits only 30
+ * s for the response.
+ */
 const FILE_BYTES_MAX = 1_024 * 1_024 * 1_024
 
-/** A larger file would evict too much of what other builds need. */
-const FILE_SHARE_MAX = 0.25
+/**
+ * Largest fraction of a cache that one file may use. A larger file would evict too many entries.
+ */
+const FILE_FRACTION_MAX = 0.25
 
-/** On one node. Most of the uploads that the blob store takes at a time stay free for deploys. */
+/** Concurrent uploads per node. Leaves most of the blob store's upload slots free for deploys. */
 const UPLOADS_MAX = 64
 
-/** The repositories of the type `cache`. They hold what builds can make again. */
+/** The repositories of type `cache`. They store build outputs, which can always be rebuilt. */
 export class BuildCaches {
   readonly counts: RequestCounts
   readonly eviction: Eviction
   readonly #parts: BuildCachesParts
   readonly #entries: EntryStore
-  #uploads = 0
-  /** Set while the store does not answer, so that builds do not wait for it with every task. */
+  #activeUploads = 0
+  /** True while the store is unreachable, so that builds do not wait for it on every task. */
   #isUnavailable = false
 
   constructor(parts: BuildCachesParts) {
@@ -69,12 +76,12 @@ export class BuildCaches {
     )
   }
 
-  /** Writes the last counts. */
+  /** Flushes the remaining request counts. */
   async close(): Promise<void> {
     await this.counts.flush()
   }
 
-  /** Its job runs until the owner of `jobs` closes it. */
+  /** Starts the eviction job, which runs until `jobs` is closed. */
   open(): void {
     this.#parts.jobs.start({
       name: 'build-cache-eviction',
@@ -89,7 +96,7 @@ export class BuildCaches {
     })
   }
 
-  /** A file of a complete entry, whose bytes are all intact. Undefined for any other. */
+  /** Returns the requested file if its entry is complete and its content is intact. */
   async find({ name: cache }: CacheRepository, path: EntryPath): Promise<FoundOutput | undefined> {
     if (this.#isUnavailable) return undefined
     const { blobs } = this.#parts
@@ -101,7 +108,8 @@ export class BuildCaches {
     if (entry === undefined || file === undefined) return undefined
     const source = await this.#entries.source(id, file)
     if (!source.ok || source.value === undefined) return undefined
-    // A download that breaks off switches Gradle's cache off for the build; a miss does not.
+    // Verify before sending: an aborted download disables Gradle's cache for the rest of the build,
+    // while a miss does not.
     const isInMemory = source.value.kind === 'inline' || blobs.cached(file.sha256) !== undefined
     const checked = isInMemory ? ok(undefined) : await eachPiece(blobs, source.value, () => {})
     if (checked.ok) {
@@ -116,30 +124,30 @@ export class BuildCaches {
     return undefined
   }
 
-  /** Stores a file, or says why not. `body` is not opened if the answer is known without it. */
+  /** Stores a file. `body` is not opened if the upload can be rejected without reading it. */
   async store(
     cache: CacheRepository,
     path: EntryPath,
     body: { readonly sizeBytes: number | undefined; open(): AsyncIterable<Uint8Array> },
   ): Promise<Result<void, Refusal>> {
     const { sizeBytes } = body
-    const shareBytes = Math.floor(cache.size * FILE_SHARE_MAX)
-    const maxBytes = Math.min(shareBytes, FILE_BYTES_MAX, this.#parts.uploadBytesMax)
+    const fractionBytes = Math.floor(cache.size * FILE_FRACTION_MAX)
+    const maxBytes = Math.min(fractionBytes, FILE_BYTES_MAX, this.#parts.uploadBytesMax)
     if ((sizeBytes ?? 0) > maxBytes) return err(tooLarge(maxBytes))
     if (this.#isUnavailable) return err(UNAVAILABLE)
     if (!this.eviction.hasRoom(cache)) return err(NO_ROOM)
-    if (this.#uploads >= UPLOADS_MAX) return err(BUSY)
-    this.#uploads += 1
+    if (this.#activeUploads >= UPLOADS_MAX) return err(BUSY)
+    this.#activeUploads += 1
     try {
       const limits = { maxBytes, ...(sizeBytes !== undefined && { sizeBytes }) }
       const content = await receiveBody(body.open(), { put: this.#putDisposable }, limits)
-      return content.ok ? await this.#record(cache, path, content.value) : content
+      return content.ok ? await this.#addToEntry(cache, path, content.value) : content
     } finally {
-      this.#uploads -= 1
+      this.#activeUploads -= 1
     }
   }
 
-  /** Resolves with whether there was such an entry. */
+  /** Removes an entry, and reports whether it existed. */
   remove({ name }: CacheRepository, { key }: EntryPath): Promise<Result<boolean, Refusal>> {
     return this.#entries.remove({ cache: name, key })
   }
@@ -148,7 +156,10 @@ export class BuildCaches {
     return this.#entries.usage(name)
   }
 
-  /** What `aether repo list` and the console show of a cache; nothing that cannot be read now. */
+  /**
+   * Returns the statistics for `aether repo list` and the console, or an empty object if they
+   * cannot be read.
+   */
   async figures(name: string): Promise<Readonly<Record<string, number>>> {
     const [usage, counts] = await Promise.all([this.#entries.usage(name), this.counts.read(name)])
     if (!usage.ok || !counts.ok) return {}
@@ -156,7 +167,10 @@ export class BuildCaches {
     return { usedBytes: usage.value.bytes, entries: usage.value.entries, hits, misses, discarded }
   }
 
-  /** A new cache must not serve the entries of a removed one, which may have been poisoned. */
+  /**
+   * Fails if a removed cache of this name still has entries. A new cache must not serve them,
+   * because they may be poisoned.
+   */
   async checkUnused(name: string): Promise<Result<void, Refusal>> {
     const usage = await this.#entries.usage(name)
     if (!usage.ok) return usage
@@ -166,8 +180,11 @@ export class BuildCaches {
     return err(refusal('unavailable', detail))
   }
 
-  /** Maven's `buildinfo.xml` is stored only if the files that it names were. */
-  async #record(cache: CacheRepository, path: EntryPath, content: Content) {
+  /**
+   * Adds the file to its entry. Maven's `buildinfo.xml` is accepted only if all files that it lists
+   * are already stored.
+   */
+  async #addToEntry(cache: CacheRepository, path: EntryPath, content: Content) {
     const { blobs, store } = this.#parts
     const named = new NamedFiles()
     if (path.file === BUILD_INFO) {

@@ -1,17 +1,20 @@
-/** What the paths of Gradle's HTTP build cache and of Apache's Maven extension mean. Pure. */
+/** Parses the paths used by Gradle's HTTP build cache and Apache's Maven build cache extension. */
 import { concat } from '../../base/bytes.ts'
 
-/** An entry is the result of one task or module. It is stored, served and evicted as a whole. */
+/**
+ * A file in a cache entry. An entry is the output of one task or module, and is stored, served and
+ * evicted as a whole.
+ */
 export type EntryPath = {
   readonly key: string
   readonly file: string
-  /** The file that a build asks for first and uploads last. The entry is complete with it. */
+  /** The file that a build requests first and uploads last. It makes the entry complete. */
   readonly mainFile: string
 }
 
 export const BUILD_INFO = 'buildinfo.xml'
 
-/** Maven uploads one after each build, into a directory of its own. */
+/** The report that Maven uploads after each build, into a separate directory. */
 const REPORT = 'build-cache-report.xml'
 
 const GRADLE_FILE = 'outputs'
@@ -21,7 +24,7 @@ const GRADLE_KEY = /^[0-9a-f]{32,128}$/
 /** `v1.1/<groupId>/<artifactId>/<hash>/<file>` */
 const MAVEN_PATH = /^(v\d+(?:\.\d+)?\/[^/]+\/[^/]+\/[0-9a-f-]+)\/([^/]+)$/
 
-/** Undefined for a path that neither tool uses. */
+/** Parses a cache path. Returns undefined if neither Gradle nor Maven uses such a path. */
 export function parseEntryPath(path: string): EntryPath | undefined {
   if (GRADLE_KEY.test(path)) return { key: path, file: GRADLE_FILE, mainFile: GRADLE_FILE }
   const [, key, file] = MAVEN_PATH.exec(path) ?? []
@@ -31,10 +34,10 @@ export function parseEntryPath(path: string): EntryPath | undefined {
 
 const FILE_NAME = /<fileName>([^<]+)<\/fileName>/g
 
-/** Longer than that element with the longest name that a path can have. */
+/** Upper bound on the size of a `<fileName>` element, given the maximum path length. */
 const ELEMENT_BYTES_MAX = 512
 
-/** Collects the files that a `buildinfo.xml` names, from its pieces in their order. */
+/** Collects the file names listed in a `buildinfo.xml`, which is passed to `add` piece by piece. */
 export class NamedFiles {
   readonly names = new Set<string>()
   readonly #decoder = new TextDecoder('utf-8')

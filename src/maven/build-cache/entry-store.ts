@@ -1,12 +1,14 @@
 /**
- * The entries of build caches in the map. A cache has `SHARDS` partition keys, each with:
+ * Stores build cache entries in the map. A cache has `SHARDS` partition keys, each with these sort
+ * keys:
  *
- *     entry:<key>           the entry's files, and when it was last used
- *     body:<key>/<file>     the bytes of a small file; a larger one is a blob
- *     used:<time>:<key>     the entries in the order of their last use
- *     usage                 the number and size of all these entries
+ *     entry:<key>           the entry's files and its last use time
+ *     body:<key>/<file>     the content of a small file; larger files are blobs
+ *     used:<time>:<key>     index of the entries by last use
+ *     usage                 the count and total size of the shard's entries
  *
- * One write changes all that concerns an entry, so the sums and the order are right after a crash.
+ * All keys of an entry change in one write, so the totals and the index are consistent after a
+ * crash.
  */
 import { crc32 } from 'node:zlib'
 import { text, utf8 } from '../../base/bytes.ts'
@@ -42,22 +44,28 @@ export type UsedEntry = EntryId & { readonly usedMs: number }
 
 export type Usage = { readonly entries: number; readonly bytes: number }
 
-/** Uploads to one shard take turns, and the size of a cache is read from all its shards. */
+/**
+ * Shards per cache. Uploads to one shard are serialized, and reading a cache's size reads every
+ * shard.
+ */
 const SHARDS = 16
 
-/** One write removes an entry: its small files, its record, its place in the order, and the sum. */
+/**
+ * Files per entry. Removing an entry must fit in one write: an operation for each small file, plus
+ * three for the record, the index key and the usage.
+ */
 const FILES_MAX = OPERATIONS_MAX - 3
 
 const USAGE_KEY = 'usage'
 const USED = 'used:'
 const TIME_DIGITS = 15
 
-/** A page of every shard is in memory during an eviction. */
+/** Page size for index scans. An eviction holds one page of every shard in memory. */
 const USED_PAGE = { limit: 200 }
 
 const EMPTY: Usage = { entries: 0, bytes: 0 }
 
-/** What becomes of an entry. `after` is undefined to remove it. `body` stores a small file. */
+/** A change to an entry. An undefined `after` removes the entry, and `body` stores a small file. */
 type Change = { readonly after: CacheEntry | undefined; readonly body?: MapOperation | undefined }
 
 export class EntryStore {
@@ -74,7 +82,7 @@ export class EntryStore {
     return found.ok ? ok(found.value.value) : found
   }
 
-  /** Undefined when the entry was evicted meanwhile. */
+  /** Returns the source of a file's content, or undefined if the entry has since been evicted. */
   async source(id: EntryId, file: CachedFile): Promise<Result<Source | undefined, Refusal>> {
     if (file.reference !== undefined) return ok({ kind: 'blob', digest: file.sha256 })
     const found = await this.#space.get(shardOf(id), bodyKey(id, file.name))
@@ -82,12 +90,15 @@ export class EntryStore {
     return ok(found.value && { kind: 'inline', bytes: found.value.value })
   }
 
-  /** Adds or replaces a file, if the entry has those that it `needs`. Takes over its blob. */
+  /**
+   * Adds or replaces a file, provided that the entry has all `requiredFiles`. Takes ownership of
+   * the file's blob reference.
+   */
   async put(
     cache: string,
     { key, file: name, mainFile }: EntryPath,
     { sizeBytes, sums, source, reference }: Content,
-    needs: ReadonlySet<string>,
+    requiredFiles: ReadonlySet<string>,
   ): Promise<Result<void, Refusal>> {
     const id = { cache, key }
     const file = { name, sizeBytes, sha256: sums.sha256, reference }
@@ -97,16 +108,20 @@ export class EntryStore {
         : undefined
     const changed = await this.#change(id, (before) => {
       const files = before?.files ?? []
-      // The main file describes the earlier bytes, so the entry is a miss until a new one comes.
+      // If the content changes, the main file is stale. Drop it, so that the entry is a miss until
+      // a new main file is uploaded.
       const isOutdated = files.some((each) => each.name === name && each.sha256 !== file.sha256)
       const replaced = isOutdated ? [name, mainFile] : [name]
       const others = files.filter((each) => !replaced.includes(each.name))
-      const isWhole = [...needs].every((needed) => others.some((each) => each.name === needed))
-      if (!isWhole || others.length >= FILES_MAX) return undefined
+      const hasRequiredFiles = [...requiredFiles].every((needed) =>
+        others.some((each) => each.name === needed),
+      )
+      if (!hasRequiredFiles || others.length >= FILES_MAX) return undefined
       return { after: { usedMs: this.#store.nowMs(), files: [...others, file] }, body }
     })
     if (changed.ok && changed.value) return ok(undefined)
-    // If the write has happened after all, its entry is a miss, and is removed when it is asked for.
+    // If the write was applied after all, the entry is left without its blob. It is then a miss,
+    // and is removed when it is requested.
     await this.#release([file])
     return changed.ok ? err(INCOMPLETE) : changed
   }
@@ -118,13 +133,13 @@ export class EntryStore {
     )
   }
 
-  /** Removes the entry whole, and resolves with whether it did. */
+  /** Removes the whole entry if it satisfies `shouldRemove`, and reports whether it was removed. */
   async remove(
     id: EntryId,
-    isMeant: (entry: CacheEntry) => boolean = () => true,
+    shouldRemove: (entry: CacheEntry) => boolean = () => true,
   ): Promise<Result<boolean, Refusal>> {
     return this.#change(id, (before) =>
-      before && isMeant(before) ? { after: undefined } : undefined,
+      before && shouldRemove(before) ? { after: undefined } : undefined,
     )
   }
 
@@ -139,7 +154,9 @@ export class EntryStore {
     return ok({ entries, bytes })
   }
 
-  /** The entries of these caches, the least recently used first. Skips what cannot be read. */
+  /**
+   * Yields the entries of these caches, least recently used first. Skips pages that cannot be read.
+   */
   async *leastRecentlyUsed(caches: readonly string[]): AsyncGenerator<UsedEntry, void, void> {
     const heads: { entry: UsedEntry; rest: AsyncGenerator<UsedEntry, void, void> }[] = []
     const advance = async (rest: AsyncGenerator<UsedEntry, void, void>) => {
@@ -165,7 +182,10 @@ export class EntryStore {
     }
   }
 
-  /** Resolves with false when `decide` changes nothing. Releases the blobs of files that went. */
+  /**
+   * Applies the change that `decide` returns, and releases the blobs of removed files. Returns
+   * false if `decide` returns no change.
+   */
   #change(
     id: EntryId,
     decide: (before: CacheEntry | undefined) => Change | undefined,
@@ -182,20 +202,21 @@ export class EntryStore {
       const change = decide(before)
       if (change === undefined) return ok(false)
       const { after, body } = change
-      const gone = before?.files.filter((file) => !after?.files.includes(file)) ?? []
+      const removedFiles = before?.files.filter((file) => !after?.files.includes(file)) ?? []
       const written = await this.#store.write(this.#space, shard, [
         ...entryOperations(id, entry.value, after),
         ...usageOperations(usage.value, before, after),
-        ...bodyOperations(id, gone, body),
+        ...bodyOperations(id, removedFiles, body),
       ])
       if (!written.ok && written.error.kind === 'conflict') return 'conflict'
-      // A record without its blob is only a miss, but a blob without its record would stay for good.
-      if (written.ok || written.error.kind === 'outcome-unknown') await this.#release(gone)
+      // Also release if the outcome is unknown: a record without its blob is only a miss, but a
+      // blob without its record would leak permanently.
+      if (written.ok || written.error.kind === 'outcome-unknown') await this.#release(removedFiles)
       return written.ok ? ok(true) : err(storeRefusal(written.error))
     })
   }
 
-  async #read<T>(shard: string, sortKey: string): Promise<Result<Read<T>, Refusal>> {
+  async #read<T>(shard: string, sortKey: string): Promise<Result<Versioned<T>, Refusal>> {
     const found = await this.#space.get(shard, sortKey)
     if (!found.ok) return err(storeRefusal(found.error))
     const value = found.value && (JSON.parse(text(found.value.value)) as T)
@@ -213,7 +234,7 @@ export function bytesOfEntry(entry: CacheEntry | undefined): number {
   return entry?.files.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) ?? 0
 }
 
-type Read<T> = { readonly value: T | undefined; readonly condition: Condition }
+type Versioned<T> = { readonly value: T | undefined; readonly condition: Condition }
 
 const INCOMPLETE = refusal(
   'invalid',
@@ -223,7 +244,7 @@ const INCOMPLETE = refusal(
 
 function entryOperations(
   id: EntryId,
-  { value: before, condition }: Read<CacheEntry>,
+  { value: before, condition }: Versioned<CacheEntry>,
   after: CacheEntry | undefined,
 ): MapOperation[] {
   const sortKey = entryKey(id)
@@ -239,7 +260,7 @@ function entryOperations(
 }
 
 function usageOperations(
-  { value: usage = EMPTY, condition }: Read<Usage>,
+  { value: usage = EMPTY, condition }: Versioned<Usage>,
   before: CacheEntry | undefined,
   after: CacheEntry | undefined,
 ): MapOperation[] {
@@ -253,10 +274,10 @@ function usageOperations(
 
 function bodyOperations(
   id: EntryId,
-  gone: readonly CachedFile[],
+  removedFiles: readonly CachedFile[],
   body: MapOperation | undefined,
 ): MapOperation[] {
-  const deletes = gone
+  const deletes = removedFiles
     .filter(({ reference }) => reference === undefined)
     .map(({ name }) => ({ kind: 'delete', sortKey: bodyKey(id, name) }) as const)
   return body ? [...deletes.filter(({ sortKey }) => sortKey !== body.sortKey), body] : deletes

@@ -23,29 +23,39 @@ export type EvictionParts = {
   readonly metrics: Metrics
 }
 
-/** When an entry was last used is known to this precision, since each update is a write. */
-const USE_PERIOD_MS = 60_000
+/** Precision of an entry's last use time. It is coarse because each update is a write. */
+const USE_PRECISION_MS = 60_000
 
-/** Uses to be written down. More mean that the store is slow; these entries are used again. */
-const USES_MAX = 10_000
+/**
+ * Limit on buffered uses, reached only if the store is slow. Further uses are dropped, and are
+ * recorded when their entries are used again.
+ */
+const PENDING_USES_MAX = 10_000
 
-/** Writes at a time; they share their syncs. */
-const WRITES_AT_ONCE = 8
+/** Concurrent writes. They share their disk syncs. */
+const WRITE_CONCURRENCY = 8
 
-/** An eviction frees this share of a cache more than it must, as room for the next builds. */
-const SPARE_SHARE = 0.1
+/**
+ * Fraction of a cache that an eviction frees beyond the minimum, to leave room for the next builds.
+ */
+const SPARE_FRACTION = 0.1
 
-/** What a small cache may take beyond its size: the uploads between two evictions. */
+/**
+ * Minimum amount by which a cache may exceed its size, to allow for uploads between two evictions.
+ */
 const OVERSHOOT_BYTES_MIN = 256 * 1_024 * 1_024
 
-/** Keeps build caches within their size and off full disks. The least recently used entries go. */
+/** Evicts the least recently used entries when a cache exceeds its size or disk space is low. */
 export class Eviction {
   readonly #parts: EvictionParts
   readonly #countEvicted: (labels: { repository: string }) => void
-  readonly #uses = new Map<string, UsedEntry>()
-  /** As of the last `poll`, for all caches that may have entries. Undefined before the first. */
+  readonly #pendingUses = new Map<string, UsedEntry>()
+  /**
+   * Size of each cache that may have entries, as of the last `poll`. Undefined before the first
+   * poll.
+   */
   #usedBytes: ReadonlyMap<string, number> | undefined
-  #isDiskShort = false
+  #isDiskLow = false
 
   constructor(parts: EvictionParts) {
     this.#parts = parts
@@ -56,32 +66,39 @@ export class Eviction {
     )
   }
 
-  /** As of the last `poll`, so that nothing waits for other nodes. */
+  /** Returns the cache's size as of the last `poll`, without contacting other nodes. */
   usedBytes(cache: string): number | undefined {
     return this.#usedBytes?.get(cache)
   }
 
-  /** False while disks are short, or the eviction is far behind, as during a long backup. */
+  /**
+   * Reports whether the cache accepts uploads. It does not while disk space is low or eviction is
+   * far behind, such as during a long backup.
+   */
   hasRoom({ name, size }: CacheRepository): boolean {
-    const overshootBytes = Math.max(size * SPARE_SHARE, OVERSHOOT_BYTES_MIN)
-    return !this.#isDiskShort && (this.usedBytes(name) ?? 0) <= size + overshootBytes
+    const overshootBytes = Math.max(size * SPARE_FRACTION, OVERSHOOT_BYTES_MIN)
+    return !this.#isDiskLow && (this.usedBytes(name) ?? 0) <= size + overshootBytes
   }
 
-  /** A build got the entry. Cheap: the next `poll` writes it down. */
+  /** Notes a cache hit in memory. The next `poll` stores the new use time. */
   use({ cache, key }: EntryId, entry: CacheEntry): void {
     const usedMs = this.#parts.clock.nowMs()
-    if (usedMs - entry.usedMs < USE_PERIOD_MS || this.#uses.size >= USES_MAX) return
-    this.#uses.set(`${cache}/${key}`, { cache, key, usedMs })
+    if (usedMs - entry.usedMs < USE_PRECISION_MS || this.#pendingUses.size >= PENDING_USES_MAX)
+      return
+    this.#pendingUses.set(`${cache}/${key}`, { cache, key, usedMs })
   }
 
-  /** Call it every few seconds. One node of a cluster evicts; without caches it reads nothing. */
+  /**
+   * Stores buffered uses and counts, refreshes the sizes, and evicts. Call it every few seconds.
+   * Only one node of a cluster evicts, and nothing is read if there are no caches.
+   */
   async poll(signal: AbortSignal): Promise<Result<void, Refusal>> {
     const { entries, counts, repositories, hosting } = this.#parts
     const configured = repositories.caches
     if (configured.size === 0 && this.#usedBytes?.size === 0 && !counts.hasUnwritten) {
       return ok(undefined)
     }
-    this.#isDiskShort = hosting !== undefined && bytesToFree(await hosting.freeSpace()) > 0
+    this.#isDiskLow = hosting !== undefined && bytesToFree(await hosting.freeSpace()) > 0
     await Promise.all([counts.flush(), this.#writeUses(signal)])
     const counted = await counts.caches()
     if (!counted.ok) return counted
@@ -98,13 +115,13 @@ export class Eviction {
       const size = repositories.caches.get(name)?.size
       if (size === undefined) await this.#dropRemoved(name, signal)
       else if (bytes > size) {
-        await this.#evict([name], bytes - size * (1 - SPARE_SHARE), () => signal.aborted)
+        await this.#evict([name], bytes - size * (1 - SPARE_FRACTION), () => signal.aborted)
       }
     }
     return ok(undefined)
   }
 
-  /** Evicts from all caches since disks are short, and resolves with the bytes that this frees. */
+  /** Evicts from all caches to relieve low disk space. Returns the number of bytes freed. */
   async freeDisk(
     missingBytes: number,
     freesDisk: Reclaim['freesDisk'],
@@ -112,7 +129,7 @@ export class Eviction {
   ): Promise<number> {
     const usedBytes = this.#usedBytes ?? new Map<string, number>()
     const names = new Set([...this.#parts.repositories.caches.keys(), ...usedBytes.keys()])
-    const spareBytes = SPARE_SHARE * [...usedBytes.values()].reduce((a, b) => a + b, 0)
+    const spareBytes = SPARE_FRACTION * [...usedBytes.values()].reduce((a, b) => a + b, 0)
     return this.#evict([...names], missingBytes + spareBytes, isStopping, async ({ files }) => {
       let bytes = 0
       for (const { reference, sha256, sizeBytes } of files) {
@@ -123,9 +140,9 @@ export class Eviction {
   }
 
   async #writeUses(signal: AbortSignal): Promise<void> {
-    const uses = [...this.#uses.values()]
-    this.#uses.clear()
-    await concurrently(uses, WRITES_AT_ONCE, async (use) => {
+    const uses = [...this.#pendingUses.values()]
+    this.#pendingUses.clear()
+    await concurrently(uses, WRITE_CONCURRENCY, async (use) => {
       if (!signal.aborted) await this.#parts.entries.touch(use, use.usedMs)
     })
   }
@@ -134,11 +151,14 @@ export class Eviction {
     const { entries, counts, repositories } = this.#parts
     const isStopping = () => signal.aborted || repositories.caches.has(name)
     await this.#evict([name], Infinity, isStopping)
-    const left = await entries.usage(name)
-    if (left.ok && left.value.entries === 0 && !isStopping()) await counts.forget(name)
+    const remaining = await entries.usage(name)
+    if (remaining.ok && remaining.value.entries === 0 && !isStopping()) await counts.forget(name)
   }
 
-  /** `gainOf` gives the bytes that an entry's removal frees, or undefined if it should stay. */
+  /**
+   * Evicts the oldest entries until `wantedBytes` are freed. `gainOf` returns the bytes that
+   * removing an entry frees, or undefined to keep the entry.
+   */
   async #evict(
     caches: readonly string[],
     wantedBytes: number,
@@ -149,21 +169,21 @@ export class Eviction {
     const oldestFirst = entries.leastRecentlyUsed(caches)
     let freedBytes = 0
     const isDone = () => freedBytes >= wantedBytes || isStopping()
-    const evictSome = async () => {
+    const runWorker = async () => {
       while (!isDone()) {
         const { done, value: oldest } = await oldestFirst.next()
         if (done) return
         const found = await entries.entry(oldest)
         const gain = found.ok && found.value ? await gainOf(found.value) : undefined
         if (gain === undefined || isDone()) continue
-        // Counted before the write, so that the concurrent ones do not evict too much.
+        // Count before the write, so that concurrent workers do not evict too much.
         freedBytes += gain
         const removed = await entries.remove(oldest, ({ usedMs }) => usedMs <= oldest.usedMs)
         if (removed.ok && removed.value) this.#countEvicted({ repository: oldest.cache })
         else freedBytes -= gain
       }
     }
-    await Promise.all(Array.from({ length: WRITES_AT_ONCE }, evictSome))
+    await Promise.all(Array.from({ length: WRITE_CONCURRENCY }, runWorker))
     return freedBytes
   }
 }

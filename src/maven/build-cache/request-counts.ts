@@ -12,12 +12,15 @@ type Counts = Readonly<Record<Outcome, number>>
 
 const NONE: Counts = { hit: 0, miss: 0, stored: 0, discarded: 0 }
 
-/** The partition key with the counts of each cache. The keys of entries all have a slash. */
+/**
+ * Partition key of the counts of all caches. It cannot collide with entry shards, whose keys
+ * contain a slash.
+ */
 const COUNTS = 'counts'
 
 /**
- * What became of the requests to each build cache: on this node for the metrics, and added up for
- * all nodes in the map. A cache keeps its counts until it was removed and its last entry is gone.
+ * Counts build cache requests by outcome: per node in the metrics, and cluster-wide in the map. A
+ * cache's counts are kept until the cache is removed and its last entry is deleted.
  */
 export class RequestCounts {
   readonly #store: ArtifactStore
@@ -45,7 +48,7 @@ export class RequestCounts {
     this.#add(cache, { ...NONE, [outcome]: 1 })
   }
 
-  /** Has the cache listed by `caches` after the next `flush`, even if nothing was counted. */
+  /** Makes `caches` list this cache after the next `flush`, even if it has had no requests. */
   register(cache: string): void {
     this.#add(cache, NONE)
   }
@@ -59,7 +62,7 @@ export class RequestCounts {
     }
   }
 
-  /** Of all nodes. Those of other nodes are some seconds old. */
+  /** Returns the cluster-wide counts. The counts of other nodes lag by a few seconds. */
   async read(cache: string): Promise<Result<Counts, Refusal>> {
     // Counts that are being written are neither in memory nor in the map.
     if (this.#flushing !== undefined) await this.#flushing
@@ -68,7 +71,7 @@ export class RequestCounts {
     return written.ok ? ok(sum(written.value ?? NONE, unwritten)) : written
   }
 
-  /** All caches that may have entries, the removed ones too. */
+  /** Returns the names of all caches that may have entries, including removed caches. */
   async caches(): Promise<Result<readonly string[], Refusal>> {
     const all = await scanAll(this.#space, COUNTS)
     return all.ok ? ok(all.value.map(({ sortKey }) => sortKey)) : err(storeRefusal(all.error))

@@ -1,4 +1,7 @@
-/** The advisories in a bundle: the export as it came, with the attribution that it asks for. */
+/**
+ * Exports and imports the advisories in a bundle: the unmodified OSV export, with its required
+ * attribution.
+ */
 import { err, ok, type Result } from '../../base/result.ts'
 import {
   ADVISORIES,
@@ -29,7 +32,10 @@ export class BundledAdvisories {
     this.#options = options
   }
 
-  /** The current set, unless there is none or the site was sent it in this round. */
+  /**
+   * Returns the current advisory set, or undefined if there is none or the site has been sent it in
+   * this round.
+   */
   async unsent(site: string, round: number): Promise<Result<PartAdvisories | undefined, Refusal>> {
     const { advisories, answers } = this.#options
     const read = await advisories.read()
@@ -49,22 +55,28 @@ export class BundledAdvisories {
     return pieces(this.#options.store.blobs, { kind: 'blob', digest: sha256 })
   }
 
-  /** Parts arrive in any order, and an old one must not bring back old advisories. */
+  /**
+   * Compares a part's advisories with the local set. Parts arrive in any order, and an old part
+   * must not restore outdated advisories.
+   */
   async examine({ advisories }: Manifest): Promise<Result<AdvisoriesState | undefined, Refusal>> {
     if (advisories === undefined) return ok(undefined)
     const read = await this.#options.advisories.read()
     if (!read.ok) return read
-    const own = read.value.set?.value
-    if (own === undefined) return ok('lacking')
-    if (own.archive.digest === advisories.sha256) {
+    const local = read.value.set?.value
+    if (local === undefined) return ok('lacking')
+    if (local.archive.digest === advisories.sha256) {
       const isIntact = (await this.#options.advisories.current()).ok
       return ok(isIntact ? 'present' : 'lacking')
     }
-    const order = advisories.newestMs - own.newestMs || advisories.checkedMs - own.checkedMs
+    const order = advisories.newestMs - local.newestMs || advisories.checkedMs - local.checkedMs
     return ok(order < 0 ? 'outdated' : 'lacking')
   }
 
-  /** Takes the next file of the frame. Its size was judged where the bundle comes from. */
+  /**
+   * Imports the advisories, which are the next file of the frame. The update is forced, because the
+   * exporting server has already checked the set's size.
+   */
   async take(manifest: Manifest, frame: Frame): Promise<Result<unknown, Refusal>> {
     const state = await this.examine(manifest)
     if (!state.ok || manifest.advisories === undefined) return state
@@ -72,8 +84,8 @@ export class BundledAdvisories {
     const bytes = frame.file(sizeBytes)
     if (state.value !== 'lacking') return state
     const source = `a bundle for ${manifest.site}`
-    const given = { bytes, digest: sha256, checkedMs, source, force: true }
-    const updated = await this.#options.update.replace(given, {})
+    const replacement = { bytes, digest: sha256, checkedMs, source, force: true }
+    const updated = await this.#options.update.replace(replacement, {})
     if (updated.ok) return updated
     return err(refusal(updated.error.kind, `${ADVISORIES} was not loaded. ${updated.error.detail}`))
   }

@@ -20,22 +20,22 @@ type ImportedBundlesParts = {
   readonly newRequestId: () => RequestId
 }
 
-/** The newest list of what a site should have, as far as its parts have arrived. */
+/** The newest imported *set* of a site: the list of all files that the site should have. */
 type ImportedSet = {
   readonly createdMs: number
   readonly sha256: Digest
   readonly sizeBytes: number
   readonly reference?: BlobReference
-  /** The list itself when it is small. */
+  /** The list's text, if it is small. A larger list is stored as a blob. */
   readonly list?: string
 }
 
 type Withdrawal = { readonly sha256: Digest; readonly createdMs: number }
 
-const PARTITION_KEY = 'arrivals'
+const SETS = 'arrivals'
 const WITHDRAWALS = 'withdrawals'
 
-/** What the parts that arrived say beyond their own files, on the side that takes them in. */
+/** Bundle state on the importing server: the file list of each site, and the withdrawn files. */
 export class ImportedBundles {
   readonly #parts: ImportedBundlesParts
   readonly #space: MapSpace
@@ -45,13 +45,18 @@ export class ImportedBundles {
     this.#space = parts.map.space('mirror')
   }
 
-  /** When the newest part for the site that has arrived was made; undefined without one. */
+  /**
+   * Returns the creation time of the site's newest imported part, or undefined if there is none.
+   */
   async newestMs(site: string): Promise<Result<number | undefined, Refusal>> {
-    const known = await this.#arrivalOf(site)
+    const known = await this.#readSet(site)
     return known.ok ? ok(known.value?.createdMs) : known
   }
 
-  /** Keeps the list of the newest part. */
+  /**
+   * Stores a part's file list, if the part is the newest for its site and the list's digest
+   * matches.
+   */
   async keepSet(
     manifest: Manifest,
     list: AsyncIterable<Uint8Array>,
@@ -59,25 +64,26 @@ export class ImportedBundles {
     const { site, createdMs, set } = manifest
     const { sha256, sizeBytes } = set
     const { blobs, newRequestId } = this.#parts
-    const taken = await receiveBody(list, blobs, { sizeBytes, maxBytes: sizeBytes })
-    if (!taken.ok) return taken
-    const { source, reference, sums } = taken.value
-    const known = await this.#arrivalOf(site)
-    const isKept = known.ok && sums.sha256 === sha256 && (known.value?.createdMs ?? 0) < createdMs
-    if (!isKept) {
+    const received = await receiveBody(list, blobs, { sizeBytes, maxBytes: sizeBytes })
+    if (!received.ok) return received
+    const { source, reference, sums } = received.value
+    const known = await this.#readSet(site)
+    const shouldStore =
+      known.ok && sums.sha256 === sha256 && (known.value?.createdMs ?? 0) < createdMs
+    if (!shouldStore) {
       if (reference !== undefined) await blobs.release(sums.sha256, reference)
       return known.ok ? ok(undefined) : known
     }
-    const arrival: ImportedSet = {
+    const importedSet: ImportedSet = {
       createdMs,
       sha256,
       sizeBytes,
       ...(source.kind === 'inline' ? { list: text(source.bytes) } : {}),
       ...(reference === undefined ? {} : { reference }),
     }
-    const value = utf8(JSON.stringify(arrival))
+    const value = utf8(JSON.stringify(importedSet))
     const operations = [{ kind: 'put', sortKey: site, value } as const]
-    const written = await this.#space.write(PARTITION_KEY, operations, {
+    const written = await this.#space.write(SETS, operations, {
       requestId: newRequestId(),
     })
     if (!written.ok) return err(storeRefusal(written.error))
@@ -86,24 +92,26 @@ export class ImportedBundles {
     return ok(undefined)
   }
 
-  /** All that the parts so far have promised, by the site for which they were made. */
+  /** Returns the newest file list of each site, by site name. */
   async sets(): Promise<Result<ReadonlyMap<string, readonly Listed[]>, Refusal>> {
     const sets = new Map<string, ImportedSet>()
-    const read = await eachEntry(this.#space, PARTITION_KEY, (site, value) =>
+    const read = await eachEntry(this.#space, SETS, (site, value) =>
       sets.set(site, JSON.parse(text(value)) as ImportedSet),
     )
     if (!read.ok) return read
     const lists = new Map<string, readonly Listed[]>()
     for (const [site, { list, sha256 }] of sets) {
-      const source = list === undefined ? ({ kind: 'blob', digest: sha256 } as const) : undefined
-      const bytes = source ? await bytesOf(this.#parts.blobs, source) : ok(utf8(list ?? ''))
+      const bytes =
+        list === undefined
+          ? await bytesOf(this.#parts.blobs, { kind: 'blob', digest: sha256 })
+          : ok(utf8(list))
       if (!bytes.ok) return bytes
       lists.set(site, parseSet(text(bytes.value)))
     }
     return ok(lists)
   }
 
-  /** The files that were withdrawn, by name, and when. */
+  /** Returns the digest and withdrawal time of each withdrawn file, by file name. */
   async withdrawals(): Promise<Result<ReadonlyMap<string, Withdrawal>, Refusal>> {
     const known = new Map<string, Withdrawal>()
     const read = await eachEntry(this.#space, WITHDRAWALS, (name, value) =>
@@ -112,7 +120,7 @@ export class ImportedBundles {
     return read.ok ? ok(known) : read
   }
 
-  /** Remembers a withdrawal, so that an older part does not bring the file back. */
+  /** Records a withdrawal, so that importing an older part does not restore the file. */
   async withdraw(file: Withdrawn, createdMs: number): Promise<Result<void, Refusal>> {
     const withdrawal: Withdrawal = { sha256: file.sha256, createdMs }
     const value = utf8(JSON.stringify(withdrawal))
@@ -122,8 +130,8 @@ export class ImportedBundles {
     return written.ok ? ok(undefined) : err(storeRefusal(written.error))
   }
 
-  async #arrivalOf(site: string): Promise<Result<ImportedSet | undefined, Refusal>> {
-    const found = await this.#space.get(PARTITION_KEY, site)
+  async #readSet(site: string): Promise<Result<ImportedSet | undefined, Refusal>> {
+    const found = await this.#space.get(SETS, site)
     if (!found.ok) return err(storeRefusal(found.error))
     return ok(found.value && (JSON.parse(text(found.value.value)) as ImportedSet))
   }

@@ -1,4 +1,7 @@
-/** Bundles for closed networks: what sites need, filling parts, and taking them in. */
+/**
+ * Bundles for air-gapped networks: records the files that sites need, and exports and imports
+ * parts.
+ */
 export { Mirror } from './mirror.ts'
 export type { Sending } from './part-import.ts'
 export { recordingName } from './site-store.ts'

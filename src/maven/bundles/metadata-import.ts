@@ -30,8 +30,8 @@ type Addition = {
 const EMPTY: Metadata = { versions: [], snapshotVersions: [], plugins: [] }
 
 /**
- * Takes in what a part says of `maven-metadata.xml`: the prefixes of plugins, as in `mvn
- * dependency:tree`, and the versions that recorded builds were shown.
+ * Imports the `maven-metadata.xml` content of a part: plugin prefixes (such as `dependency` in `mvn
+ * dependency:tree`), and the version lists that recorded builds received.
  */
 export class MetadataImport {
   readonly #parts: MetadataImportParts
@@ -40,7 +40,10 @@ export class MetadataImport {
     this.#parts = parts
   }
 
-  /** Only adds, so the order of parts does not matter. */
+  /**
+   * Merges the part's metadata into its repositories. It only adds, so the order of parts does not
+   * matter.
+   */
   async take({ plugins, versions: lists = [] }: Manifest): Promise<Result<void, Refusal>> {
     const listed = lists.map(({ repository, path, versions }) => {
       return { repository, directory: path, metadata: { ...EMPTY, versions } }
@@ -63,7 +66,10 @@ export class MetadataImport {
     return ok(undefined)
   }
 
-  /** The copy of the upstream's metadata is all that an offline repository knows of it. */
+  /**
+   * Merges into a proxy's cached upstream metadata, which is all the metadata that an offline proxy
+   * has.
+   */
   async #mergeIntoCopy(addition: Addition): Promise<Result<void, Refusal>> {
     const { repository, directory, metadata } = addition
     const { store, cacheImport } = this.#parts
@@ -72,17 +78,18 @@ export class MetadataImport {
     const copy = await store.file(place)
     if (!copy.ok) return copy
     const source = copy.value && (await store.sourceOf(place, copy.value))
-    const bytes = source?.ok ? await bytesOf(store.blobs, source.value) : source
+    if (source?.ok === false) return source
+    const bytes = source && (await bytesOf(store.blobs, source.value))
     if (bytes?.ok === false) return bytes
-    const known = bytes && parseMetadataHint(bytes.value)
-    const merged = mergeMetadata([known?.ok ? known.value : EMPTY, metadata]) ?? metadata
-    // Just new enough to replace the copy: a repository that is online still refreshes it.
+    const existing = bytes && parseMetadataHint(bytes.value)
+    const merged = mergeMetadata([existing?.ok ? existing.value : EMPTY, metadata]) ?? metadata
+    // Just new enough to replace the cached copy, so that an online proxy still refreshes it.
     const checkedMs = (copy.value?.record.origin?.checkedMs ?? 0) + 1
-    const taken = await cacheImport.take(
+    const imported = await cacheImport.take(
       { actor: serverActor('server'), repository, path, sums: {}, origin: { checkedMs } },
       () => streamOf([renderMetadata(merged)]),
     )
-    return taken.ok ? ok(undefined) : taken
+    return imported.ok ? ok(undefined) : imported
   }
 }
 

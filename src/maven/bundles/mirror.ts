@@ -1,4 +1,7 @@
-/** Mirrors across an air gap: signed bundles carry what builds need into a closed network. */
+/**
+ * Mirroring across an air gap: signed bundles carry the files that builds need into an air-gapped
+ * network.
+ */
 import { ok, type Result } from '../../base/result.ts'
 import { type Listed, nameOf } from '../../bundle-format/index.ts'
 import type { InlineContext } from '../../slice/index.ts'
@@ -43,16 +46,19 @@ type MirrorParts = Pick<InlineContext, 'map' | 'blobs' | 'newRequestId'> &
     readonly update: SetUpdate
   }
 
-/** A closed site as whoever fills bundles for it sees it. */
+/** An air-gapped site, as seen by the exporting server. */
 export type SiteSummary = {
   readonly name: string
-  /** Files that recorded builds have asked for. */
+  /** Number of files that recorded builds have requested. */
   readonly files: number
-  /** How many of its files are on their way or there. */
+  /** Number of files exported to the site in the current round. */
   readonly sent: number
 }
 
-/** What a site should have, as far as parts have arrived, and what of it this server lacks. */
+/**
+ * The number of files that a site should have according to the imported parts, and the files that
+ * are missing on this server.
+ */
 export type Missing = {
   readonly site: string
   readonly files: number
@@ -60,8 +66,8 @@ export type Missing = {
 }
 
 /**
- * Carries files into closed networks. One side notes what sites need and fills parts, the other
- * takes parts in.
+ * Transfers files into air-gapped networks. The exporting server records the files that sites need
+ * and exports parts, and the server at the site imports them.
  */
 export class Mirror {
   readonly sites: SiteStore
@@ -87,20 +93,22 @@ export class Mirror {
     })
   }
 
-  /** Notes the versions that a recorded build is about to be shown, if there are any. */
+  /**
+   * Records the version list that a recorded build is about to receive, unless the list is empty.
+   */
   async noteVersions(
     site: string,
     repository: string,
     layout: MetadataPath,
   ): Promise<Result<void, Refusal>> {
     const found = this.#parts.repositories.find(repository)
-    const made = found.ok ? await this.#parts.reader.metadata(found.value, layout) : found
-    const listed = made.ok ? parseMetadataHint(made.value.bytes) : undefined
+    const metadata = found.ok ? await this.#parts.reader.metadata(found.value, layout) : found
+    const listed = metadata.ok ? parseMetadataHint(metadata.value.bytes) : undefined
     if (!listed?.ok || listed.value.versions.length === 0) return ok(undefined)
     return this.answers.noteListed(site, layout.directory, listed.value.versions)
   }
 
-  /** As `upstreamChecksum`. */
+  /** Returns a file's SHA-1 at a proxy's upstream. See `upstreamChecksum`. */
   checksum(repository: string, path: string): Promise<Result<string | undefined, Refusal>> {
     return upstreamChecksum(this.#parts, repository, path)
   }
@@ -113,8 +121,8 @@ export class Mirror {
       const site = await this.sites.read(name)
       if (!site.ok) return site
       const { wanted, sent, round } = site.value
-      const known = [...sent.values()].filter((each) => each.round === round && !each.isWithdrawn)
-      sites.push({ name, files: wanted.length, sent: known.length })
+      const current = [...sent.values()].filter((each) => each.round === round && !each.isWithdrawn)
+      sites.push({ name, files: wanted.length, sent: current.length })
     }
     return ok(sites)
   }

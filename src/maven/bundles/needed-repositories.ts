@@ -3,44 +3,47 @@ import { parseLayout } from '../model/layout.ts'
 import { isSnapshot } from '../model/version.ts'
 import type { Repositories } from '../repositories/repository.ts'
 
-/** What has to change about the repositories here, so that builds find the files of a part. */
+/** Repository changes that this server needs so that builds find the files of a part. */
 export type NeededRepositories = {
-  /** `proxy` repositories to add. */
+  /** Proxy repositories to add. */
   readonly repositories: readonly { readonly name: string; readonly url: string }[]
   /** Hosted repositories to add. */
   readonly hosted: readonly string[]
-  /** `proxy` repositories that get SNAPSHOT versions, and so far list only releases. */
+  /** Proxy repositories that list only releases, but receive SNAPSHOT versions from the part. */
   readonly forSnapshots: readonly string[]
-  /** `proxy` repositories that would ask their upstreams for lists of versions and for 404s. */
+  /**
+   * Proxy repositories that are online, and would query their upstreams for version lists and
+   * missing files.
+   */
   readonly online: readonly string[]
 }
 
 export function neededRepositories(
   files: readonly PartFile[],
-  known: Repositories,
+  configured: Repositories,
 ): NeededRepositories {
   const repositories: { name: string; url: string }[] = []
   const hosted: string[] = []
   const forSnapshots: string[] = []
   const online: string[] = []
-  for (const [name, own] of Map.groupBy(files, ({ repository }) => repository)) {
-    const url = own[0]?.origin?.url
-    const found = known.find(name)
+  for (const [name, repositoryFiles] of Map.groupBy(files, ({ repository }) => repository)) {
+    const url = repositoryFiles[0]?.origin?.url
+    const found = configured.find(name)
     if (!found.ok) {
       if (url === undefined) hosted.push(name)
       else repositories.push({ name, url })
-      if (url !== undefined && own.some(isOfSnapshot)) forSnapshots.push(name)
+      if (url !== undefined && repositoryFiles.some(isSnapshotFile)) forSnapshots.push(name)
     } else if (found.value.type === 'proxy') {
       const { offline, versions } = found.value
-      const mayWiden = offline && versions === 'release' && !known.isDeclared(name)
-      if (mayWiden && own.some(isOfSnapshot)) forSnapshots.push(name)
+      const mayAllowSnapshots = offline && versions === 'release' && !configured.isDeclared(name)
+      if (mayAllowSnapshots && repositoryFiles.some(isSnapshotFile)) forSnapshots.push(name)
       if (!offline) online.push(name)
     }
   }
   return { repositories, hosted, forSnapshots, online }
 }
 
-function isOfSnapshot({ path }: PartFile): boolean {
+function isSnapshotFile({ path }: PartFile): boolean {
   const layout = parseLayout(path)
   return layout.kind === 'artifact' && isSnapshot(layout.baseVersion)
 }

@@ -41,11 +41,12 @@ type PartExportParts = SharedClaimsParts & {
 }
 
 /**
- * Small enough for slow scanners and for FAT32, and little is lost with one that cannot be read.
+ * Size limit of a part. Small enough for slow scanners and FAT32, and little is lost if a part is
+ * unreadable.
  */
 const PART_BYTES_MAX = 1_024 * 1_024 * 1_024
 
-/** Files that are looked up, and perhaps fetched, at the same time. */
+/** Concurrent file lookups, each of which may fetch from an upstream. */
 const LOOKUPS_MAX = 8
 
 /** A part that is ready to be signed and sent. */
@@ -54,29 +55,29 @@ export type NextPart = {
   readonly sbom: string
   readonly set: string
   readonly sizeBytes: number
-  /** The bytes of all its files, one after the other; throws when one is damaged. */
+  /** The concatenated content of the part's files. Throws if a file is damaged. */
   readonly bytes: AsyncIterable<Uint8Array>
-  /** Wanted files that nobody has any more. */
+  /** Wanted files that no repository can supply. */
   readonly gone: readonly string[]
-  /** What still has to be sent after it. */
+  /** The files that remain to be sent after this part. */
   readonly left: { readonly files: number; readonly sizeBytes: number }
 }
 
-/** A wanted file as it is now. */
-type Present = { readonly kind: 'file'; readonly file: PartFile; readonly found: FoundFile }
+/** A wanted file that is available. */
+type AvailableFile = { readonly kind: 'file'; readonly file: PartFile; readonly found: FoundFile }
 
-/** Wanted metadata of a group: the names by which Maven finds its plugins. */
+/** The plugin prefixes from the wanted metadata of a groupId. */
 type Prefixes = { readonly kind: 'plugins'; readonly plugins: readonly PluginName[] }
 
-/** Everything that a site wants, sorted out. */
-type Stock = {
-  readonly present: readonly Present[]
-  /** Wanted files that nobody has any more. */
+/** The result of looking up all files that a site wants. */
+type Inventory = {
+  readonly present: readonly AvailableFile[]
+  /** Wanted files that no repository can supply. */
   readonly gone: readonly string[]
   readonly plugins: readonly PluginName[]
 }
 
-/** Fills the parts of a bundle with what a site lacks. */
+/** Builds the parts of a bundle from the files that a site has not been sent. */
 export class PartExport {
   readonly #parts: PartExportParts
 
@@ -85,8 +86,8 @@ export class PartExport {
   }
 
   /**
-   * The next part for the site; undefined when it has everything. The same again until `confirm`
-   * was called. The advisories come last, in a part of their own.
+   * Returns the site's next part, or undefined if everything has been sent. Returns the same
+   * content until `confirm` is called. The advisories come last, in a separate part.
    */
   async next(
     siteName: string,
@@ -95,29 +96,30 @@ export class PartExport {
     const read = await this.#parts.sites.read(siteName)
     if (!read.ok) return read
     const site = read.value
-    const taken = await this.#stockOf(site)
-    if (!taken.ok) return taken
-    const { present, gone } = taken.value
-    const answers = await this.#answersOf(siteName, taken.value)
+    const lookedUp = await this.#inventoryOf(site)
+    if (!lookedUp.ok) return lookedUp
+    const { present, gone } = lookedUp.value
+    const answers = await this.#answersOf(siteName, lookedUp.value)
     if (!answers.ok) return answers
-    const hasAnswers = await this.#parts.answers.areSent(siteName, site.round, answers.value)
-    if (!hasAnswers.ok) return hasAnswers
+    const areAnswersSent = await this.#parts.answers.areSent(siteName, site.round, answers.value)
+    if (!areAnswersSent.ok) return areAnswersSent
     const withdrawn = await withdrawalsFor(
       this.#parts,
       site,
       new Map(present.map(({ file }) => [nameOf(file), file.sha256])),
     )
     if (!withdrawn.ok) return withdrawn
-    const lacking = present.filter(({ file }) => !has(site, nameOf(file), file.sha256))
-    const hasFiles = lacking.length === 0 && withdrawn.value.length === 0 && hasAnswers.value
-    const unsent =
-      hasFiles && withAdvisories
+    const unsentFiles = present.filter(({ file }) => !isSent(site, nameOf(file), file.sha256))
+    const isUpToDate =
+      unsentFiles.length === 0 && withdrawn.value.length === 0 && areAnswersSent.value
+    const unsentAdvisories =
+      isUpToDate && withAdvisories
         ? await this.#parts.advisories.unsent(siteName, site.round)
         : ok(undefined)
-    if (!unsent.ok) return unsent
-    const advisories = unsent.value
-    if (hasFiles && advisories === undefined) return ok(undefined)
-    const chosen = firstOf(lacking)
+    if (!unsentAdvisories.ok) return unsentAdvisories
+    const advisories = unsentAdvisories.value
+    if (isUpToDate && advisories === undefined) return ok(undefined)
+    const chosen = filesForOnePart(unsentFiles)
     const createdMs = this.#parts.store.nowMs()
     const set = renderSet(present.map(({ file }) => file))
     const sbom = renderSbom(await this.#componentsOf(chosen, present), {
@@ -148,13 +150,13 @@ export class PartExport {
       bytes: advisories ? this.#parts.advisories.bytesOf(advisories) : this.#bytesOf(chosen),
       gone,
       left: {
-        files: lacking.length - chosen.length,
-        sizeBytes: sizeOf(lacking) - sizeBytes,
+        files: unsentFiles.length - chosen.length,
+        sizeBytes: sizeOf(unsentFiles) - sizeBytes,
       },
     })
   }
 
-  /** Notes that a part is on its way to its site. */
+  /** Records that a part has been exported to its site. */
   async confirm(manifest: Manifest): Promise<Result<void, Refusal>> {
     const { site, files, withdrawn } = manifest
     const read = await this.#parts.sites.read(site)
@@ -170,13 +172,16 @@ export class PartExport {
     const noted = await this.#parts.sites.send(site, sent)
     if (!noted.ok) return noted
     if (manifest.absent !== undefined) return this.#parts.answers.noteSent(site, round, manifest)
-    // An older node that hosts this service drops the fields that it does not know.
-    const stock = await this.#stockOf(read.value)
-    const answers = stock.ok ? await this.#answersOf(site, stock.value) : stock
+    // An older host node drops the manifest fields that it does not know, so compute them again.
+    const inventory = await this.#inventoryOf(read.value)
+    const answers = inventory.ok ? await this.#answersOf(site, inventory.value) : inventory
     return answers.ok ? this.#parts.answers.noteSent(site, round, answers.value) : answers
   }
 
-  async #answersOf(site: string, { present, plugins }: Stock): Promise<Result<Answers, Refusal>> {
+  async #answersOf(
+    site: string,
+    { present, plugins }: Inventory,
+  ): Promise<Result<Answers, Refusal>> {
     const files = present.map(({ file: { repository, path }, found }) => {
       return { repository, path, record: found.stored.record }
     })
@@ -187,11 +192,11 @@ export class PartExport {
   }
 
   /**
-   * Looks everything up that the site wants. What is gone from a proxy repository's copies is
-   * fetched again. Nothing is kept for the next part, since any rule may have changed by then.
+   * Looks up all files that the site wants, and fetches evicted proxy files again. The result is
+   * not cached for the next part, because any rule may have changed by then.
    */
-  async #stockOf({ wanted }: Site): Promise<Result<Stock, Refusal>> {
-    const present = new Map<string, Present>()
+  async #inventoryOf({ wanted }: Site): Promise<Result<Inventory, Refusal>> {
+    const present = new Map<string, AvailableFile>()
     const gone: string[] = []
     const prefixes: PluginName[] = []
     for (let at = 0; at < wanted.length; at += LOOKUPS_MAX) {
@@ -199,7 +204,7 @@ export class PartExport {
       const lookups = await Promise.all(names.map((name) => this.#lookUp(name)))
       for (const [index, found] of lookups.entries()) {
         if (!found.ok) {
-          if (!IS_GONE.has(found.error.kind)) return found
+          if (!PERMANENT_ERRORS.has(found.error.kind)) return found
           gone.push(names[index] as string)
         } else if (found.value.kind === 'plugins') {
           prefixes.push(...found.value.plugins)
@@ -212,8 +217,8 @@ export class PartExport {
     return ok({ present: sorted, gone, plugins: pluginsAmong(sorted, prefixes) })
   }
 
-  /** A wanted file, or the prefixes of plugins in wanted metadata. */
-  async #lookUp(name: string): Promise<Result<Present | Prefixes, Refusal>> {
+  /** Looks up a wanted file. For a metadata file, returns its plugin prefixes instead. */
+  async #lookUp(name: string): Promise<Result<AvailableFile | Prefixes, Refusal>> {
     const wanted = parseName(name)
     const repository = this.#parts.repositories.find(wanted.repository)
     if (!repository.ok) return repository
@@ -221,13 +226,14 @@ export class PartExport {
     if (layout.kind === 'checksum') return ok({ kind: 'plugins', plugins: [] })
     if (layout.kind === 'metadata') return this.#prefixesIn(repository.value, layout)
     const found = await this.#parts.reader.file(repository.value, layout)
-    // The site generates a catalog of hosted archetypes itself.
+    // The site generates its own catalog of hosted archetypes.
     const isGenerated = isArchetypeCatalog(layout) && !found.ok && found.error.kind === 'not-found'
     if (isGenerated) return ok({ kind: 'plugins', plugins: [] })
     if (!found.ok) return found
-    // A build of a SNAPSHOT may inherit the file from an earlier one, which the site does not know.
-    const isOfBuild = layout.kind === 'artifact' && layout.snapshot?.kind === 'timestamped'
-    const file = { ...partFileOf(found.value), ...(isOfBuild && { path: layout.path }) }
+    // A SNAPSHOT build may inherit the file from an earlier build, which the site does not have, so
+    // export the file under the requested path.
+    const isSnapshotBuild = layout.kind === 'artifact' && layout.snapshot?.kind === 'timestamped'
+    const file = { ...partFileOf(found.value), ...(isSnapshotBuild && { path: layout.path }) }
     return ok({ kind: 'file', file, found: found.value })
   }
 
@@ -235,9 +241,9 @@ export class PartExport {
     repository: Repository,
     layout: MetadataPath,
   ): Promise<Result<Prefixes, Refusal>> {
-    const made = await this.#parts.reader.metadata(repository, layout)
-    if (!made.ok) return made
-    const metadata = parseMetadataHint(made.value.bytes)
+    const generated = await this.#parts.reader.metadata(repository, layout)
+    if (!generated.ok) return generated
+    const metadata = parseMetadataHint(generated.value.bytes)
     const groupId = layout.directory.replaceAll('/', '.')
     const plugins = metadata.ok ? metadata.value.plugins : []
     return ok({
@@ -246,10 +252,13 @@ export class PartExport {
     })
   }
 
-  /** The artifacts among the files: the main files, and POMs that have none here. */
+  /**
+   * Returns the SBOM components of the chosen files: the artifact files, and the POMs of versions
+   * without an artifact file in this part.
+   */
   async #componentsOf(
-    chosen: readonly Present[],
-    all: readonly Present[],
+    chosen: readonly AvailableFile[],
+    all: readonly AvailableFile[],
   ): Promise<readonly Component[]> {
     const byPath = new Map(all.map((each) => [each.file.path, each]))
     const about = new PomAbout(async (gav) => {
@@ -263,9 +272,10 @@ export class PartExport {
       return layout ? [{ file, layout }] : []
     })
     const mains = artifacts.filter(({ layout }) => isArtifact(layout))
-    const withMain = new Set(mains.map(({ layout }) => layout.directory))
+    const directoriesWithMain = new Set(mains.map(({ layout }) => layout.directory))
     const poms = artifacts.filter(
-      ({ layout }) => layout.coordinates.extension === 'pom' && !withMain.has(layout.directory),
+      ({ layout }) =>
+        layout.coordinates.extension === 'pom' && !directoriesWithMain.has(layout.directory),
     )
     const components: Component[] = []
     for (const { file, layout } of [...mains, ...poms]) {
@@ -275,7 +285,7 @@ export class PartExport {
     return components
   }
 
-  async *#bytesOf(chosen: readonly Present[]): AsyncGenerator<Uint8Array, undefined> {
+  async *#bytesOf(chosen: readonly AvailableFile[]): AsyncGenerator<Uint8Array, undefined> {
     const { reader, store } = this.#parts
     for (const { found } of chosen) {
       const source = await reader.source(found)
@@ -285,10 +295,12 @@ export class PartExport {
   }
 }
 
-/** Refusals that are final; after any other the file may be available later. */
-const IS_GONE: ReadonlySet<Refusal['kind']> = new Set(['not-found', 'withheld', 'blocked'])
+/**
+ * Errors that mean a file is permanently unavailable. After any other error, a retry may succeed.
+ */
+const PERMANENT_ERRORS: ReadonlySet<Refusal['kind']> = new Set(['not-found', 'withheld', 'blocked'])
 
-/** A file that is neither description nor signature. */
+/** Reports whether the file is a main file or has a classifier, and is not a signature. */
 function isArtifact({ coordinates, signatureOf }: ArtifactPath): boolean {
   return (
     signatureOf === undefined && (coordinates.classifier !== undefined || isMainFile(coordinates))
@@ -309,28 +321,33 @@ function partFileOf({ repository, place, stored }: FoundFile): PartFile {
   }
 }
 
-function has({ sent, round }: Site, name: string, sha256: Digest): boolean {
+function isSent({ sent, round }: Site, name: string, sha256: Digest): boolean {
   const known = sent.get(name)
   return known?.round === round && known.sha256 === sha256 && known.isWithdrawn === undefined
 }
 
-/** As many as fit into one part; at least one, however large. */
-function firstOf(lacking: readonly Present[]): readonly Present[] {
+/**
+ * Returns the leading files that fit into one part. The first file is included, however large it
+ * is.
+ */
+function filesForOnePart(unsentFiles: readonly AvailableFile[]): readonly AvailableFile[] {
   let sizeBytes = 0
-  const end = lacking.findIndex(({ file }, index) => {
+  const end = unsentFiles.findIndex(({ file }, index) => {
     sizeBytes += file.sizeBytes
     return index > 0 && (sizeBytes > PART_BYTES_MAX || index >= PART_FILES_MAX)
   })
-  return end < 0 ? lacking : lacking.slice(0, end)
+  return end < 0 ? unsentFiles : unsentFiles.slice(0, end)
 }
 
-function sizeOf(files: readonly Present[]): number {
+function sizeOf(files: readonly AvailableFile[]): number {
   return files.reduce((sum, { file }) => sum + file.sizeBytes, 0)
 }
 
-/** The plugins whose artifacts are among the files, with the repository in which they are. */
+/**
+ * Returns the plugins whose artifacts are among the files, each with the repository that holds it.
+ */
 function pluginsAmong(
-  present: readonly Present[],
+  present: readonly AvailableFile[],
   prefixes: readonly PluginName[],
 ): readonly PluginName[] {
   const repositories = new Map(

@@ -33,43 +33,52 @@ type PartImportParts = SharedClaimsParts & {
   readonly deployer: Deployer
   readonly cacheImport: CacheImport
   readonly importedBundles: ImportedBundles
-  /** Until this holds, hosted files get the date of their import. */
+  /**
+   * Reports whether the cluster can store original deploy dates. Until it can, hosted files get
+   * their import date.
+   */
   readonly keepsHistory: () => Promise<boolean>
 }
 
-/** What a part would change here. Files are named by their place in its manifest. */
+/** The changes that importing a part would make on this server. */
 export type Examined = NeededRepositories & {
-  /** Files to send. */
+  /** The files that the client must send, as indexes into the manifest's file list. */
   readonly lacking: readonly number[]
-  /** The list of the set is wanted too. */
+  /** True if the client must also send the site's file list (the set). */
   readonly wantsSet: boolean
-  /** Files that cannot be taken in, and why. */
+  /** Files that cannot be imported, with the reasons. */
   readonly refused: readonly { readonly name: string; readonly why: string }[]
   /** Files that a later part has withdrawn. */
   readonly withdrawn: readonly string[]
-  /** Files here that this part moves to the trash. */
+  /** Local files that this part moves to the trash. */
   readonly removes: readonly string[]
-  /** Of a part with advisories. */
+  /** State of the part's advisories. Undefined if the part has none. */
   readonly advisories: AdvisoriesState | undefined
 }
 
-/** What a frame has: the list of the set and the advisories perhaps, then these files. */
+/**
+ * The contents of a frame: optionally the set and the advisories, followed by the files with these
+ * manifest indexes.
+ */
 export type Sending = {
   readonly files: readonly number[]
   readonly hasSet: boolean
   readonly hasAdvisories?: boolean
 }
 
-/** Writes of small files under way at the same time: they are synced together. */
+/** Concurrent writes of small files. They share their disk syncs. */
 const WRITES_MAX = 64
 
-/** No token has such a name, so nobody can replace an imported file while its version is new. */
+/**
+ * Publisher prefix of imported files. No token can have such a name, so nobody can replace an
+ * imported file while its version is new.
+ */
 const BUNDLE_PUBLISHER = 'bundle for '
 
-/** Files looked up at the same time. */
+/** Concurrent file lookups. */
 const LOOKUPS_MAX = 64
 
-/** Takes in the parts of bundles, in any order and any number of times. */
+/** Imports bundle parts. Parts can be imported in any order and any number of times. */
 export class PartImport {
   readonly #parts: PartImportParts
 
@@ -92,22 +101,24 @@ export class PartImport {
     if (!withdrawals.ok) return withdrawals
     const removes = await this.#parts.withdrawals.examine(manifest)
     if (!removes.ok) return removes
-    const leaving = new Set(removes.value)
+    const removedNames = new Set(removes.value)
     const lacking: number[] = []
     const refused: { name: string; why: string }[] = []
     const withdrawn: string[] = []
     const { files, createdMs } = manifest
     for (let at = 0; at < files.length; at += LOOKUPS_MAX) {
-      const some = files.slice(at, at + LOOKUPS_MAX)
+      const batch = files.slice(at, at + LOOKUPS_MAX)
       const lookups = await Promise.all(
-        some.map((file) => this.#lookUp(file, isOutdated(file), leaving.has(nameOf(file)))),
+        batch.map((file) => this.#lookUp(file, isOutdated(file), removedNames.has(nameOf(file)))),
       )
       for (const [index, found] of lookups.entries()) {
-        const file = some[index] as PartFile
+        const file = batch[index] as PartFile
         const name = nameOf(file)
-        const since = withdrawals.value.get(name)
-        if (!found.ok && !OF_THE_FILE.has(found.error.kind)) return found
-        if (since?.sha256 === file.sha256 && since.createdMs > createdMs) withdrawn.push(name)
+        const withdrawal = withdrawals.value.get(name)
+        if (!found.ok && !PER_FILE_ERRORS.has(found.error.kind)) return found
+        const isWithdrawnLater =
+          withdrawal?.sha256 === file.sha256 && withdrawal.createdMs > createdMs
+        if (isWithdrawnLater) withdrawn.push(name)
         else if (!found.ok) refused.push({ name, why: found.error.detail })
         else if (found.value === undefined) lacking.push(at + index)
       }
@@ -127,60 +138,60 @@ export class PartImport {
   }
 
   /**
-   * Stores files in the order in which the frame has them, each as soon as it is whole and its
-   * digest matches. What cannot be stored is left to the next `examine`, which says why.
+   * Stores the files in frame order, each as soon as it is complete and its digest matches. A
+   * rejected file is skipped, and the next `examine` reports the reason.
    */
-  async take(manifest: Manifest, sent: Sending, frame: Frame): Promise<Result<void, Refusal>> {
-    const underWay = new Set<Promise<void>>()
+  async take(manifest: Manifest, contents: Sending, frame: Frame): Promise<Result<void, Refusal>> {
+    const inFlight = new Set<Promise<void>>()
     try {
-      const taken = await this.#takeFiles(manifest, sent, frame, underWay)
-      if (!taken.ok) return taken
+      const result = await this.#importFiles(manifest, contents, frame, inFlight)
+      if (!result.ok) return result
     } catch (cause) {
       return err(interrupted(cause))
     } finally {
-      await Promise.all(underWay)
+      await Promise.all(inFlight)
     }
     return this.#finish(manifest)
   }
 
-  async #takeFiles(
+  async #importFiles(
     manifest: Manifest,
-    sent: Sending,
+    contents: Sending,
     frame: Frame,
-    underWay: Set<Promise<void>>,
+    inFlight: Set<Promise<void>>,
   ): Promise<Result<void, Refusal>> {
     let failure: Refusal | undefined
-    if (sent.hasSet) {
+    if (contents.hasSet) {
       const list = frame.file(manifest.set.sizeBytes)
       const kept = await this.#parts.importedBundles.keepSet(manifest, list)
       if (!kept.ok) return kept
     }
-    // Withdrawals come first, since the part may have other bytes for their paths.
+    // Apply withdrawals first, because the part may contain new content for the same paths.
     const actor = serverActor('withdrawal', BUNDLE_PUBLISHER + manifest.site)
     const withdrawn = await this.#parts.withdrawals.take(manifest, actor)
     if (!withdrawn.ok) return withdrawn
     const keepsDates = await this.#parts.keepsHistory()
-    if (sent.hasAdvisories) {
-      const taken = await this.#parts.advisories.take(manifest, frame)
-      if (!taken.ok) return taken
+    if (contents.hasAdvisories) {
+      const result = await this.#parts.advisories.take(manifest, frame)
+      if (!result.ok) return result
     }
-    for (const index of sent.files) {
+    for (const index of contents.files) {
       const file = manifest.files[index]
       if (file === undefined || failure !== undefined) break
-      const body = await bodyIn(frame, file.sizeBytes)
-      const working = this.#store(manifest, file, body.bytes, keepsDates).then((stored) => {
-        underWay.delete(working)
-        if (!stored.ok && !OF_THE_FILE.has(stored.error.kind)) failure = stored.error
+      const body = await nextBody(frame, file.sizeBytes)
+      const write = this.#store(manifest, file, body.bytes, keepsDates).then((stored) => {
+        inFlight.delete(write)
+        if (!stored.ok && !PER_FILE_ERRORS.has(stored.error.kind)) failure = stored.error
       })
-      underWay.add(working)
-      await Promise.race([body.isRead, working])
-      if (underWay.size >= WRITES_MAX) await Promise.race(underWay)
+      inFlight.add(write)
+      await Promise.race([body.isRead, write])
+      if (inFlight.size >= WRITES_MAX) await Promise.race(inFlight)
     }
-    await Promise.all(underWay)
+    await Promise.all(inFlight)
     return failure === undefined ? ok(undefined) : err(failure)
   }
 
-  /** What the manifest says besides its files. */
+  /** Imports the rest of the manifest: metadata, recorded 404s and shared claims. */
   async #finish(manifest: Manifest): Promise<Result<void, Refusal>> {
     const listed = await this.#parts.metadata.take(manifest)
     if (!listed.ok) return listed
@@ -191,13 +202,14 @@ export class PartImport {
   }
 
   /**
-   * Undefined when the file is lacking; refuses when it cannot be taken in. `isOutdated`: a later
-   * part has announced other bytes for it. `isFreed`: this part withdraws what has its path.
+   * Returns the local file to keep, undefined if the part's file is needed, or an error if it
+   * cannot be imported. `isOutdated` means that a later part lists different content for the file.
+   * `isPathFreed` means that this part withdraws the file that is currently at the path.
    */
   async #lookUp(
     file: PartFile,
     isOutdated: boolean,
-    isFreed: boolean,
+    isPathFreed: boolean,
   ): Promise<Result<StoredFile | undefined, Refusal>> {
     const { repositories, store, policy, admission } = this.#parts
     const checked = checkPath(file.path)
@@ -206,12 +218,12 @@ export class PartImport {
     if (blocked !== undefined) return err(blocked)
     const found = repositories.find(file.repository)
     if (!found.ok) return ok(undefined)
-    const wanted = file.origin === undefined ? 'hosted' : 'proxy'
-    if (found.value.type !== wanted) {
-      const is = `'${file.repository}' is a ${found.value.type} repository on this server`
+    const expectedType = file.origin === undefined ? 'hosted' : 'proxy'
+    if (found.value.type !== expectedType) {
+      const actual = `'${file.repository}' is a ${found.value.type} repository on this server`
       return refuse(
         'policy',
-        `${is}, but was a ${wanted} repository on the server that exported the file.`,
+        `${actual}, but was a ${expectedType} repository on the server that exported the file.`,
       )
     }
     const layout = parseLayout(file.path)
@@ -220,9 +232,9 @@ export class PartImport {
       layout,
     )
     if (!allowed.ok) return allowed
-    if (isFreed) return ok(undefined)
+    if (isPathFreed) return ok(undefined)
     const place = recordKeyOf(file.repository, layout)
-    // Most files of a part that is taken in again are known here.
+    // Fast path for a repeated import: most of the part's files are already known locally.
     const known = store.known(place)
     if (known?.record.sums.sha256 === file.sha256) return ok(known)
     const existing = await store.file(place)
@@ -251,7 +263,7 @@ export class PartImport {
     const { repositories, deployer, cacheImport, store } = this.#parts
     const { repository, path, sha256, origin } = file
     if (origin !== undefined) {
-      // A file keeps the date that it has where the bundle comes from.
+      // Keep the date that the file has on the exporting server.
       const { lastModified = new Date(file.timeMs).toUTCString() } = origin
       const actor = serverActor('copy', BUNDLE_PUBLISHER + site)
       const imported = {
@@ -278,8 +290,8 @@ export class PartImport {
   }
 }
 
-/** Refusals that concern one file; after any other one nothing else would work either. */
-const OF_THE_FILE: ReadonlySet<Refusal['kind']> = new Set([
+/** Errors that affect only one file. Any other error aborts the import. */
+const PER_FILE_ERRORS: ReadonlySet<Refusal['kind']> = new Set([
   'invalid',
   'policy',
   'not-found',
@@ -300,15 +312,15 @@ function refuse(
 
 type Body = {
   readonly bytes: AsyncIterableIterator<Uint8Array, undefined>
-  /** Resolves when the frame is free for the next file. */
+  /** Resolves when the body has been consumed, and the frame's next file can be read. */
   readonly isRead: Promise<void>
 }
 
 /**
- * The next file of a frame: a small one in memory, so that it can be written while the next one
- * arrives.
+ * Returns the body of the frame's next file. A small file is buffered, so that it can be written
+ * while the next file arrives.
  */
-async function bodyIn(frame: Frame, sizeBytes: number): Promise<Body> {
+async function nextBody(frame: Frame, sizeBytes: number): Promise<Body> {
   const bytes = frame.file(sizeBytes)
   if (sizeBytes <= INLINE_BODY_BYTES_MAX) {
     const pieces: Uint8Array[] = []

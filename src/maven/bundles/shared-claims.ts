@@ -1,4 +1,7 @@
-/** Takes `aether claim share` along to a site, so that ranges resolve there as they do outside. */
+/**
+ * Transfers `aether claim share` settings to a site, so that version ranges resolve the same way
+ * there.
+ */
 
 import { ok, type Result } from '../../base/result.ts'
 import type { VersionList } from '../../bundle-format/index.ts'
@@ -18,7 +21,9 @@ export type SharedClaimsParts = {
   readonly audit: AuditRecorder
 }
 
-/** Marks the lists of those proxies with which their artifact or its group is shared. */
+/**
+ * Sets `isShared` on each version list whose artifact or groupId is shared with the list's proxy.
+ */
 export async function markShared(
   { repositories, claims }: SharedClaimsParts,
   lists: readonly VersionList[],
@@ -34,7 +39,10 @@ export async function markShared(
   return ok(marked)
 }
 
-/** Shares the marked artifacts with offline proxies only: a bundle opens nothing to a server. */
+/**
+ * Shares the marked artifacts with their proxies. Online proxies are skipped, so that a bundle
+ * never exposes a claimed artifact to an upstream.
+ */
 export async function takeShares(
   parts: SharedClaimsParts,
   lists: readonly VersionList[],
@@ -48,9 +56,9 @@ export async function takeShares(
     const found = await claims.find([target])
     if (!found.ok) return found
     if (found.value.some(({ entry }) => isSharedWith(entry, proxy))) continue
-    // The part with the hosted version, which claims the artifact, may come later.
-    const first = found.value[0]?.entry ?? unclaimed({ repository, by, timeMs: store.nowMs() })
-    const written = await claimStore.share(target, proxy, first)
+    // The claim may not exist yet, because the part with the hosted version may be imported later.
+    const initial = found.value[0]?.entry ?? unclaimed({ repository, by, timeMs: store.nowMs() })
+    const written = await claimStore.share(target, proxy, initial)
     if (!written.ok) return written
     await audit.record({ by, action: 'share', subject: `${target.name} with ${repository}` })
   }

@@ -12,8 +12,8 @@ import type { ArtifactStore } from '../store/store.ts'
 import { eachEntry } from './site-store.ts'
 
 /**
- * The answers that a part carries besides its files, so that builds get the answers that they got
- * here.
+ * The responses that a part carries besides its files, so that builds at the site get the same
+ * responses as the recorded builds.
  */
 export type Answers = Pick<Manifest, 'absent' | 'versions' | 'plugins'>
 
@@ -30,7 +30,7 @@ const SENT = 'sent'
 const SENT_ADVISORIES = 'advisories'
 
 /**
- * The answers other than files that each site's recorded builds got: 404s, and lists of versions.
+ * Stores the non-file responses that each site's recorded builds received: 404s and version lists.
  */
 export class SiteAnswers {
   readonly #store: ArtifactStore
@@ -44,8 +44,9 @@ export class SiteAnswers {
   }
 
   /**
-   * Keeps the versions of the artifact in `directory` that every recorded build was shown. A range
-   * of an earlier build may pick any other one, and get only the POM that a later build has read.
+   * Records a version list of the artifact in `directory`, keeping only the versions that every
+   * recorded build saw. Otherwise a range in an earlier build could select a version of which only
+   * the POM was recorded, by a later build.
    */
   async noteListed(
     site: string,
@@ -57,12 +58,12 @@ export class SiteAnswers {
     const shown = new Set(versions)
     const common = known.value?.split('\n').filter((version) => shown.has(version)) ?? versions
     const value = common.join('\n')
-    // Without a list the site resolves ranges among the versions that it has whole.
+    // An oversized list is not stored. The site then resolves ranges among its complete versions.
     if (value === known.value || utf8(value).length > VALUE_BYTES_MAX) return ok(undefined)
     return this.#put(site, LISTED + directory, value)
   }
 
-  /** The 404s, and the lists of versions as far as these files belong to them. */
+  /** Returns the recorded 404s, and the version lists of the artifacts that `files` belong to. */
   async read(
     site: string,
     files: readonly SiteFile[],
@@ -77,7 +78,7 @@ export class SiteAnswers {
     return ok({ absent: mostNeeded(absent, files), versions: versionLists(listed, files) })
   }
 
-  /** Whether the site lacks nothing of these answers in this round. */
+  /** Reports whether these responses have been sent to the site in this round, or are empty. */
   async areSent(site: string, round: number, answers: Answers): Promise<Result<boolean, Refusal>> {
     const { absent = [], versions = [], plugins } = answers
     if (absent.length + versions.length + plugins.length === 0) return ok(true)
@@ -89,7 +90,9 @@ export class SiteAnswers {
     return this.#put(site, SENT, digestOf(round, answers))
   }
 
-  /** Whether the site was sent the export of advisories with this digest in this round. */
+  /**
+   * Reports whether the advisory export with this digest has been sent to the site in this round.
+   */
   async hasAdvisories(
     site: string,
     round: number,
@@ -119,23 +122,29 @@ function partitionOf(site: string): string {
   return `answers/${site}`
 }
 
-/** The same for answers as they were made, and as they come back in a parsed manifest. */
+/**
+ * Returns a digest that is the same for freshly computed responses and for those parsed from a
+ * manifest.
+ */
 function digestOf(round: number, { absent = [], versions = [], plugins }: Answers): string {
   const lists = versions.map((each) => [each.repository, each.path, each.versions])
   const prefixes = plugins.map((each) => [each.repository, each.groupId, each.prefix])
   return sha256Hex(JSON.stringify([round, absent, lists, prefixes]))
 }
 
-/** What fits into a manifest. Beside other files of its version a file is a 404 anyway. */
+/**
+ * Returns as many 404 paths as fit into a manifest. Paths in a directory with exported files come
+ * last, because the site returns 404 for them anyway.
+ */
 function mostNeeded(absent: readonly string[], files: readonly SiteFile[]): readonly string[] {
   const directoryOf = (path: string) => path.slice(0, path.lastIndexOf('/'))
   const paths = new Set(files.map(({ path }) => path))
   const directories = new Set([...paths].map(directoryOf))
-  const rankOf = (path: string) => Number(directories.has(directoryOf(path)))
+  const sortOrderOf = (path: string) => Number(directories.has(directoryOf(path)))
   let sizeBytes = 0
   return absent
     .filter((path) => !paths.has(path))
-    .sort((a, b) => rankOf(a) - rankOf(b))
+    .sort((a, b) => sortOrderOf(a) - sortOrderOf(b))
     .filter((path) => {
       sizeBytes += path.length
       return sizeBytes <= ANSWERS_BYTES_MAX
@@ -148,25 +157,28 @@ function versionLists(
   listed: ReadonlyMap<string, readonly string[]>,
   files: readonly SiteFile[],
 ): readonly VersionList[] {
-  const ofListed = files.flatMap((file): ArtifactFile[] => {
+  const listedFiles = files.flatMap((file): ArtifactFile[] => {
     const layout = parseLayout(file.path)
     return layout.kind === 'artifact' && listed.has(layout.artifactDirectory)
       ? [{ ...file, layout }]
       : []
   })
-  const artifacts = Map.groupBy(ofListed, (file) =>
+  const artifacts = Map.groupBy(listedFiles, (file) =>
     partitionKeyOf(file.repository, file.layout.artifactDirectory),
   )
-  return [...artifacts.values()].map((own) => {
-    const [{ repository, record, layout }] = own as [ArtifactFile]
+  return [...artifacts.values()].map((artifactFiles) => {
+    const [{ repository, record, layout }] = artifactFiles as [ArtifactFile]
     const shown = listed.get(layout.artifactDirectory) ?? []
-    const facts = own.map(({ layout: { coordinates, baseVersion }, record: { packaging } }) => {
-      return { ...coordinates, baseVersion, packaging }
-    })
-    const here = new Set(facts.map(({ baseVersion }) => baseVersion))
-    // An offline repository chooses among these by itself; a hosted one lists what it is given.
+    const facts = artifactFiles.map(
+      ({ layout: { coordinates, baseVersion }, record: { packaging } }) => {
+        return { ...coordinates, baseVersion, packaging }
+      },
+    )
+    const exportedVersions = new Set(facts.map(({ baseVersion }) => baseVersion))
+    // An offline proxy selects the resolvable versions itself, while a hosted repository lists the
+    // versions that it is given.
     const versions = record.origin
-      ? shown.filter((version) => here.has(version))
+      ? shown.filter((version) => exportedVersions.has(version))
       : resolvableVersions(facts, shown)
     return { repository, path: layout.artifactDirectory, versions }
   })

@@ -7,8 +7,8 @@ import { memberNamesOf, type Repositories } from '../repositories/repository.ts'
 import { parseName, SiteStore, type SiteStoreParts } from './site-store.ts'
 
 /**
- * Returns the versions and SNAPSHOT builds that air-gapped sites are recorded to need of a
- * repository, as `g:a:v`, each with a site.
+ * Returns the versions and SNAPSHOT builds in a hosted repository that air-gapped sites need, as a
+ * map from `g:a:v` to a site name.
  */
 export async function neededBySites(
   parts: SiteStoreParts & { readonly repositories: Repositories },
@@ -18,7 +18,7 @@ export async function neededBySites(
   const sites = new SiteStore(parts)
   const names = await sites.names()
   if (!names.ok) return names
-  const holders = new Set(
+  const servingRepositories = new Set(
     repositories.names().filter((name) => memberNamesOf(name, repositories.settings).has(hosted)),
   )
   const needed = new Map<string, string>()
@@ -26,7 +26,7 @@ export async function neededBySites(
     const site = await sites.read(name)
     if (!site.ok) return site
     for (const { repository, path } of site.value.wanted.map(parseName)) {
-      if (!holders.has(repository)) continue
+      if (!servingRepositories.has(repository)) continue
       const layout = parseLayout(path)
       if (layout.kind !== 'artifact' && layout.kind !== 'other') continue
       for (const { artifactDirectory, version } of versionsContaining(layout))

@@ -18,37 +18,43 @@ export type SiteStoreParts = {
   readonly newRequestId: () => RequestId
 }
 
-/** What a closed site was sent under a name. */
+/** The record of a file that was exported to an air-gapped site. */
 export type Sent = {
   readonly sha256: Digest
-  /** The round of the site in which it was sent. */
+  /** The site's export round in which the file was sent. `sendAgain` starts a new round. */
   readonly round: number
-  /** A part has withdrawn the file. */
+  /** Set if a part has withdrawn the file. */
   readonly isWithdrawn?: true
 }
 
-/** A site with what it needs and has: names like `public/org/lib/lib/1.0/lib-1.0.jar`. */
+/**
+ * The files that a site needs and has been sent. Names have the form
+ * `public/org/lib/lib/1.0/lib-1.0.jar`.
+ */
 export type Site = {
   readonly round: number
   readonly wanted: readonly string[]
   readonly sent: ReadonlyMap<string, Sent>
 }
 
-/** Ten times what the builds of a large company use. */
+/** Files per site: ten times what the builds of a large company use. */
 const SITE_FILES_MAX = 200_000
 
-/** Recordings whose files are remembered, so that each file is noted once. */
+/** Number of recordings whose file names are cached, so that each name is written only once. */
 const RECORDINGS_MAX = 16
 
-/** No build runs for a week, so its command was killed. */
+/**
+ * Age after which a recording counts as abandoned. No build runs for a week, so its command was
+ * killed.
+ */
 const RECORDING_MS_MAX = 7 * 86_400_000
 
 const SITES = 'sites'
 
 /**
- * The closed sites: what recorded builds have used, and what was sent. In the map, so that all
- * nodes note for one recording. Kept by whoever fills bundles; the sites themselves know nothing of
- * it.
+ * Tracks, for each air-gapped site, the files that recorded builds have used and the files that
+ * were exported. The state is in the map, so that all nodes can contribute to one recording. Only
+ * the exporting server has this state.
  */
 export class SiteStore {
   readonly #space: MapSpace
@@ -60,14 +66,17 @@ export class SiteStore {
     this.#newRequestId = newRequestId
   }
 
-  /** Makes the site known, so that builds can be recorded for it. */
+  /**
+   * Creates the site if necessary, so that builds can be recorded for it. Fails if the site has
+   * reached its file limit.
+   */
   async open(site: string): Promise<Result<void, Refusal>> {
     const found = await this.#space.get(SITES, site)
     if (!found.ok) return err(storeRefusal(found.error))
     if (found.value === undefined) return this.#setRound(site, 1)
     const known = await this.read(site)
-    if (!known.ok || known.value.wanted.length < SITE_FILES_MAX)
-      return known.ok ? ok(undefined) : known
+    if (!known.ok) return known
+    if (known.value.wanted.length < SITE_FILES_MAX) return ok(undefined)
     const detail =
       `The site '${site}' has ${known.value.wanted.length} files, ` +
       `and the limit is ${SITE_FILES_MAX}. Use another site name to record more builds.`
@@ -75,13 +84,13 @@ export class SiteStore {
   }
 
   /**
-   * Notes that a recorded build needs this file; durable when it resolves. Notes that come while
-   * one is being written are written together.
+   * Records that a build needs this file, and resolves once the record is durable. Calls that
+   * arrive during a write are batched into the next write.
    */
   note(site: string, recording: string, name: string): Promise<Result<void, Refusal>> {
     let known = this.#recordings.get(recording)
     if (known === undefined) {
-      known = new Recording((names) => this.#want(site, recording, names))
+      known = new Recording((names) => this.#writeWanted(site, recording, names))
       this.#recordings.set(recording, known)
     }
     return known.note(name)
@@ -90,7 +99,7 @@ export class SiteStore {
   async read(site: string): Promise<Result<Site, Refusal>> {
     const found = await this.#space.get(SITES, site)
     if (!found.ok) return err(storeRefusal(found.error))
-    if (found.value === undefined) return this.#unknown(site)
+    if (found.value === undefined) return this.#unknownSiteError(site)
     const { round } = JSON.parse(text(found.value.value)) as { readonly round: number }
     const wanted: string[] = []
     const sent = new Map<string, Sent>()
@@ -101,38 +110,43 @@ export class SiteStore {
     return read.ok ? ok({ round, wanted, sent }) : read
   }
 
-  /** The names of all sites, ascending. */
+  /** Returns the names of all sites in ascending order. */
   async names(): Promise<Result<readonly string[], Refusal>> {
     const names: string[] = []
     const read = await eachEntry(this.#space, SITES, (name) => names.push(name))
     return read.ok ? ok(names) : read
   }
 
-  /** Takes a note back: there was no such file. */
+  /** Undoes `note` for a file that turned out not to exist. */
   async drop(site: string, recording: string, name: string): Promise<void> {
     this.#recordings.get(recording)?.forget(name)
     await Promise.all([
       this.#write(partitionOf(site), [{ kind: 'delete', sortKey: WANTED + name }]),
-      this.#write(runsOf(site), [{ kind: 'delete', sortKey: `${recording}/${name}` }]),
+      this.#write(recordingsPartitionOf(site), [
+        { kind: 'delete', sortKey: `${recording}/${name}` },
+      ]),
     ])
   }
 
-  /** Counts the files of a recording and forgets that list, with those of abandoned recordings. */
+  /**
+   * Finishes a recording and returns its file count. Deletes its file list, and the lists of
+   * abandoned recordings.
+   */
   async end(site: string, recording: string): Promise<Result<number, Refusal>> {
     let files = 0
-    const ended: MapOperation[] = []
-    const read = await eachEntry(this.#space, runsOf(site), (sortKey) => {
+    const deletes: MapOperation[] = []
+    const read = await eachEntry(this.#space, recordingsPartitionOf(site), (sortKey) => {
       const owner = sortKey.slice(0, sortKey.indexOf('/'))
       const isAbandoned = startMsOf(recording) - startMsOf(owner) > RECORDING_MS_MAX
       if (owner === recording) files += 1
-      if (owner === recording || isAbandoned) ended.push({ kind: 'delete', sortKey })
+      if (owner === recording || isAbandoned) deletes.push({ kind: 'delete', sortKey })
     })
     if (!read.ok) return read
-    await this.#write(runsOf(site), ended)
+    await this.#write(recordingsPartitionOf(site), deletes)
     return ok(files)
   }
 
-  /** Notes what is on its way to the site. */
+  /** Records that these files have been exported to the site. */
   send(site: string, files: ReadonlyMap<string, Sent>): Promise<Result<void, Refusal>> {
     const operations = [...files].map(([name, sent]) => {
       return { kind: 'put', sortKey: SENT + name, value: utf8(JSON.stringify(sent)) } as const
@@ -140,7 +154,7 @@ export class SiteStore {
     return this.#write(partitionOf(site), operations)
   }
 
-  /** Begins a new round: everything has to be sent again. */
+  /** Starts a new export round, in which all files are sent again. */
   async sendAgain(site: string): Promise<Result<void, Refusal>> {
     const known = await this.read(site)
     return known.ok ? this.#setRound(site, known.value.round + 1) : known
@@ -154,7 +168,7 @@ export class SiteStore {
     return written.ok ? ok(undefined) : err(storeRefusal(written.error))
   }
 
-  async #want(
+  async #writeWanted(
     site: string,
     recording: string,
     names: readonly string[],
@@ -164,7 +178,7 @@ export class SiteStore {
       names.map((name) => ({ kind: 'put', sortKey: prefix + name, value }) as const)
     const [wanted, counted] = await Promise.all([
       this.#write(partitionOf(site), puts(WANTED)),
-      this.#write(runsOf(site), puts(`${recording}/`)),
+      this.#write(recordingsPartitionOf(site), puts(`${recording}/`)),
     ])
     return wanted.ok ? counted : wanted
   }
@@ -174,15 +188,15 @@ export class SiteStore {
     operations: readonly MapOperation[],
   ): Promise<Result<void, Refusal>> {
     for (let at = 0; at < operations.length; at += OPERATIONS_MAX) {
-      const some = operations.slice(at, at + OPERATIONS_MAX)
+      const slice = operations.slice(at, at + OPERATIONS_MAX)
       const requestId = this.#newRequestId()
-      const written = await this.#space.write(partitionKey, some, { requestId })
+      const written = await this.#space.write(partitionKey, slice, { requestId })
       if (!written.ok) return err(storeRefusal(written.error))
     }
     return ok(undefined)
   }
 
-  async #unknown(site: string): Promise<Result<never, Refusal>> {
+  async #unknownSiteError(site: string): Promise<Result<never, Refusal>> {
     const names = await this.names()
     const known =
       names.ok && names.value.length > 0 ? `Known sites: ${names.value.join(', ')}. ` : ''
@@ -191,12 +205,14 @@ export class SiteStore {
   }
 }
 
-/** The files that one recorded build has asked this node for. */
+/** The files that one recorded build has requested from this node. */
 class Recording {
   readonly #write: (names: readonly string[]) => Promise<Result<void, Refusal>>
   readonly #noted = new Map<string, Promise<Result<void, Refusal>>>()
   readonly #writes = new Mutex()
-  #next: { readonly names: string[]; readonly written: Promise<Result<void, Refusal>> } | undefined
+  #nextBatch:
+    | { readonly names: string[]; readonly written: Promise<Result<void, Refusal>> }
+    | undefined
 
   constructor(write: (names: readonly string[]) => Promise<Result<void, Refusal>>) {
     this.#write = write
@@ -205,7 +221,7 @@ class Recording {
   note(name: string): Promise<Result<void, Refusal>> {
     const known = this.#noted.get(name)
     if (known !== undefined) return known
-    const batch = this.#next ?? this.#begin()
+    const batch = this.#nextBatch ?? this.#startBatch()
     batch.names.push(name)
     const written = batch.written.then((result) => {
       if (!result.ok) this.#noted.delete(name)
@@ -219,14 +235,14 @@ class Recording {
     this.#noted.delete(name)
   }
 
-  #begin() {
+  #startBatch() {
     const names: string[] = []
     const written = this.#writes.run(() => {
-      this.#next = undefined
+      this.#nextBatch = undefined
       return this.#write(names)
     })
-    this.#next = { names, written }
-    return this.#next
+    this.#nextBatch = { names, written }
+    return this.#nextBatch
   }
 }
 
@@ -237,12 +253,14 @@ function partitionOf(site: string): string {
   return `site/${site}`
 }
 
-/** The files of each recording that has not ended, as `<recording>/<name>`. */
-function runsOf(site: string): string {
+/**
+ * Returns the partition key that lists the files of unfinished recordings, as `<recording>/<name>`.
+ */
+function recordingsPartitionOf(site: string): string {
   return `runs/${site}`
 }
 
-/** The name of a recording and of its token. */
+/** Returns the name of a recording, which is also the name of its token. */
 export function recordingName(site: string, startMs: number): string {
   return `record-${site}-${startMs.toString(36)}`
 }
@@ -264,7 +282,7 @@ export async function eachEntry(
   return ok(undefined)
 }
 
-/** The two parts of a wanted or sent name. */
+/** Splits a file name into its repository and path. */
 export function parseName(name: string): { readonly repository: string; readonly path: string } {
   const slash = name.indexOf('/')
   return { repository: name.slice(0, slash), path: name.slice(slash + 1) }

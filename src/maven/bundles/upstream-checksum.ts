@@ -16,13 +16,13 @@ export type UpstreamChecksumParts = {
   readonly uploadBytesMax: number
 }
 
-/** A checksum file has one line. */
+/** Size limit of a checksum file, which has only one line. */
 const CHECKSUM_BYTES_MAX = 4_096
 
 /**
- * The SHA-1 of an artifact's file at the upstream of a `proxy` repository; undefined when it has no
- * such file, or may not be asked for it. Nothing is stored, and what is deployed here does not
- * matter: an import distinguishes copies from own artifacts by it.
+ * Returns the SHA-1 of an artifact file at a proxy's upstream, or undefined if the upstream does
+ * not have the file or must not be queried for it. Stores nothing, and ignores local deploys: an
+ * import uses the result to tell cached copies from the organization's own artifacts.
  */
 export async function upstreamChecksum(
   { repositories, remotes, privateGroups, uploadBytesMax }: UpstreamChecksumParts,
@@ -39,45 +39,50 @@ export async function upstreamChecksum(
   if (isBelow(privateGroups, layout) || reasonNotToAsk(proxy, layout)) return ok(undefined)
   if (proxy.offline) return err(refusal('unavailable', `'${proxy.name}' is offline.`))
   const pieces: Uint8Array[] = []
-  const hasSum = await read(remotes, proxy, `${path}.sha1`, CHECKSUM_BYTES_MAX, (piece) => {
+  const hasSum = await streamFile(remotes, proxy, `${path}.sha1`, CHECKSUM_BYTES_MAX, (piece) => {
     pieces.push(piece.slice())
   })
   if (!hasSum.ok) return hasSum
   const published = parseChecksumFile(String.fromCharCode(...concat(pieces)), 'sha1')
   if (published.ok) return published
   const sum = createHash('sha1')
-  const hasFile = await read(remotes, proxy, path, uploadBytesMax, (piece) => {
+  const hasFile = await streamFile(remotes, proxy, path, uploadBytesMax, (piece) => {
     sum.update(piece)
   })
-  return hasFile.ok ? ok(hasFile.value ? sum.digest('hex') : undefined) : hasFile
+  if (!hasFile.ok) return hasFile
+  return ok(hasFile.value ? sum.digest('hex') : undefined)
 }
 
-/** False when the upstream has no such file, or one of more than `bytesMax`. */
-async function read(
+/**
+ * Streams an upstream file to `onPiece`. Returns false if the file does not exist or exceeds
+ * `bytesMax`.
+ */
+async function streamFile(
   remotes: Remotes,
   proxy: ProxyRepository,
   path: string,
   bytesMax: number,
-  take: (piece: Uint8Array) => void,
+  onPiece: (piece: Uint8Array) => void,
 ): Promise<Result<boolean, Refusal>> {
-  const failed = (why: string) => err(refusal('unavailable', `'${proxy.name}' failed: ${why}.`))
-  const answered = await remotes.get(proxy, encodePath(path))
-  if (!answered.ok) return failed(answered.error.reason)
-  const answer = answered.value
+  const failed = (reason: string) =>
+    err(refusal('unavailable', `'${proxy.name}' failed: ${reason}.`))
+  const fetched = await remotes.get(proxy, encodePath(path))
+  if (!fetched.ok) return failed(fetched.error.reason)
+  const response = fetched.value
   try {
-    const kind = classify(answer, { proxy, path, knownFile: 'unknown' })
+    const kind = classify(response, { proxy, path, knownFile: 'unknown' })
     if (kind === 'not-found') return ok(false)
-    if (kind !== 'found') return failed(`it responded with status ${answer.status}`)
+    if (kind !== 'found') return failed(`it responded with status ${response.status}`)
     let sizeBytes = 0
-    for await (const piece of answer.body) {
+    for await (const piece of response.body) {
       sizeBytes += piece.length
       if (sizeBytes > bytesMax) return ok(false)
-      take(piece)
+      onPiece(piece)
     }
     return ok(true)
   } catch {
     return failed('its response was truncated')
   } finally {
-    answer.discard()
+    response.discard()
   }
 }

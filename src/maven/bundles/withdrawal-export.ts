@@ -1,4 +1,7 @@
-/** Which files a bundle takes away from its site: only a block or a deliberate delete does that. */
+/**
+ * Decides which files a bundle withdraws from its site. Only blocks and deliberate deletes cause
+ * withdrawals.
+ */
 
 import type { Digest } from '../../base/ids.ts'
 import { ok, type Result } from '../../base/result.ts'
@@ -22,7 +25,8 @@ export type WithdrawalExportParts = {
 }
 
 /**
- * Of the files that the site was sent. `present` has the digests of what it is still served.
+ * Returns the previously exported files that must be withdrawn from the site. `present` holds the
+ * digests of the files that are still available to the site.
  */
 export async function withdrawalsFor(
   parts: WithdrawalExportParts,
@@ -32,19 +36,22 @@ export async function withdrawalsFor(
   const withdrawn: Withdrawn[] = []
   const unexplained: Withdrawn[] = []
   for (const [name, known] of sent) {
-    if (present.get(name) === known.sha256 || (known.isWithdrawn && known.round === round)) continue
+    if (present.get(name) === known.sha256) continue
+    if (known.isWithdrawn && known.round === round) continue
     const file = { ...parseName(name), sha256: known.sha256 }
     const decided = await isWithdrawn(parts, file)
     if (!decided.ok) return decided
     if (decided.value ?? known.isWithdrawn) withdrawn.push(file)
     else if (decided.value === undefined) unexplained.push(file)
   }
-  const deleted = await deletedByTrash(parts.store, unexplained)
+  const deleted = await findDeletedInTrash(parts.store, unexplained)
   return deleted.ok ? ok([...withdrawn, ...deleted.value]) : deleted
 }
 
 /**
- * Undefined for a release that is gone without a note. Copies and builds of SNAPSHOTs come and go.
+ * Reports whether a file must be withdrawn, or returns undefined for a release that was removed
+ * without a recorded cause. Proxy copies and SNAPSHOT builds are routinely removed, so they are
+ * withdrawn only if blocked.
  */
 async function isWithdrawn(
   { repositories, store, policy }: WithdrawalExportParts,
@@ -56,15 +63,18 @@ async function isWithdrawn(
   if (!found.ok) return found
   const sums = found.value?.record.sums
   if (policy.checkBlocks(layout, sums?.sha256 === sha256 ? sums : { sha256 })) return ok(true)
-  const isBuild = layout.kind === 'artifact' && layout.snapshot !== undefined
-  // A release with other bytes may have been deleted, and deployed again.
-  const isThere = sums !== undefined && (sums.sha256 === sha256 || !isImmutable(layout))
-  if (isThere || isBuild || !repositories.findHosted(repository).ok) return ok(false)
+  const isSnapshotBuild = layout.kind === 'artifact' && layout.snapshot !== undefined
+  // A release with different content may have been deleted and deployed again.
+  const stillExists = sums !== undefined && (sums.sha256 === sha256 || !isImmutable(layout))
+  if (stillExists || isSnapshotBuild || !repositories.findHosted(repository).ok) return ok(false)
   return wasRemovedDeliberately(store, place)
 }
 
-/** An older `artifact-repo` leaves no note, but the trash has the cause for some days. */
-async function deletedByTrash(
+/**
+ * Returns the files that a user deleted, according to the trash. An older `artifact-repo` does not
+ * record the cause with the file, but the trash keeps it for some days.
+ */
+async function findDeletedInTrash(
   store: ArtifactStore,
   files: readonly Withdrawn[],
 ): Promise<Result<readonly Withdrawn[], Refusal>> {
@@ -74,9 +84,8 @@ async function deletedByTrash(
   for await (const found of files.length === 0 ? [] : itemsIn(store)) {
     if (!found.ok) return found
     const { item } = found.value
-    for (const file of byDirectory.get(nameOf(item)) ?? byName.get(nameOf(item)) ?? []) {
-      lastCause.set(file, item.deletion.cause)
-    }
+    const affected = byDirectory.get(nameOf(item)) ?? byName.get(nameOf(item)) ?? []
+    for (const file of affected) lastCause.set(file, item.deletion.cause)
   }
   return ok(files.filter((file) => lastCause.get(file) === 'delete'))
 }

@@ -20,8 +20,8 @@ export type WithdrawalImportParts = {
   readonly importedBundles: ImportedBundles
 }
 
-/** A withdrawn file that is still here, with the same bytes. */
-type Held = {
+/** A withdrawn file that this server still stores with the same content. */
+type LocalFile = {
   readonly name: string
   readonly repository: Member
   readonly layout: LayoutPath
@@ -36,34 +36,34 @@ export class WithdrawalImport {
     this.#parts = parts
   }
 
-  /** The names of the files that `take` would remove. */
+  /** Returns the names of the files that `importFrom` would remove. */
   async examine(manifest: Manifest): Promise<Result<readonly string[], Refusal>> {
-    const due = await this.#due(manifest)
-    const held = due.ok ? await this.#held(due.value) : due
-    return held.ok ? ok(held.value.map(({ name }) => name)) : held
+    const pending = await this.#pendingWithdrawals(manifest)
+    const local = pending.ok ? await this.#findLocal(pending.value) : pending
+    return local.ok ? ok(local.value.map(({ name }) => name)) : local
   }
 
   async take(manifest: Manifest, actor: Actor<'withdrawal'>): Promise<Result<void, Refusal>> {
     const { store, remover, importedBundles } = this.#parts
-    const due = await this.#due(manifest)
-    if (!due.ok) return due
-    const held = await this.#held(due.value)
-    if (!held.ok) return held
+    const pending = await this.#pendingWithdrawals(manifest)
+    if (!pending.ok) return pending
+    const local = await this.#findLocal(pending.value)
+    if (!local.ok) return local
     const cause = newRemovalCause(store, actor)
     const versions = Map.groupBy(
-      held.value,
+      local.value,
       ({ name, layout }) => `${layout.kind} ${parentOf(name)}`,
     )
-    for (const some of versions.values()) {
-      const { repository, layout } = some[0] as Held
+    for (const versionFiles of versions.values()) {
+      const { repository, layout } = versionFiles[0] as LocalFile
       const version = layout.kind === 'artifact' ? layout.baseVersion : undefined
-      const files = { version, files: some.map(({ entry }) => entry) }
+      const files = { version, files: versionFiles.map(({ entry }) => entry) }
       const removed = await remover.removeFiles(repository, layout.artifactDirectory, files, {
         cause,
       })
       if (!removed.ok) return removed
     }
-    for (const file of due.value) {
+    for (const file of pending.value) {
       const noted = await importedBundles.withdraw(file, manifest.createdMs)
       if (!noted.ok) return noted
     }
@@ -71,10 +71,11 @@ export class WithdrawalImport {
   }
 
   /**
-   * Without the files that a later part has brought back. A part withdraws a file once, so that
-   * importing it again undoes no restore.
+   * Returns the part's withdrawals that still apply, excluding files that a later part has added
+   * again. Each withdrawal applies only once, so that importing a part again does not undo a
+   * restore.
    */
-  async #due({
+  async #pendingWithdrawals({
     site,
     withdrawn,
     createdMs,
@@ -90,7 +91,8 @@ export class WithdrawalImport {
     if (!sets.ok) return sets
     if (!done.ok) return done
     const keyOf = (file: Withdrawn) => `${file.sha256} ${nameOf(file)}`
-    // A part's own list replaces an older one, and lacks what the part withdraws.
+    // If this part is the newest, ignore the site's stored list. The part's own list replaces it,
+    // and does not contain the withdrawn files.
     const isNewest = (newestMs.value ?? 0) <= createdMs
     const lists = [...sets.value].filter(([name]) => name !== site || !isNewest)
     const wanted = new Set(lists.flatMap(([, files]) => files.map(keyOf)))
@@ -101,9 +103,9 @@ export class WithdrawalImport {
     return ok(withdrawn.filter((file) => !wanted.has(keyOf(file)) && !isDone(file)))
   }
 
-  async #held(files: readonly Withdrawn[]): Promise<Result<readonly Held[], Refusal>> {
+  async #findLocal(files: readonly Withdrawn[]): Promise<Result<readonly LocalFile[], Refusal>> {
     const { store, repositories } = this.#parts
-    const held: Held[] = []
+    const local: LocalFile[] = []
     for (const file of files) {
       const repository = repositories.find(file.repository)
       if (!repository.ok || repository.value.type === 'group' || !checkPath(file.path).ok) continue
@@ -113,8 +115,8 @@ export class WithdrawalImport {
       if (!found.ok) return found
       const [entry] = found.value
       if (entry === undefined || recordIn(entry)?.sums.sha256 !== file.sha256) continue
-      held.push({ name: nameOf(file), repository: repository.value, layout, entry })
+      local.push({ name: nameOf(file), repository: repository.value, layout, entry })
     }
-    return ok(held)
+    return ok(local)
   }
 }

@@ -1,11 +1,11 @@
 /**
- * The work that one effective POM may take, with all its parents and BOMs. Large platforms, such as
- * Spring Cloud or Quarkus, come to some hundred POMs of a few megabytes together.
+ * Work limits for building one effective POM, including all its parents and BOMs. Large platforms,
+ * such as Spring Cloud or Quarkus, need a few hundred POMs with a few megabytes in total.
  */
 const LIMITS = {
   POMs: 5_000,
   'bytes of POMs': 32_000_000,
-  /** Each counts again wherever it is inherited or imported. */
+  /** An entry counts again each time it is inherited or imported. */
   'dependencies and properties': 1_000_000,
   /** Text is counted after properties are replaced. */
   'characters of text': 64_000_000,
@@ -14,16 +14,16 @@ const LIMITS = {
 type Unit = keyof typeof LIMITS
 
 export class Budget {
-  readonly #left = { ...LIMITS }
+  readonly #remaining = { ...LIMITS }
   readonly #poms = new Set<string>()
 
-  /** Throws `OverBudget`. */
+  /** Subtracts from the budget. Throws `OverBudget` if the limit is exceeded. */
   spend(unit: Unit, amount: number): void {
-    this.#left[unit] -= amount
-    if (this.#left[unit] < 0) throw new OverBudget(`more than ${LIMITS[unit]} ${unit}`)
+    this.#remaining[unit] -= amount
+    if (this.#remaining[unit] < 0) throw new OverBudget(`more than ${LIMITS[unit]} ${unit}`)
   }
 
-  /** The same for a POM, which counts once however often it is used. */
+  /** Charges a POM to the budget, once however often it is used. Throws like `spend`. */
   spendOnPom(name: string, sizeBytes: number): void {
     if (this.#poms.has(name)) return
     this.#poms.add(name)

@@ -21,19 +21,22 @@ import type { SystemProperties } from './profile-activation.ts'
 import { scopesOf } from './scopes.ts'
 
 export type ClassPath = {
-  /** In Maven's order, without the project's own jar. */
+  /** The jars in Maven's order, without the project's own jar. */
   readonly jars: readonly { readonly file: Coordinates; readonly neededBy: readonly string[] }[]
-  /** What Maven warns of too. */
+  /** Problems that Maven also reports as warnings. */
   readonly warnings: readonly string[]
 }
 
-/** `detail` is a clause that names the artifact, and the way to it. */
+/**
+ * A class path error. `detail` is a clause that names the artifact and the dependency path to it.
+ */
 export type Unresolvable = { readonly kind: 'unresolvable'; readonly detail: string }
 
 /**
- * The runtime class path of a project, as `mvn dependency:build-classpath -DincludeScope=runtime`
- * has it. Dependencies for tests take part in the choice of versions as far as their POMs can be
- * read; a fault counts only where it leaves the class path unknown. Rejects when the source does.
+ * Resolves a project's runtime class path, with the same result as `mvn dependency:build-classpath
+ * -DincludeScope=runtime`. Test dependencies take part in version mediation if their POMs can be
+ * read. An unreadable POM is an error only if it affects the class path. Rejects if `source`
+ * rejects.
  */
 export async function resolveClassPath(
   gav: Gav,
@@ -52,43 +55,47 @@ export async function resolveClassPath(
   const [fault] = needed.flatMap((conflict) => faultIn(conflict) ?? [])
   if (fault !== undefined) return refuse(fault)
   const nodes = inPreorder(needed.flatMap(({ winner }) => winner ?? []))
-  const files = nodes.map((node) => ({ file: fileOf(node.dependency), neededBy: namesAbove(node) }))
+  const files = nodes.map((node) => ({
+    file: fileOf(node.dependency),
+    neededBy: ancestorNames(node),
+  }))
   return ok({
     jars: files.filter(({ file }) => file.extension === 'jar'),
     warnings: nodes
-      .flatMap((node) => (needsPom(node) && node.descriptor.warning) || [])
+      .filter(needsPom)
+      .flatMap((node) => node.descriptor.warning || [])
       .map((warning) => `${warning}, so its dependencies are ignored, as in Maven`),
   })
 }
 
-/** ` (needed by a → b)`, or nothing for a dependency of the project itself. */
+/** Returns ` (needed by a → b)`, or an empty string for a direct dependency. */
 export function describeWay(neededBy: readonly string[]): string {
   return neededBy.length === 0 ? '' : ` (needed by ${neededBy.join(' → ')})`
 }
 
-/** Why the artifact, or what lies below it, is not known. */
+/** Returns the reason why the artifact or its dependencies cannot be resolved, if there is one. */
 export function faultIn({ nodes, winner }: Conflict): string | undefined {
   if (winner === undefined) return describeRanges(nodes)
   const { dependency, descriptor } = winner
-  const way = namesAbove(winner)
+  const ancestors = ancestorNames(winner)
   const name = formatCoordinates(fileOf(dependency))
   if (!isValidGav(dependency) || name.includes('${') || !parseCoordinates(name).ok) {
-    return describeInvalid(name) + describeWay(way)
+    return describeInvalid(name) + describeWay(ancestors)
   }
   if (descriptor.fault === undefined || !needsPom(winner)) return undefined
   const isNamed = descriptor.fault.includes(formatGav(dependency))
-  return descriptor.fault + describeWay(isNamed ? way : [...way, formatGav(dependency)])
+  return descriptor.fault + describeWay(isNamed ? ancestors : [...ancestors, formatGav(dependency)])
 }
 
 function describeRanges(nodes: readonly TreeNode[]): string {
   const { groupId, artifactId } = nodes[0]?.dependency ?? {}
   const ranges = nodes.flatMap((node) =>
-    node.range ? node.range + describeWay(namesAbove(node)) : [],
+    node.range ? node.range + describeWay(ancestorNames(node)) : [],
   )
   return `no available version of ${groupId}:${artifactId} matches ${ranges.join(' and ')}`
 }
 
-/** Whether anything that its POM declares could be on the class path. */
+/** Reports whether the dependencies in the node's POM can be on the class path. */
 export function needsPom(node: TreeNode): boolean {
   const excludesAll = exclusionsBelow(node).some(
     (it) => it.groupId === '*' && it.artifactId === '*',
@@ -96,19 +103,20 @@ export function needsPom(node: TreeNode): boolean {
   return !excludesAll && !includesDependencies(node.dependency)
 }
 
-function namesAbove({ parent }: TreeNode): readonly string[] {
+function ancestorNames({ parent }: TreeNode): readonly string[] {
   return parent === undefined ? [] : pathTo(parent).map(({ dependency }) => formatGav(dependency))
 }
 
-/** Each artifact is followed by those below it, in the order of their declarations. */
+/** Sorts nodes depth-first: each artifact is followed by its dependencies, in declaration order. */
 function inPreorder(nodes: readonly TreeNode[]): readonly TreeNode[] {
-  const placed = nodes.map((node) => ({ node, place: pathTo(node).map((it) => it.position) }))
-  return placed.sort((a, b) => comparePlaces(a.place, b.place)).map(({ node }) => node)
+  const keyed = nodes.map((node) => ({ node, positions: pathTo(node).map((it) => it.position) }))
+  return keyed.sort((a, b) => comparePositions(a.positions, b.positions)).map(({ node }) => node)
 }
 
-function comparePlaces(these: readonly number[], those: readonly number[]): number {
-  const at = these.findIndex((position, level) => position !== those[level])
-  return at < 0 ? these.length - those.length : (these[at] ?? 0) - (those[at] ?? -1)
+function comparePositions(left: readonly number[], right: readonly number[]): number {
+  const at = left.findIndex((position, level) => position !== right[level])
+  if (at < 0) return left.length - right.length
+  return (left[at] ?? 0) - (right[at] ?? -1)
 }
 
 export function refuse(detail: string): Result<never, Unresolvable> {

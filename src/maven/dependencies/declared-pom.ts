@@ -6,9 +6,9 @@ import type { Dependency } from './dependency.ts'
 import type { Withheld } from './pom-source.ts'
 import type { Activation } from './profile-activation.ts'
 
-/** A POM as it is written: nothing is inherited, and no property replaced. */
+/** A POM as written, before inheritance and property interpolation. */
 export type DeclaredPom = Sections & {
-  /** Parts that it inherits are empty. */
+  /** Coordinates that are inherited from the parent are empty strings. */
   readonly coordinates: Gav
   readonly parent: Gav | undefined
   readonly packaging: string | undefined
@@ -16,36 +16,43 @@ export type DeclaredPom = Sections & {
   readonly description: string | undefined
   readonly url: string | undefined
   readonly scmUrl: string | undefined
-  /** Whether children append their artifactId to these URLs. Undefined: as its parent says. */
+  /**
+   * True if child POMs append their artifactId to the inherited URL. Undefined inherits the
+   * setting.
+   */
   readonly appendsToUrl: boolean | undefined
   readonly appendsToScmUrl: boolean | undefined
   readonly licences: readonly Licence[]
-  /** Parts that stay the same are empty. */
+  /** The relocation target. Coordinates that do not change are empty strings. */
   readonly relocation: Gav | undefined
   readonly profiles: readonly Profile[]
 }
 
-/** What a project and its profiles both have. */
+/** The sections that both a project and a profile can have. */
 export type Sections = {
   readonly properties: ReadonlyMap<string, string>
   readonly dependencies: readonly DeclaredDependency[]
   readonly managed: readonly DeclaredDependency[]
-  /** Plugins with their dependencies, managed ones too, and extensions. */
+  /** Plugins (including managed plugins), their dependencies, and build extensions. */
   readonly plugins: readonly Gav[]
-  /** The directories of its modules, relative to its own. */
+  /** Module directories, relative to the POM's directory. */
   readonly modules: readonly string[]
 }
 
-/** `optional` is text, since it may be a property. */
+/** A dependency as written. `optional` is a string because it may be a property reference. */
 export type DeclaredDependency = Omit<Dependency, 'isOptional'> & { readonly optional: string }
 
 export type Profile = Sections & { readonly activation: Activation }
 
 export type Licence = { readonly name: string | undefined; readonly url: string | undefined }
 
-/** Missing, or like the one that is made up for a jar that is deployed without its own. */
+/**
+ * Reports whether a POM is missing, or is a stub like the POM generated for a jar deployed without
+ * one.
+ */
 export function isEmptyPom(found: Uint8Array | Withheld | undefined): boolean {
-  if (found === undefined || 'reason' in found) return found === undefined
+  if (found === undefined) return true
+  if ('reason' in found) return false
   const pom = parseDeclaredPom(found)
   if (!pom.ok) return false
   const { parent, dependencies, profiles } = pom.value
@@ -54,12 +61,13 @@ export function isEmptyPom(found: Uint8Array | Withheld | undefined): boolean {
 
 export function parseDeclaredPom(bytes: Uint8Array): Result<DeclaredPom, XmlRefusal> {
   const limits = { bytesMax: POM_BYTES_MAX, elementsMax: ELEMENTS_MAX }
-  const document = parseXml(bytes, { root: 'project', children: READ, ...limits })
+  const document = parseXml(bytes, { root: 'project', children: PARSED_ELEMENTS, ...limits })
   if (!document.ok) return document
   const project = document.value
   const parent = childAt(project, 'parent')
   const relocation = childAt(project, 'distributionManagement', 'relocation')
-  // The configuration of plugins may be malformed, which must not spoil the rest.
+  // Parse `<build>` separately, so that a malformed plugin configuration does not invalidate the
+  // rest of the POM.
   const isParent = textOf(project, 'packaging') === 'pom'
   const build = isParent
     ? parseXml(bytes, { root: 'project', children: ['build'], ...limits })
@@ -88,10 +96,10 @@ export function parseDeclaredPom(bytes: Uint8Array): Result<DeclaredPom, XmlRefu
   })
 }
 
-/** A BOM of `POM_BYTES_MAX` has about so many elements. */
+/** Approximate number of elements in a BOM of `POM_BYTES_MAX` bytes. */
 const ELEMENTS_MAX = 60_000
 
-const READ = [
+const PARSED_ELEMENTS = [
   'parent',
   'groupId',
   'artifactId',

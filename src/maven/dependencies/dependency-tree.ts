@@ -1,16 +1,18 @@
 /**
- * Dependency mediation (nearest wins): chooses one version of each artifact, with the result of
- * Maven 3's resolver.
+ * Dependency mediation (nearest wins): chooses one version of each artifact, with the same result
+ * as Maven 3's resolver.
  *
- * Rule 1: the declaration nearest to the project wins; of equally near ones the first, and of two
- * in one POM the higher version. Only the dependencies of winners are followed.
- * Rule 2: a winner's version lies in all ranges that are declared for its artifact.
- * Rule 3: a relocated artifact competes with the one that it was moved to.
- * Rule 4: only the project's dependency management applies, and overrides all below the project.
+ * Rule 1: The declaration nearest to the project wins. At equal depth the first wins, and within
+ * one POM the higher version wins. Only the dependencies of winners are followed.
+ * Rule 2: A winner's version must satisfy all ranges declared for its artifact.
+ * Rule 3: A relocated artifact competes with its relocation target.
+ * Rule 4: Only the project's dependency management applies, and it overrides all transitive
+ * declarations.
  *
- * Maven collects the whole tree and then removes the losers. This walks it level by level, which
- * reads far fewer POMs. Ranges and relocations further down can change a choice that was made
- * above them, so the walk is repeated with those of the last one until they stay the same.
+ * Maven collects the whole tree and then removes the losers. This module walks the tree level by
+ * level, which reads far fewer POMs. Ranges and relocations at a deeper level can change an earlier
+ * choice, so the walk is repeated with the ranges and relocations found so far until they are
+ * stable.
  */
 import { err, ok, type Result } from '../../base/result.ts'
 import { compareVersions } from '../model/version.ts'
@@ -27,38 +29,47 @@ import type { EffectivePom } from './effective-poms.ts'
 
 /** One declaration of an artifact: in the project, or in the POM of a winner. */
 export type TreeNode = {
-  /** Managed and relocated. It has one version, unless `isEligible` is false. */
+  /**
+   * The dependency after management and relocation. Its version is exact unless `isEligible` is
+   * false.
+   */
   readonly dependency: Dependency
   /** Undefined for the project's own dependencies. */
   readonly parent: TreeNode | undefined
   /** The range that was declared, if any. */
   readonly range: string | undefined
-  /** Whether it has a version that lies in all ranges. */
+  /** True if the node has a version that satisfies all ranges. */
   readonly isEligible: boolean
   readonly isScopeManaged: boolean
-  /** Its place among the declarations of its parent. */
+  /** Index among the parent's declarations. */
   readonly position: number
-  /** The conflict keys of the coordinates that were relocated to these. */
+  /** Conflict keys of the artifacts that were relocated to this artifact. */
   readonly formerKeys: readonly string[]
   readonly descriptor: Descriptor
 }
 
-/** All declarations of one artifact, nearest first. Without a winner its ranges have no version. */
+/**
+ * All declarations of one artifact, nearest first. There is no winner if no version satisfies its
+ * ranges.
+ */
 export type Conflict = { readonly nodes: TreeNode[]; winner: TreeNode | undefined }
 
-/** The largest applications have a fifth of this. */
+/** Artifacts per tree: five times as many as the largest applications have. */
 const ARTIFACTS_MAX = 2_000
 
-/** Some twenty for each artifact; more are a POM that was made to be slow. */
+/** Declarations per tree, about twenty per artifact. Only a malicious POM has more. */
 const DECLARATIONS_MAX = 50_000
 
-/** A second walk is rare, and a third nearly unknown; ranges that undo each other end here. */
+/** Stops ranges that never converge. A second walk is rare, and a third almost never happens. */
 const WALKS_MAX = 10
 
-/** An artifact moves once or twice; relocations that lead back end here. */
+/** Stops relocation cycles. Real artifacts are relocated once or twice at most. */
 const RELOCATIONS_MAX = 10
 
-/** The conflicts of all scopes, in the order of their first declarations, level by level. */
+/**
+ * Resolves the project's tree. Returns the conflicts of all scopes in breadth-first order of their
+ * first declarations.
+ */
 export async function resolveTree(
   project: EffectivePom,
   descriptors: DescriptorSource,
@@ -70,9 +81,9 @@ export async function resolveTree(
     const conflicts = await walk.run()
     if (!conflicts.ok) return conflicts
     const found = rangesIn(conflicts.value)
-    const isSettled =
+    const isStable =
       !walk.hasNewAliases && JSON.stringify([...found]) === JSON.stringify([...ranges])
-    if (isSettled) return ok([...conflicts.value.values()])
+    if (isStable) return ok([...conflicts.value.values()])
     ranges = found
   }
   const names = [...ranges.keys()].map((key) => key.split(':', 2).join(':')).join(', ')
@@ -81,7 +92,7 @@ export async function resolveTree(
   )
 }
 
-/** Keyed by the key of the conflict. */
+/** The declared version ranges, by conflict key. */
 type Ranges = ReadonlyMap<string, readonly string[]>
 
 function rangesIn(conflicts: ReadonlyMap<string, Conflict>): Ranges {
@@ -94,7 +105,7 @@ function rangesIn(conflicts: ReadonlyMap<string, Conflict>): Ranges {
 type WalkOptions = {
   readonly project: EffectivePom
   readonly descriptors: DescriptorSource
-  /** From the key of a relocated artifact to that of its conflict. The walk adds to them. */
+  /** Maps the key of a relocated artifact to the key of its conflict. The walk adds entries. */
   readonly aliases: Map<string, string>
   readonly ranges: Ranges
 }
@@ -121,7 +132,7 @@ class Walk {
     for (let count = level.length; level.length > 0; count += level.length) {
       if (count > DECLARATIONS_MAX) return err(TOO_MANY)
       const nodes = (await Promise.all(level.map((each) => this.#nodesOf(each)))).flat()
-      for (const node of nodes) this.#enter(node)
+      for (const node of nodes) this.#addNode(node)
       if (this.#conflicts.size > ARTIFACTS_MAX) return err(TOO_MANY)
       const winners = new Set([...this.#conflicts.values()].map(({ winner }) => winner))
       level = nodes.filter((node) => winners.has(node)).flatMap(declarationsBelow)
@@ -130,18 +141,23 @@ class Walk {
   }
 
   /**
-   * None for a declaration that is left out, and two for a range that runs into a relocation.
-   * `moved` are the dependencies that were relocated to this one.
+   * Returns the nodes for a declaration: none if it is not followed, and two if its range includes
+   * a relocated version. `relocatedFrom` lists the dependencies that were relocated to this
+   * declaration.
    */
-  async #nodesOf(declaration: Declaration, moved: readonly Dependency[] = []): Promise<TreeNode[]> {
+  async #nodesOf(
+    declaration: Declaration,
+    relocatedFrom: readonly Dependency[] = [],
+  ): Promise<TreeNode[]> {
     if (!isFollowed(declaration)) return []
     const { parent, position } = declaration
-    const { dependency: wanted, isScopeManaged } = this.#manage(declaration, moved.at(-1))
+    const { dependency: wanted, isScopeManaged } = this.#manage(declaration, relocatedFrom.at(-1))
     const { versions, relocation } = await this.#options.descriptors.candidatesFor(wanted)
-    const isCircle = relocation !== undefined && moved.length >= RELOCATIONS_MAX
+    const isCycle = relocation !== undefined && relocatedFrom.length >= RELOCATIONS_MAX
     const next = { dependency: { ...wanted, ...relocation }, parent, position }
-    const relocated = relocation && !isCircle ? await this.#nodesOf(next, [...moved, wanted]) : []
-    if (relocation && !isCircle && versions.length === 0) return relocated
+    const relocated =
+      relocation && !isCycle ? await this.#nodesOf(next, [...relocatedFrom, wanted]) : []
+    if (relocation && !isCycle && versions.length === 0) return relocated
     const version = versions.findLast((each) => this.#isAllowed(wanted, each))
     const dependency = { ...wanted, version: version ?? wanted.version }
     const descriptor =
@@ -151,21 +167,25 @@ class Walk {
       parent,
       position,
       range: parseVersionRange(wanted.version) && wanted.version,
-      isEligible: version !== undefined || isCircle,
+      isEligible: version !== undefined || isCycle,
       isScopeManaged,
-      formerKeys: moved.map(conflictKey),
-      descriptor: isCircle ? { ...NO_POM, fault: 'its relocations form a cycle' } : descriptor,
+      formerKeys: relocatedFrom.map(conflictKey),
+      descriptor: isCycle ? { ...NO_POM, fault: 'its relocations form a cycle' } : descriptor,
     }
     return [node, ...relocated]
   }
 
-  /** The project's own dependencies have their versions and scopes already. */
-  #manage({ dependency, parent }: Declaration, movedFrom: Dependency | undefined) {
+  /**
+   * Applies dependency management. Direct dependencies already have their managed versions and
+   * scopes.
+   */
+  #manage({ dependency, parent }: Declaration, previous: Dependency | undefined) {
     const rules = this.#managed.get(conflictKey(dependency)) ?? []
     const exclusions = [...dependency.exclusions, ...rules.flatMap((rule) => rule.exclusions)]
     const overriding = parent === undefined ? [] : rules
-    // The managed version is the one that has just been relocated to another.
-    const keepsVersion = movedFrom && conflictKey(movedFrom) === conflictKey(dependency)
+    // After a relocation to another version of the same artifact, do not apply the managed version
+    // again.
+    const keepsVersion = previous && conflictKey(previous) === conflictKey(dependency)
     const version = keepsVersion ? undefined : overriding.find((rule) => rule.version)?.version
     const scope = overriding.find((rule) => rule.scope)?.scope
     return {
@@ -184,7 +204,7 @@ class Walk {
     return ranges.every((range) => parseVersionRange(range)?.(version))
   }
 
-  #enter(node: TreeNode): void {
+  #addNode(node: TreeNode): void {
     const key = this.#keyOf(conflictKey(node.dependency))
     for (const former of node.formerKeys.map((each) => this.#keyOf(each))) {
       if (former === key) continue
@@ -216,24 +236,27 @@ function declarationsBelow(parent: TreeNode): readonly Declaration[] {
   }))
 }
 
-/** Decided by what the POM declares, before dependency management. */
+/**
+ * Reports whether a declaration is part of the tree, based on its values before dependency
+ * management.
+ */
 function isFollowed({ dependency, parent }: Declaration): boolean {
   if (parent === undefined) return true
   if (dependency.isOptional || ['test', 'provided'].includes(dependency.scope)) return false
   return !isExcluded(dependency, exclusionsBelow(parent))
 }
 
-/** Those of the node and of all above it. */
+/** Returns the exclusions of the node and all its ancestors. */
 export function exclusionsBelow(node: TreeNode): readonly Exclusion[] {
   return pathTo(node).flatMap(({ dependency }) => dependency.exclusions)
 }
 
-/** The path from the project's own dependency down to the node. */
+/** Returns the path from a direct dependency of the project down to the node. */
 export function pathTo(node: TreeNode): readonly TreeNode[] {
   return node.parent === undefined ? [node] : [...pathTo(node.parent), node]
 }
 
-/** `node` is declared after `winner`. */
+/** Reports whether `node` replaces the current winner, which was declared earlier. */
 function beats(node: TreeNode, winner: TreeNode | undefined): boolean {
   if (winner === undefined) return true
   const isHigher = compareVersions(node.dependency.version, winner.dependency.version) > 0

@@ -1,45 +1,52 @@
 import { ownValue } from '../../base/own-value.ts'
 import type { Coordinates, Gav } from '../model/coordinates.ts'
 
-/** A `<dependency>`. Texts that the POM leaves out are empty. `version` may be a range. */
+/** A `<dependency>`. Omitted elements are empty strings. `version` may be a range. */
 export type Dependency = Gav & {
   readonly type: string
   readonly classifier: string
   readonly scope: string
-  /** Undefined only in dependency management, where it leaves the dependency's own value. */
+  /**
+   * Undefined only in dependency management, where it means that the dependency keeps its own
+   * value.
+   */
   readonly isOptional: boolean | undefined
   readonly systemPath: string
   readonly exclusions: readonly Exclusion[]
 }
 
-/** Either part may be `*`. */
+/** An `<exclusion>`. Either field may be `*`. */
 export type Exclusion = { readonly groupId: string; readonly artifactId: string }
 
-/** What identifies a dependency within a POM (Maven's management key). */
+/** Returns Maven's management key, which identifies a dependency within a POM. */
 export function managementKey({ groupId, artifactId, type, classifier }: Keyed): string {
   return `${groupId}:${artifactId}:${type}:${classifier}`
 }
 
 export type Keyed = Pick<Dependency, 'groupId' | 'artifactId' | 'type' | 'classifier'>
 
-/** What identifies an artifact within a dependency tree: its file, without the version. */
+/**
+ * Returns the key that identifies an artifact in a dependency tree: its file coordinates without
+ * the version.
+ */
 export function conflictKey(dependency: Dependency): string {
   const { groupId, artifactId, extension, classifier = '' } = fileOf(dependency)
   return `${groupId}:${artifactId}:${extension}:${classifier}`
 }
 
-/** The file that a dependency stands for. */
+/** Returns the coordinates of the file that a dependency refers to. */
 export function fileOf(
   dependency: Gav & { readonly type: string; readonly classifier?: string | undefined },
 ): Coordinates {
   const { groupId, artifactId, version, type } = dependency
-  const classifier = dependency.classifier || ownValue(CLASSIFIERS, type)
-  const isJar = JARS.has(type) || Object.hasOwn(CLASSIFIERS, type)
-  const extension = isJar ? 'jar' : type === 'bom' ? 'pom' : type
+  const classifier = dependency.classifier || ownValue(CLASSIFIER_BY_TYPE, type)
+  const isJar = JAR_TYPES.has(type) || Object.hasOwn(CLASSIFIER_BY_TYPE, type)
+  const otherExtension = type === 'bom' ? 'pom' : type
+  const extension = isJar ? 'jar' : otherExtension
   return { groupId, artifactId, version, extension, ...(classifier && { classifier }) }
 }
 
-/** Whether the file contains its dependencies, so that Maven does not follow them. */
+/** Reports whether the file bundles its dependencies, in which case Maven does not follow them. */
 export function includesDependencies({ type }: Dependency): boolean {
   return ['war', 'ear', 'rar', 'par'].includes(type)
 }
@@ -52,16 +59,16 @@ export function isExcluded(dependency: Gav, exclusions: readonly Exclusion[]): b
   )
 }
 
-/** Types that stand for a jar with a classifier (Maven's artifact handlers). */
-const CLASSIFIERS: Readonly<Record<string, string>> = {
+/** The classifier of each type that maps to a classified jar (Maven's artifact handlers). */
+const CLASSIFIER_BY_TYPE: Readonly<Record<string, string>> = {
   'test-jar': 'tests',
   'ejb-client': 'client',
   'java-source': 'sources',
   javadoc: 'javadoc',
 }
 
-/** Types of Maven 3 and 4, and of common plugins, whose file is a plain jar. */
-const JARS: ReadonlySet<string> = new Set([
+/** Types whose file is a plain jar, as defined by Maven 3, Maven 4 and common plugins. */
+const JAR_TYPES: ReadonlySet<string> = new Set([
   'bundle',
   'classpath-jar',
   'classpath-processor',

@@ -6,13 +6,13 @@ import type { EffectivePom, EffectivePoms } from './effective-poms.ts'
 import type { PomSource } from './pom-source.ts'
 import { isAbsolutePath } from './profile-activation.ts'
 
-/** What a dependency tree needs of an artifact's POM (Maven's artifact descriptor). */
+/** The parts of an artifact's POM that a dependency tree needs (Maven's artifact descriptor). */
 export type Descriptor = {
   readonly dependencies: readonly Dependency[]
   readonly relocation: Gav | undefined
-  /** Why its dependencies are not known. */
+  /** The reason why the dependencies cannot be determined. */
   readonly fault: string | undefined
-  /** Why Maven, with a warning, takes the artifact without dependencies. */
+  /** The reason why Maven would print a warning and use the artifact without its dependencies. */
   readonly warning: string | undefined
 }
 
@@ -23,12 +23,15 @@ export const NO_POM: Descriptor = {
   warning: undefined,
 }
 
-/** The versions that a dependency may get, ascending, and where the next one was relocated to. */
+/**
+ * A dependency's candidate versions in ascending order, and the relocation target of the next
+ * higher version, if any.
+ */
 type Candidates = { readonly versions: readonly string[]; readonly relocation?: Gav | undefined }
 
 export type DescriptorSource = Pick<Descriptors, 'of' | 'candidatesFor'>
 
-/** The descriptors and version lists of one resolution; each is read once. */
+/** Reads and caches the descriptors and version lists for one resolution. */
 export class Descriptors {
   readonly #poms: EffectivePoms
   readonly #source: PomSource
@@ -44,14 +47,15 @@ export class Descriptors {
     if (dependency.scope === 'system') return NO_POM
     const name = formatGav(dependency)
     const known =
-      this.#descriptors.get(name) ?? this.#poms.of(dependency).then((it) => describe(name, it))
+      this.#descriptors.get(name) ?? this.#poms.of(dependency).then((it) => toDescriptor(name, it))
     this.#descriptors.set(name, known)
     return known
   }
 
   /**
-   * Maven 3 goes up a range until a version is relocated. An artifact that has moved stays away,
-   * so the lower versions are only read if the highest one is relocated.
+   * Returns the candidate versions of a dependency. Maven 3 ascends a range until it reaches a
+   * relocated version. Relocations are permanent, so lower versions are read only if the highest
+   * version is relocated.
    */
   async candidatesFor(dependency: Dependency): Promise<Candidates> {
     const versions = await this.#versionsOf(dependency)
@@ -64,7 +68,7 @@ export class Descriptors {
     return { versions: versions.slice(0, first), relocation: relocations[first] }
   }
 
-  /** Its own version, or the listed ones in its range. */
+  /** Returns the exact version, or the listed versions that match the range. */
   async #versionsOf({ groupId, artifactId, version }: Gav): Promise<readonly string[]> {
     const isWithin = parseVersionRange(version)
     if (isWithin === undefined) return [version]
@@ -84,20 +88,23 @@ export class Descriptors {
 
 const IDENTIFIER = /^[\w.-]+$/
 
-function describe(name: string, pom: EffectivePom | undefined): Descriptor {
+function toDescriptor(name: string, pom: EffectivePom | undefined): Descriptor {
   if (pom === undefined) return { ...NO_POM, warning: `${name} has no POM` }
   const { dependencies, relocation, faults } = pom
   if (faults.length > 0) return { ...NO_POM, fault: faults[0] }
   const invalid = dependencies.find(isInvalid)
   if (invalid !== undefined) {
-    const where = `${invalid.groupId}:${invalid.artifactId}`
-    return { ...NO_POM, warning: `the POM of ${name} declares the invalid dependency ${where}` }
+    const invalidName = `${invalid.groupId}:${invalid.artifactId}`
+    return {
+      ...NO_POM,
+      warning: `the POM of ${name} declares the invalid dependency ${invalidName}`,
+    }
   }
-  const isMoved = relocation !== undefined && formatGav(relocation) !== name
-  return { ...NO_POM, dependencies, relocation: isMoved ? relocation : undefined }
+  const isRelocated = relocation !== undefined && formatGav(relocation) !== name
+  return { ...NO_POM, dependencies, relocation: isRelocated ? relocation : undefined }
 }
 
-/** What Maven's validator takes for an error even in a POM from a repository. */
+/** Reports whether Maven's validator rejects the dependency even in a POM from a repository. */
 function isInvalid({ groupId, artifactId, version, scope, systemPath }: Dependency): boolean {
   const hasValidPath = scope === 'system' ? isAbsolutePath(systemPath) : systemPath === ''
   const hasValidName = IDENTIFIER.test(groupId) && IDENTIFIER.test(artifactId)

@@ -19,44 +19,56 @@ export type EffectivePom = Gav & {
   readonly scmUrl: string | undefined
   readonly licences: readonly Licence[]
   readonly parent: Gav | undefined
-  /** The BOMs that it and its parents import. */
+  /** The BOMs that this POM and its parents import. */
   readonly imports: readonly Gav[]
-  /** The artifact that builds take instead. */
+  /** The relocation target, which builds use instead of this artifact. */
   readonly relocation: Gav | undefined
-  /** The direct ones of all scopes, completed by `managed`. */
+  /** Direct dependencies of all scopes, with `managed` applied. */
   readonly dependencies: readonly Dependency[]
   readonly managed: readonly Dependency[]
-  /** Plugins with their dependencies, and extensions. Only of a POM that can be a parent. */
+  /** Plugins, their dependencies, and build extensions. Empty unless the packaging is `pom`. */
   readonly plugins: readonly Gav[]
   /**
-   * The coordinates of all POMs that it is made of: its own, its parents, and BOMs at any depth. A
-   * parent that was chosen by a range is here with that range too.
+   * Coordinates of all POMs that contributed: this POM, its parents, and BOMs at any depth. A
+   * parent selected by a version range is listed with both the range and the selected version.
    */
   readonly sources: ReadonlySet<string>
-  /** Clauses that say what could not be read. The rest is then incomplete. */
+  /**
+   * Error clauses for the POMs that could not be read. If there are any, the other fields are
+   * incomplete.
+   */
   readonly faults: readonly string[]
 }
 
-/** Longer than any chain of parents, and deeper than any nesting of BOMs. */
+/** Depth limit for parent chains and nested BOM imports. Real projects stay below it. */
 const DEPTH_MAX = 20
 
-/** Spring Boot with Spring Cloud imports a hundred, with those that they import. */
+/**
+ * BOM imports per POM. Spring Boot with Spring Cloud has about a hundred, including nested imports.
+ */
 const IMPORTS_MAX = 1_000
 
-/** So many of the BOMs that one POM imports are read at once. */
-const READS_AT_ONCE = 16
+/** Number of imported BOMs that are read concurrently. */
+const READ_CONCURRENCY = 16
 
-/** A POM with its active profiles, or why it cannot be read. Undefined when there is none. */
+/**
+ * A POM with its active profiles applied, an error message if it cannot be read, or undefined if it
+ * does not exist.
+ */
 type Parsed = DeclaredPom | string | undefined
 
 type ReadPom = { readonly pom: Parsed; readonly sizeBytes: number }
 
-/** What is noted while one POM is built. Its BOMs spend from the same budget. */
-type Build = { readonly budget: Budget; readonly faults: string[]; readonly sources: Set<string> }
+/** State collected while one effective POM is built. Imported BOMs share the budget. */
+type BuildState = {
+  readonly budget: Budget
+  readonly faults: string[]
+  readonly sources: Set<string>
+}
 
 /**
- * Builds effective POMs in the steps of Maven 3's model builder. Each POM is read once and then
- * remembered, so an instance serves one request.
+ * Builds effective POMs with the same steps as Maven 3's model builder. Every POM is cached for the
+ * lifetime of the instance, so use one instance per request.
  */
 export class EffectivePoms {
   readonly #source: PomSource
@@ -64,45 +76,47 @@ export class EffectivePoms {
   readonly #declared = new Map<string, Promise<ReadPom>>()
   readonly #boms = new Map<string, Bom>()
 
-  /** Without `system`, no profile for a JDK or an operating system is active. */
+  /** Without `system`, no profile is activated by JDK or operating system. */
   constructor(source: PomSource, system: SystemProperties = new Map()) {
     this.#source = source
     this.#system = system
   }
 
   /**
-   * Undefined when there is no such POM. Rejects only when the source does. With `bytes` the source
-   * is asked only for parents and BOMs, and the POM itself is not remembered.
+   * Returns the effective POM, or undefined if there is no such POM. Rejects only if the source
+   * rejects. If `bytes` is given, it is used as the POM and is not cached, and the source supplies
+   * only parents and BOMs.
    */
   async of(gav: Gav, bytes?: Uint8Array): Promise<EffectivePom | undefined> {
-    return this.#effectiveOf(gav, await this.#ownOf(gav, bytes))
+    return this.#effectiveOf(gav, await this.#readRoot(gav, bytes))
   }
 
   /**
-   * The POM as `of` gives it, and once more for each inactive profile that changes what it refers
-   * to: another build may activate that. Empty when there is no such POM.
+   * Returns the result of `of`, followed by a variant for each inactive profile that changes the
+   * POM's references, because another build may activate that profile. Returns an empty list if
+   * there is no such POM.
    */
   async variantsOf(gav: Gav, bytes?: Uint8Array): Promise<readonly EffectivePom[]> {
-    const read = await this.#ownOf(gav, bytes)
-    const usual = await this.#effectiveOf(gav, read)
-    if (usual === undefined) return []
-    const variants = [usual]
+    const read = await this.#readRoot(gav, bytes)
+    const base = await this.#effectiveOf(gav, read)
+    if (base === undefined) return []
+    const variants = [base]
     const budget = new Budget()
     const newBuild = () => ({ budget, faults: [], sources: new Set([formatGav(gav)]) })
     try {
-      const own = spent(budget, gav, read)
+      const own = chargeBudget(budget, gav, read)
       if (typeof own !== 'object') return variants
       const pom = await this.#inherit(own, newBuild())
       for (const profile of pom.profiles.filter(hasReferences)) {
         const variant = withSections(pom, [profile])
-        budget.spend('dependencies and properties', entriesIn(variant))
+        budget.spend('dependencies and properties', countEntries(variant))
         variants.push(await this.#complete(gav, variant, [], newBuild()))
       }
       return variants
     } catch (cause) {
       if (!(cause instanceof OverBudget)) throw cause
       const fault = `the POM of ${formatGav(gav)} and its profiles are too large: ${cause.message} in total`
-      return variants.with(0, { ...usual, faults: [...usual.faults, fault] })
+      return variants.with(0, { ...base, faults: [...base.faults, fault] })
     }
   }
 
@@ -113,7 +127,7 @@ export class EffectivePoms {
     const gav = { groupId, artifactId, version }
     try {
       const budget = new Budget()
-      const own = spent(budget, gav, read)
+      const own = chargeBudget(budget, gav, read)
       return own === undefined ? undefined : await this.#resolve(gav, own, [], budget)
     } catch (cause) {
       if (!(cause instanceof OverBudget)) throw cause
@@ -122,7 +136,7 @@ export class EffectivePoms {
     }
   }
 
-  /** `importers` are the POMs through whose imports this one was reached. */
+  /** Reads and resolves a POM. `importers` is the chain of POMs whose imports led to it. */
   async #build(
     gav: Gav,
     importers: readonly string[],
@@ -144,12 +158,12 @@ export class EffectivePoms {
     return this.#complete(gav, pom, importers, build)
   }
 
-  /** Replaces the properties of a POM that has inherited everything, and imports its BOMs. */
+  /** Finishes a POM after inheritance: interpolates its properties and imports its BOMs. */
   async #complete(
     gav: Gav,
     pom: DeclaredPom,
     importers: readonly string[],
-    build: Build,
+    build: BuildState,
   ): Promise<EffectivePom> {
     const values = new Interpolation(pom, this.#system, build.budget)
     const optional = (text: string | undefined) => text && values.text(text)
@@ -164,7 +178,7 @@ export class EffectivePoms {
             declared.filter((each) => !isImport(each)),
             imported,
           )
-    const moved = pom.relocation && values.gav(pom.relocation)
+    const relocated = pom.relocation && values.gav(pom.relocation)
     const packaging = optional(pom.packaging) ?? 'jar'
     return {
       ...gav,
@@ -176,10 +190,10 @@ export class EffectivePoms {
       licences: pom.licences.map(({ name, url }) => ({ name: optional(name), url: optional(url) })),
       parent: pom.parent,
       imports,
-      relocation: moved && {
-        groupId: moved.groupId || gav.groupId,
-        artifactId: moved.artifactId || gav.artifactId,
-        version: moved.version || gav.version,
+      relocation: relocated && {
+        groupId: relocated.groupId || gav.groupId,
+        artifactId: relocated.artifactId || gav.artifactId,
+        version: relocated.version || gav.version,
       },
       dependencies: withManagement(
         pom.dependencies.map((each) => values.dependency(each)),
@@ -192,9 +206,9 @@ export class EffectivePoms {
     }
   }
 
-  async #inherit(pom: DeclaredPom, build: Build, depth = 0): Promise<DeclaredPom> {
+  async #inherit(pom: DeclaredPom, build: BuildState, depth = 0): Promise<DeclaredPom> {
     const { budget, faults, sources } = build
-    budget.spend('dependencies and properties', entriesIn(pom))
+    budget.spend('dependencies and properties', countEntries(pom))
     if (pom.parent === undefined) return pom
     if (depth >= DEPTH_MAX) {
       faults.push(`the parent ${formatGav(pom.parent)} inherits from itself`)
@@ -202,15 +216,15 @@ export class EffectivePoms {
     }
     const gav = await this.#newestIn(pom.parent)
     const parent = (await this.#read(gav, budget)) ?? describeMissing('parent', gav)
-    if (typeof parent !== 'string') {
-      sources.add(formatGav(pom.parent)).add(formatGav(gav))
-      return withParent({ ...pom, parent: gav }, await this.#inherit(parent, build, depth + 1))
+    if (typeof parent === 'string') {
+      faults.push(parent)
+      return pom
     }
-    faults.push(parent)
-    return pom
+    sources.add(formatGav(pom.parent)).add(formatGav(gav))
+    return withParent({ ...pom, parent: gav }, await this.#inherit(parent, build, depth + 1))
   }
 
-  /** A parent's version may be a range. */
+  /** Resolves a parent's version range to the newest matching version. */
   async #newestIn(gav: Gav): Promise<Gav> {
     const isWithin = parseVersionRange(gav.version)
     if (isWithin === undefined || !isValidGav({ ...gav, version: '1' })) return gav
@@ -218,18 +232,18 @@ export class EffectivePoms {
     return { ...gav, version: sortVersions(versions).findLast(isWithin) ?? gav.version }
   }
 
-  /** What the BOMs manage, in their order. */
+  /** Returns the managed dependencies of the BOMs, in import order. */
   async #import(
     imports: readonly Gav[],
     importers: readonly string[],
-    { budget, faults, sources }: Build,
+    { budget, faults, sources }: BuildState,
   ): Promise<readonly Dependency[]> {
     if (imports.length > IMPORTS_MAX) {
       faults.push(`${importers.at(-1)} imports more than ${IMPORTS_MAX} BOMs`)
       return []
     }
-    // Several are fetched at once, but they are built in turn, so that each is built once.
-    await concurrently(imports, READS_AT_ONCE, async (gav) => {
+    // Fetch the BOMs concurrently, but build them sequentially, so that each is built only once.
+    await concurrently(imports, READ_CONCURRENCY, async (gav) => {
       await this.#read(gav, budget)
     })
     const managed: Dependency[] = []
@@ -250,27 +264,30 @@ export class EffectivePoms {
   async #bom(gav: Gav, importers: readonly string[], budget: Budget): Promise<Bom> {
     const name = formatGav(gav)
     if (importers.includes(name) || importers.length > DEPTH_MAX) {
-      return faultyBom(`the BOM ${name} imports itself`)
+      return failedBom(`the BOM ${name} imports itself`)
     }
     const bom =
       this.#boms.get(name) ??
       (await this.#build(gav, importers, budget)) ??
-      faultyBom(describeMissing('BOM', gav))
+      failedBom(describeMissing('BOM', gav))
     this.#boms.set(name, bom)
     return bom
   }
 
   async #read(gav: Gav, budget: Budget): Promise<Parsed> {
-    return spent(budget, gav, await this.#remembered(gav))
+    return chargeBudget(budget, gav, await this.#readCached(gav))
   }
 
-  #ownOf({ groupId, artifactId, version }: Gav, bytes: Uint8Array | undefined): Promise<ReadPom> {
+  #readRoot(
+    { groupId, artifactId, version }: Gav,
+    bytes: Uint8Array | undefined,
+  ): Promise<ReadPom> {
     // Callers pass dependencies, whose classifier must not become part of the POM's path.
     const gav = { groupId, artifactId, version }
-    return bytes === undefined ? this.#remembered(gav) : this.#fetch(gav, bytes)
+    return bytes === undefined ? this.#readCached(gav) : this.#fetch(gav, bytes)
   }
 
-  #remembered(gav: Gav): Promise<ReadPom> {
+  #readCached(gav: Gav): Promise<ReadPom> {
     const name = formatGav(gav)
     const known = this.#declared.get(name) ?? this.#fetch(gav)
     this.#declared.set(name, known)
@@ -281,8 +298,9 @@ export class EffectivePoms {
     const name = formatGav(gav)
     if (!isValidGav(gav)) return { pom: describeInvalid(name), sizeBytes: 0 }
     const found = bytes ?? (await this.#source.pom(gav))
-    if (found === undefined || 'reason' in found) {
-      return { pom: found && `${name} cannot be downloaded: ${found.reason}`, sizeBytes: 0 }
+    if (found === undefined) return { pom: undefined, sizeBytes: 0 }
+    if ('reason' in found) {
+      return { pom: `${name} cannot be downloaded: ${found.reason}`, sizeBytes: 0 }
     }
     const parsed = parseDeclaredPom(found)
     const pom = parsed.ok
@@ -292,18 +310,18 @@ export class EffectivePoms {
   }
 }
 
-function spent(budget: Budget, gav: Gav, { pom, sizeBytes }: ReadPom): Parsed {
+function chargeBudget(budget: Budget, gav: Gav, { pom, sizeBytes }: ReadPom): Parsed {
   budget.spendOnPom(formatGav(gav), sizeBytes)
   return pom
 }
 
 type Bom = Pick<EffectivePom, 'managed' | 'sources' | 'faults'>
 
-function faultyBom(fault: string): Bom {
+function failedBom(fault: string): Bom {
   return { managed: [], sources: new Set(), faults: [fault] }
 }
 
-function entriesIn({ properties, licences, dependencies, managed }: DeclaredPom): number {
+function countEntries({ properties, licences, dependencies, managed }: DeclaredPom): number {
   const all = [...dependencies, ...managed]
   const exclusions = all.reduce((sum, each) => sum + each.exclusions.length, 0)
   return properties.size + licences.length + all.length + exclusions
@@ -320,7 +338,7 @@ function describeMissing(role: string, gav: Gav): string {
   return `${MISSING} ${role} ${formatGav(gav)}`
 }
 
-/** Whether a fault says that a POM is not here, as opposed to one that cannot be read. */
+/** Reports whether an error message means that a POM is missing, as opposed to unreadable. */
 export function isMissingPom(fault: string): boolean {
   return fault.startsWith(MISSING)
 }
@@ -329,7 +347,10 @@ function isImport({ scope, type }: Dependency): boolean {
   return scope === 'import' && type === 'pom'
 }
 
-/** Fills in what dependencies leave out. Maven does not manage `optional` here (MNG-1577). */
+/**
+ * Fills in omitted fields from dependency management. Maven does not manage `optional` here
+ * (MNG-1577).
+ */
 function withManagement(
   dependencies: readonly Dependency[],
   managed: readonly Dependency[],
@@ -351,7 +372,7 @@ function withManagement(
   })
 }
 
-/** Stands in for a POM that cannot be read. */
+/** Placeholder for a POM that cannot be read. */
 const EMPTY: DeclaredPom = {
   coordinates: { groupId: '', artifactId: '', version: '' },
   parent: undefined,

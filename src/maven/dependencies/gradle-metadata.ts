@@ -2,17 +2,17 @@ import { decodeUserText } from '../../base/user-text.ts'
 import { formatGav, type Gav } from '../model/coordinates.ts'
 import type { PomSource, Withheld } from './pom-source.ts'
 
-/** Gradle writes this comment into a POM beside which it has published a `.module` file. */
+/** The comment that Gradle writes into a POM that it publishes together with a `.module` file. */
 const MARKER = 'published-with-gradle-metadata'
 
 export function hasGradleMarker(pom: Uint8Array): boolean {
   return decodeUserText(pom).includes(MARKER)
 }
 
-/** A warning names at most so many dependencies. */
+/** Maximum number of dependencies named in a warning. */
 const NAMED_MAX = 3
 
-/** A source that notes the POMs which say that Gradle reads other metadata than them. */
+/** Wraps a POM source, and records the POMs for which Gradle reads module metadata instead. */
 export class GradleMetadata implements PomSource {
   readonly #source: Required<PomSource>
   readonly #marked = new Set<string>()
@@ -32,12 +32,15 @@ export class GradleMetadata implements PomSource {
     return this.#source.versions(groupId, artifactId)
   }
 
-  /** Why Gradle may have tested a project with other jars than these, which Maven's rules give. */
+  /**
+   * Returns warnings if Gradle may have tested the project with other jars than `jars`, which were
+   * resolved by Maven's rules.
+   */
   warningsOf(project: Gav, jars: readonly Gav[], hasEmbeddedPom: boolean): readonly string[] {
     if (jars.length === 0) return []
     if (this.#marked.has(formatGav(project))) return [`it was built by Gradle, so ${CONSEQUENCE}`]
     const marked = jars.map(formatGav).filter((name) => this.#marked.has(name))
-    // Maven puts the POM into its jars, and has tested them by the same rules.
+    // An embedded POM means that Maven built the jar, and tested it under the same rules.
     if (hasEmbeddedPom || marked.length === 0) return []
     const more = marked.length > NAMED_MAX ? ` and ${marked.length - NAMED_MAX} more` : ''
     const names = marked.slice(0, NAMED_MAX).join(', ') + more

@@ -1,4 +1,4 @@
-/** Gradle's module metadata, which Gradle reads instead of the POM beside it. */
+/** Parses Gradle module metadata (`.module` files), which Gradle reads instead of the POM. */
 
 import * as z from 'zod/mini'
 import { parseJson } from '../../base/json.ts'
@@ -41,15 +41,15 @@ const GradleModule = z.object({
 })
 
 /**
- * What a `.module` file names. Its POM lacks some of that, such as the artifacts for each platform
- * of a Kotlin library. Undefined when it cannot be read.
+ * Returns the versions that a `.module` file refers to, or undefined if it cannot be parsed. Some
+ * are not in the POM, such as the platform artifacts of a Kotlin library.
  */
 export function needsOfModule(bytes: Uint8Array): readonly Need[] | undefined {
   const parsed = GradleModule.safeParse(parseJson(bytes))
   return parsed.data?.variants.flatMap((variant) => {
-    const elsewhere = variant['available-at']
+    const availableAt = variant['available-at']
     return [
-      ...(elsewhere ? [need(elsewhere, elsewhere.version, 'variant')] : []),
+      ...(availableAt ? [need(availableAt, availableAt.version, 'variant')] : []),
       ...needsIn(variant.dependencies, 'dependency'),
       ...needsIn(variant.dependencyConstraints, 'managed dependency'),
     ]
@@ -69,27 +69,29 @@ function need(named: { group: string; module: string }, version: string, role: N
   return { groupId: named.group, artifactId: named.module, version, role, isTransitive }
 }
 
-/** What a module asks of a library. `version` is empty where a platform gives it. */
+/** A module's version requirement for a library. `version` is empty if a platform supplies it. */
 export type ModuleRequest = Gav & {
   readonly kind: 'dependency' | 'constraint' | 'enforced-platform'
   readonly isStrict: boolean
   readonly exclusions?: readonly Exclusion[]
 }
 
-/** What a `.module` file asks for to run on a JVM. Undefined when it cannot be read. */
+/**
+ * Returns the requirements of a `.module` file's JVM runtime variants, or undefined if it cannot be
+ * parsed.
+ */
 export function runtimeRequestsOf(bytes: Uint8Array): readonly ModuleRequest[] | undefined {
   const { data } = GradleModule.safeParse(parseJson(bytes))
   return data?.variants.flatMap((variant): ModuleRequest[] => {
-    const { attributes, capabilities, 'available-at': elsewhere } = variant
-    const isAtRuntime = String(attributes['org.gradle.usage'] ?? 'java-runtime').startsWith(
-      'java-runtime',
-    )
+    const { attributes, capabilities, 'available-at': availableAt } = variant
+    const usage = String(attributes['org.gradle.usage'] ?? 'java-runtime')
+    const isAtRuntime = usage.startsWith('java-runtime')
     // Test fixtures and optional features have capabilities of their own.
     const isMain =
       capabilities.length === 0 || capabilities.some((it) => it.name === data.component?.module)
     if (!isAtRuntime || !isMain) return []
-    if (elsewhere !== undefined) {
-      const { group: groupId, module: artifactId, version } = elsewhere
+    if (availableAt !== undefined) {
+      const { group: groupId, module: artifactId, version } = availableAt
       return [{ groupId, artifactId, version, kind: 'dependency', isStrict: false }]
     }
     return [
@@ -99,7 +101,10 @@ export function runtimeRequestsOf(bytes: Uint8Array): readonly ModuleRequest[] |
   })
 }
 
-/** A plain platform is left out: the POM imports it, and Maven's rules take its versions. */
+/**
+ * Converts dependencies to requirements. Skips plain platforms: the POM imports them as BOMs, so
+ * Maven's rules already apply their versions.
+ */
 function requestsIn(
   all: z.output<typeof Dependencies>,
   kind: ModuleRequest['kind'],

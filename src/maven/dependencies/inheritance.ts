@@ -3,14 +3,16 @@ import type { DeclaredPom, Sections } from './declared-pom.ts'
 import { type Keyed, managementKey } from './dependency.ts'
 import { activeProfiles, type SystemProperties } from './profile-activation.ts'
 
-/** Applies the active profiles. The others stay in `profiles`. */
+/** Applies the active profiles. Inactive profiles remain in `profiles`. */
 export function withProfiles(pom: DeclaredPom, system: SystemProperties): DeclaredPom {
   const active = activeProfiles(pom.profiles, system)
   const profiles = pom.profiles.filter((profile) => !active.includes(profile))
   return { ...withSections(pom, active), profiles }
 }
 
-/** A later declaration replaces an earlier one, and takes its place in the order. */
+/**
+ * Merges profile sections into a POM. A later declaration replaces an earlier declaration in place.
+ */
 export function withSections(pom: DeclaredPom, added: readonly Sections[]): DeclaredPom {
   const all = [pom, ...added]
   const managed = added.flatMap((profile) => profile.managed)
@@ -24,7 +26,7 @@ export function withSections(pom: DeclaredPom, added: readonly Sections[]): Decl
   }
 }
 
-/** The child's declarations win, and come first. */
+/** Merges a parent into its child. The child's declarations take precedence and come first. */
 export function withParent(child: DeclaredPom, parent: DeclaredPom): DeclaredPom {
   const inherited = (url: string | undefined, appends = true) =>
     url && appends ? `${url.replace(/\/$/, '')}/${child.coordinates.artifactId}` : url
@@ -44,7 +46,10 @@ export function withParent(child: DeclaredPom, parent: DeclaredPom): DeclaredPom
   }
 }
 
-/** `own`, and those of `others` that it lacks. Of two with one key in `own` the last one counts. */
+/**
+ * Returns `own`, followed by the entries of `others` whose key is not in `own`. If `own` repeats a
+ * key, its last entry wins.
+ */
 export function completed<Each extends Keyed>(
   own: readonly Each[],
   others: readonly Each[],

@@ -4,15 +4,18 @@ import type { DeclaredDependency, DeclaredPom } from './declared-pom.ts'
 import type { Dependency } from './dependency.ts'
 import type { SystemProperties } from './profile-activation.ts'
 
-/** Far more than coordinates or a description need; properties that multiply each other end here. */
+/**
+ * Length limit of an interpolated text, which stops exponential property expansion. Coordinates and
+ * descriptions are far shorter.
+ */
 const TEXT_LENGTH_MAX = 10_000
 
-/** Longer chains of properties are circular, or nobody's honest work. */
+/** Nesting limit for property references. A longer chain is circular or malicious. */
 const DEPTH_MAX = 50
 
 /**
- * Replaces `${…}` in the texts of one POM that has inherited everything. What is unknown or
- * circular stays as it is written.
+ * Replaces `${…}` expressions in a POM after inheritance. Unknown and circular references are left
+ * unchanged.
  */
 export class Interpolation {
   readonly #pom: DeclaredPom
@@ -44,11 +47,11 @@ export class Interpolation {
     )
   }
 
-  text(written: string): string {
-    this.#budget.spend('characters of text', written.length)
-    if (!written.includes('${')) return written
-    let length = written.length
-    return written.replace(/\$\{([^${}]+)\}/g, (expression, name: string) => {
+  text(raw: string): string {
+    this.#budget.spend('characters of text', raw.length)
+    if (!raw.includes('${')) return raw
+    let length = raw.length
+    return raw.replace(/\$\{([^${}]+)\}/g, (expression, name: string) => {
       const value = this.#valueOf(name) ?? expression
       length += value.length
       if (length > TEXT_LENGTH_MAX) return expression
@@ -85,17 +88,20 @@ export class Interpolation {
 
   #valueOf(name: string): string | undefined {
     if (this.#values.has(name) || this.#depth >= DEPTH_MAX) return this.#values.get(name)
-    // A property that refers to itself finds this.
+    // Store a placeholder first, so that a circular reference resolves to undefined.
     this.#values.set(name, undefined)
     this.#depth++
-    const written = this.#lookUp(name)
-    const value = written && this.text(written)
+    const raw = this.#lookUp(name)
+    const value = raw && this.text(raw)
     this.#depth--
     this.#values.set(name, value)
     return value
   }
 
-  /** In the order of Maven's value sources. The last is the deprecated form, as `${version}`. */
+  /**
+   * Looks up a property in the order of Maven's value sources. The last source is the deprecated
+   * unprefixed form, such as `${version}`.
+   */
   #lookUp(name: string): string | undefined {
     const field = /^(?:project|pom)\.(.+)$/.exec(name)?.[1] ?? ''
     return (

@@ -10,20 +10,21 @@ import { isModuleOf, parseArtifactList } from './lists/list.ts'
 import type { Wanted } from './lists/wanted.ts'
 import { isValidGav, type PomSource } from './pom-source.ts'
 
-/** A file that a build has written, such as `gradle.lockfile`. */
+/** A dependency list written by a build, such as `gradle.lockfile`. */
 export type DependencyList = { readonly name: string; readonly bytes: Uint8Array }
 
 export type JarSource = PomSource & {
-  /** False only when no repository has the file. */
+  /** Reports whether the file may exist. Returns false only if no repository has it. */
   has(file: Coordinates): Promise<boolean>
 }
 
-/** A class path from a POM has the same limit. */
+/** Entries per list. A class path resolved from a POM has the same limit. */
 const ENTRIES_MAX = 2_000
 
 /**
- * The class path that a build has listed, in the order of the list. No version is chosen here.
- * POMs only add what a lock file cannot say: the other modules of the build, and classifiers.
+ * Returns the class path from a build's dependency list, in list order and without version
+ * mediation. POMs only add what a lock file cannot express: the build's other modules, and
+ * classifiers.
  */
 export async function listedClassPath(
   project: Gav,
@@ -36,8 +37,8 @@ export async function listedClassPath(
   const poms = new EffectivePoms(source)
   const { modules, differences } = await compareWithPom(project, listed.value, poms)
   const entries = [...modules, ...listed.value]
-  const bare = entries.filter(({ extension }) => extension === undefined)
-  const described = await Promise.all([project, ...bare].map((gav) => poms.of(gav)))
+  const untyped = entries.filter(({ extension }) => extension === undefined)
+  const described = await Promise.all([project, ...untyped].map((gav) => poms.of(gav)))
   const known = described.filter((pom) => pom !== undefined)
   const files = await Promise.all(entries.map((entry) => filesOf(entry, entries, known, source)))
   const jars = new Map(files.flat().map((file) => [formatCoordinates(file), file]))
@@ -50,7 +51,7 @@ export async function listedClassPath(
   })
 }
 
-/** The runtime dependencies in a list, without the project itself. */
+/** Parses the runtime dependencies in a list, excluding the project itself. */
 function entriesOf(
   { name, bytes }: DependencyList,
   project: Gav,
@@ -65,8 +66,9 @@ function entriesOf(
     (it) => nameOf(it) !== nameOf(project) && (it.extension ?? 'jar') === 'jar',
   )
   if (entries.length > ENTRIES_MAX) return refuse(`${name} has more than ${ENTRIES_MAX} entries`)
-  for (const [artifact, same] of Map.groupBy(entries, (it) => nameOf(it) + (it.classifier ?? ''))) {
-    const versions = [...new Set(same.map(({ version }) => version))]
+  const byArtifact = Map.groupBy(entries, (it) => nameOf(it) + (it.classifier ?? ''))
+  for (const [artifact, duplicates] of byArtifact) {
+    const versions = [...new Set(duplicates.map(({ version }) => version))]
     if (versions.length === 1) continue
     return refuse(
       `${name} lists multiple versions of ${artifact} (${versions.join(' and ')}): list only this project's runtime class path`,
@@ -75,40 +77,49 @@ function entriesOf(
   return ok(entries)
 }
 
-/** What the project's POM declares and the list lacks. Lock files name no modules of the build. */
+/**
+ * Compares the list with the project's POM. Returns the build's other modules, which lock files
+ * omit, and the dependencies that are missing from the list or older than declared.
+ */
 async function compareWithPom(project: Gav, listed: readonly Wanted[], poms: EffectivePoms) {
   const versions = new Map(listed.map((it) => [nameOf(it), it.version]))
   versions.set(nameOf(project), project.version)
   const modules: Wanted[] = []
   const differences: string[] = []
-  const unread = [project]
-  for (const owner of unread) {
-    for (const dependency of runtimeOf(await poms.of(owner))) {
+  const queue = [project]
+  for (const owner of queue) {
+    for (const dependency of runtimeDependenciesOf(await poms.of(owner))) {
       const { groupId, artifactId, version } = dependency
-      const taken = versions.get(nameOf(dependency))
+      const listedVersion = versions.get(nameOf(dependency))
       const isModule = isModuleOf(project, dependency) && isValidGav(dependency)
-      if (taken === undefined && isModule && modules.length < ENTRIES_MAX) {
+      if (listedVersion === undefined && isModule && modules.length < ENTRIES_MAX) {
         versions.set(nameOf(dependency), version)
         modules.push({ groupId, artifactId, version })
-        unread.push(dependency)
-      } else if (owner === project && taken === undefined) {
+        queue.push(dependency)
+        continue
+      }
+      if (owner !== project) continue
+      if (listedVersion === undefined) {
         differences.push(`is missing ${nameOf(dependency)}, which the POM declares`)
-      } else if (owner === project && taken !== undefined && isBelow(taken, dependency)) {
-        differences.push(`has ${nameOf(dependency)}:${taken}, but the POM declares ${version}`)
+      } else if (isOlder(listedVersion, dependency)) {
+        differences.push(
+          `has ${nameOf(dependency)}:${listedVersion}, but the POM declares ${version}`,
+        )
       }
     }
   }
   return { modules, differences }
 }
 
-function isBelow(taken: string, declared: Gav): boolean {
+function isOlder(listedVersion: string, declared: Gav): boolean {
   const isExact = isValidGav(declared) && parseVersionRange(declared.version) === undefined
-  return isExact && compareVersions(taken, declared.version) < 0
+  return isExact && compareVersions(listedVersion, declared.version) < 0
 }
 
 /**
- * An entry without a type may have no jar: a BOM, one that stands for jars with classifiers, or a
- * Kotlin Multiplatform library, of which Gradle fetches only the `-jvm` artifact.
+ * Returns the jars for a list entry. An entry without a type may have no main jar: it may be a BOM,
+ * have only classified jars, or be a Kotlin Multiplatform library, for which Gradle fetches only
+ * the `-jvm` artifact.
  */
 async function filesOf(
   entry: Wanted,
@@ -119,17 +130,17 @@ async function filesOf(
   const main = fileOf({ ...entry, type: 'jar' })
   if (entry.extension !== undefined || entry.classifier !== undefined) return [main]
   const classified = poms
-    .flatMap(runtimeOf)
+    .flatMap(runtimeDependenciesOf)
     .filter((it) => nameOf(it) === nameOf(entry))
     .map((it) => fileOf({ ...it, version: entry.version }))
     .filter(({ classifier }) => classifier !== undefined && !classifier.includes('${'))
   const packaging = poms.find((pom) => formatGav(pom) === formatGav(entry))?.packaging
   const isMultiplatform = listed.some((it) => nameOf(it) === `${nameOf(entry)}-jvm`)
-  const mayLackJar = classified.length > 0 || packaging === 'pom' || isMultiplatform
-  return mayLackJar && !(await source.has(main)) ? classified : [main, ...classified]
+  const isJarOptional = classified.length > 0 || packaging === 'pom' || isMultiplatform
+  return isJarOptional && !(await source.has(main)) ? classified : [main, ...classified]
 }
 
-function runtimeOf(pom: EffectivePom | undefined): readonly Dependency[] {
+function runtimeDependenciesOf(pom: EffectivePom | undefined): readonly Dependency[] {
   return (pom?.dependencies ?? []).filter(
     (it) =>
       ['', 'compile', 'runtime'].includes(it.scope) &&

@@ -1,4 +1,6 @@
-/** The other versions that a build may ask for because it uses one version. */
+/**
+ * The needs of a version: the other versions that a build may request because it uses this version.
+ */
 
 import type { Gav } from '../model/coordinates.ts'
 import { baseVersionOf } from '../model/version.ts'
@@ -14,16 +16,19 @@ export type Role =
   | 'relocation'
   | 'variant'
 
-/** `version` is as the POM has it: it may be a range, empty, or an unknown property. */
+/**
+ * A reference to another version. `version` is as the POM gives it, so it may be a range, empty, or
+ * an unresolved property.
+ */
 export type Need = Gav & {
   readonly role: Role
-  /** Every build that uses the version asks for this too. */
+  /** True if every build that uses the referring version also requests this version. */
   readonly isTransitive: boolean
-  /** The timestamped version, if the POM names one build of a SNAPSHOT. */
+  /** The timestamped version, if the POM refers to a specific SNAPSHOT build. */
   readonly build?: string | undefined
 }
 
-/** The direct needs. Those of a parent or a BOM are in its own POM. */
+/** Yields the direct needs of a POM. The needs of its parents and BOMs come from their own POMs. */
 export function* needsOf(pom: EffectivePom): Generator<Need> {
   const { parent, imports, relocation, dependencies, managed, plugins } = pom
   if (parent !== undefined) yield need(parent, 'parent', true)
@@ -39,12 +44,17 @@ export function* needsOf(pom: EffectivePom): Generator<Need> {
   for (const each of plugins) if (each.version !== '') yield need(each, 'plugin', false)
 }
 
-/** Whether the POMs that are here do not tell which version is meant. */
+/**
+ * Reports whether a version is empty or contains a property that the available POMs do not define.
+ */
 export function isUnknown(version: string): boolean {
   return version === '' || version.includes('${')
 }
 
-/** A range of Maven, or `1.+` of Gradle. Undefined for a single version. */
+/**
+ * Parses a Maven range or a dynamic Gradle version such as `1.+`. Returns undefined for an exact
+ * version.
+ */
 export function rangeOf(version: string): VersionRange | undefined {
   if (/^(?:LATEST|RELEASE|latest\.\w+)$/.test(version)) return () => true
   if (version.endsWith('+')) return (other) => other.startsWith(version.slice(0, -1))

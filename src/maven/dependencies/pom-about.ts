@@ -3,19 +3,22 @@ import { POM_BYTES_MAX } from '../model/pom.ts'
 import { spdxOf } from '../model/spdx.ts'
 import { childrenOf, parseXml, textOf } from '../model/xml.ts'
 
-/** Deeper than any chain of parents; one that names itself ends here. */
+/** Depth limit that stops parent cycles. Real parent chains are shorter. */
 const PARENTS_MAX = 20
 
 type Gav = { readonly groupId: string; readonly artifactId: string; readonly version: string }
 
-type Read = About & { readonly parent: Gav | undefined }
+type PomInfo = About & { readonly parent: Gav | undefined }
 
-/** Describes an artifact from its POMs. A licence is often only in a parent. */
+/**
+ * Reads an artifact's description and licences from its POMs. Licences are often declared only in a
+ * parent.
+ */
 export class PomAbout {
   readonly #pomOf: (gav: Gav) => Promise<Uint8Array | undefined>
-  readonly #read = new Map<string, Promise<Read | undefined>>()
+  readonly #cache = new Map<string, Promise<PomInfo | undefined>>()
 
-  /** `pomOf` gives the POM of a version, if it is here. */
+  /** `pomOf` returns a version's POM, or undefined if it is not available. */
   constructor(pomOf: (gav: Gav) => Promise<Uint8Array | undefined>) {
     this.#pomOf = pomOf
   }
@@ -30,26 +33,26 @@ export class PomAbout {
     return { description: own?.description, licences: read?.licences ?? [] }
   }
 
-  #about(gav: Gav): Promise<Read | undefined> {
+  #about(gav: Gav): Promise<PomInfo | undefined> {
     const key = `${gav.groupId}:${gav.artifactId}:${gav.version}`
-    let known = this.#read.get(key)
+    let known = this.#cache.get(key)
     if (known === undefined) {
       known = this.#pomOf(gav).then((bytes) => bytes && readAbout(bytes))
-      this.#read.set(key, known)
+      this.#cache.set(key, known)
     }
     return known
   }
 }
 
-const PROSE_LENGTH_MAX = 300
+const TEXT_LENGTH_MAX = 300
 
-function readAbout(bytes: Uint8Array): Read | undefined {
+function readAbout(bytes: Uint8Array): PomInfo | undefined {
   const children = ['parent', 'description', 'licenses']
   const pom = parseXml(bytes, { root: 'project', bytesMax: POM_BYTES_MAX, children })
   if (!pom.ok) return undefined
   const [list] = childrenOf(pom.value, 'licenses')
   const licences = childrenOf(list, 'license').map((each): Licence => {
-    const [name, url] = [prose(textOf(each, 'name')), prose(textOf(each, 'url'))]
+    const [name, url] = [normalizeText(textOf(each, 'name')), normalizeText(textOf(each, 'url'))]
     return { name, url, spdx: spdxOf(name, url) }
   })
   const [parent] = childrenOf(pom.value, 'parent')
@@ -57,12 +60,12 @@ function readAbout(bytes: Uint8Array): Read | undefined {
     textOf(parent, name),
   )
   return {
-    description: prose(textOf(pom.value, 'description')),
+    description: normalizeText(textOf(pom.value, 'description')),
     licences,
     parent: groupId && artifactId && version ? { groupId, artifactId, version } : undefined,
   }
 }
 
-function prose(text: string | undefined): string | undefined {
-  return text?.replace(/\s+/g, ' ').slice(0, PROSE_LENGTH_MAX).toWellFormed()
+function normalizeText(text: string | undefined): string | undefined {
+  return text?.replace(/\s+/g, ' ').slice(0, TEXT_LENGTH_MAX).toWellFormed()
 }

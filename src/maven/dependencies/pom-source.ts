@@ -1,20 +1,23 @@
 import { formatGav, type Gav, parseCoordinates } from '../model/coordinates.ts'
 
 /**
- * Where POMs come from. It is asked only for valid coordinates. A source that cannot tell whether
- * a POM exists rejects, and so does whatever was asked of it.
+ * A source of POMs. It is called only with valid coordinates. If it cannot determine whether a POM
+ * exists, it rejects, and so does the operation that uses it.
  */
 export type PomSource = {
-  /** Undefined when no repository has it. */
+  /** Returns the POM, or undefined if no repository has it. */
   pom(gav: Gav): Promise<Uint8Array | Withheld | undefined>
-  /** All listed versions, in any order. Without it no version range can be resolved. */
+  /**
+   * Returns all listed versions, in any order. Without this method, version ranges cannot be
+   * resolved.
+   */
   versions?(groupId: string, artifactId: string): Promise<readonly string[]>
 }
 
-/** A POM that may exist but is not handed out, as that of a blocked version. */
+/** A POM that may exist but must not be served, such as the POM of a blocked version. */
 export type Withheld = { readonly reason: string }
 
-/** Why a text names no artifact. */
+/** Explains why `name` is not a valid set of coordinates. */
 export function describeInvalid(name: string): string {
   const property = /\$\{[^}]*\}/.exec(name)?.[0]
   if (property !== undefined) {
@@ -26,7 +29,7 @@ export function describeInvalid(name: string): string {
   return `the coordinates ${name} are invalid`
 }
 
-/** Whether these are the coordinates of one version. */
+/** Reports whether the coordinates identify exactly one version. */
 export function isValidGav(gav: Gav): boolean {
   const parts = [gav.groupId, gav.artifactId, gav.version]
   return !parts.some((part) => /\$\{|[:@]/.test(part)) && parseCoordinates(formatGav(gav)).ok

@@ -1,9 +1,9 @@
-/** Which profiles of a POM from a repository are active, as Maven 3 decides it. */
+/** Decides which profiles of a repository POM are active, following Maven 3. */
 
 /** Java's system properties, such as `java.version` and `os.name`. */
 export type SystemProperties = ReadonlyMap<string, string>
 
-/** An `<activation>`. All conditions that it has must hold. */
+/** An `<activation>`. All of its conditions must match. */
 export type Activation = {
   readonly isDefault: boolean
   readonly jdk: string | undefined
@@ -14,7 +14,10 @@ export type Activation = {
 
 type OsCondition = 'name' | 'family' | 'arch' | 'version'
 
-/** Those whose conditions hold or, if there is none, those that are active by default. */
+/**
+ * Returns the profiles whose conditions match or, if none match, the profiles that are active by
+ * default.
+ */
 export function activeProfiles<Profile extends { readonly activation: Activation }>(
   profiles: readonly Profile[],
   system: SystemProperties,
@@ -23,16 +26,21 @@ export function activeProfiles<Profile extends { readonly activation: Activation
   return active.length > 0 ? active : profiles.filter(({ activation }) => activation.isDefault)
 }
 
-/** The properties of a JVM of this version. `platform` and `arch` are named as by Node. */
+/**
+ * Returns the system properties of a JVM of the given version. `platform` and `arch` use Node's
+ * names.
+ */
 export function systemPropertiesOf(java: number, platform: string, arch: string): SystemProperties {
   const specification = java <= 8 ? `1.${java}` : String(java)
   const isMac = platform === 'darwin'
+  const intelArch = isMac ? 'x86_64' : 'amd64'
   return new Map([
-    // Ranges such as `(17,)` are meant for every update of that version.
+    // Include an update number, because ranges such as `(17,)` are meant to match every update of
+    // 17.
     ['java.version', java <= 8 ? `${specification}.0_1` : `${specification}.0.1`],
     ['java.specification.version', specification],
     ['os.name', isMac ? 'Mac OS X' : 'Linux'],
-    ['os.arch', arch === 'arm64' ? 'aarch64' : isMac ? 'x86_64' : 'amd64'],
+    ['os.arch', arch === 'arm64' ? 'aarch64' : intelArch],
   ])
 }
 
@@ -46,36 +54,41 @@ function isActive({ jdk, os, property, file }: Activation, system: SystemPropert
   return conditions.includes(true) && !conditions.includes(false)
 }
 
-function matchesJdk(wanted: string, version: string | undefined): boolean {
+function matchesJdk(expected: string, version: string | undefined): boolean {
   if (version === undefined) return false
-  if (!/^[[(]/.test(wanted)) return holds(wanted, (prefix) => version.startsWith(prefix))
+  if (!/^[[(]/.test(expected)) return evaluate(expected, (prefix) => version.startsWith(prefix))
   // Maven reads only the first interval.
-  const [low = '', high = ''] = wanted.split(',').map((bound) => bound.trim())
+  const [low = '', high = ''] = expected.split(',').map((bound) => bound.trim())
   const fromLow = compareJava(version, low) ?? 1
   if (fromLow <= 0) return fromLow === 0 && low.startsWith('[')
   const fromHigh = compareJava(version, high) ?? -1
   return fromHigh < 0 || (fromHigh === 0 && high.endsWith(']'))
 }
 
-/** By the first three numbers; undefined for a bound without any. */
+/**
+ * Compares Java versions by their first three numbers. Returns undefined if either has no number.
+ */
 function compareJava(version: string, bound: string): number | undefined {
-  const [these, those] = [version, bound].map((text) => text.match(/\d+/g)?.map(Number))
-  if (these === undefined || those === undefined) return undefined
-  const differences = [0, 1, 2].map((at) => (these[at] ?? 0) - (those[at] ?? 0))
+  const [left, right] = [version, bound].map((text) => text.match(/\d+/g)?.map(Number))
+  if (left === undefined || right === undefined) return undefined
+  const differences = [0, 1, 2].map((at) => (left[at] ?? 0) - (right[at] ?? 0))
   return differences.find((difference) => difference !== 0) ?? 0
 }
 
 function matchesOs(os: NonNullable<Activation['os']>, system: SystemProperties): boolean {
   const actual = (name: string) => system.get(`os.${name}`)?.toLowerCase()
-  const given = Object.entries(os).filter((entry): entry is [string, string] => !!entry[1])
-  const matches = ([condition, wanted]: [string, string]) =>
-    holds(wanted.toLowerCase(), (text) =>
+  const specified = Object.entries(os).filter((entry): entry is [string, string] => !!entry[1])
+  const matches = ([condition, expected]: [string, string]) =>
+    evaluate(expected.toLowerCase(), (text) =>
       condition === 'family' ? isOfFamily(actual('name'), text) : actual(condition) === text,
     )
-  return given.length > 0 && given.every(matches)
+  return specified.length > 0 && specified.every(matches)
 }
 
-/** Aether runs only on systems of the family `unix`. */
+/**
+ * Reports whether the OS belongs to a family. `unix` always matches, because Aether runs only on
+ * Unix systems.
+ */
 function isOfFamily(name: string | undefined, family: string): boolean {
   return name !== undefined && (family === 'unix' || name.includes(family))
 }
@@ -84,24 +97,28 @@ function matchesProperty(
   { name, value }: NonNullable<Activation['property']>,
   system: SystemProperties,
 ): boolean {
-  if (value === undefined) return holds(name, (plain) => system.has(plain))
-  return holds(value, (plain) => system.get(name.replace(/^!/, '')) === plain)
+  if (value === undefined) return evaluate(name, (plain) => system.has(plain))
+  return evaluate(value, (plain) => system.get(name.replace(/^!/, '')) === plain)
 }
 
 /**
- * A POM from a repository has no directory, so Maven ignores relative paths. Absolute ones name
- * files of a build machine, such as `${java.home}/../lib/tools.jar`, and count as missing.
+ * Evaluates a `<file>` condition. A POM from a repository has no base directory, so Maven ignores
+ * relative paths. Absolute paths, such as `${java.home}/../lib/tools.jar`, refer to a build machine
+ * and count as missing.
  */
 function matchesFile({ exists, missing = '' }: NonNullable<Activation['file']>): boolean {
   return exists === undefined && isAbsolutePath(missing)
 }
 
-/** Also by way of the properties that are directories on every build machine. */
+/**
+ * Reports whether a path is absolute, or starts with a property that is a directory on every build
+ * machine.
+ */
 export function isAbsolutePath(path: string): boolean {
   return /^(?:\/|\$\{(?:java\.home|user\.home|env\.JAVA_HOME)\})/.test(path)
 }
 
-/** A leading `!` negates the condition. */
-function holds(condition: string, test: (plain: string) => boolean): boolean {
+/** Evaluates a condition with `test`. A leading `!` negates the result. */
+function evaluate(condition: string, test: (plain: string) => boolean): boolean {
   return condition.startsWith('!') ? !test(condition.slice(1)) : test(condition)
 }

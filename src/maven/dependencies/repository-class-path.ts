@@ -34,10 +34,12 @@ export type RepositoryParts = {
   readonly tree: Tree
 }
 
-/** Enough to hide the delay of an upstream, and few enough to leave it to the builds. */
+/**
+ * Concurrent reads: enough to hide upstream latency, but few enough to leave capacity for builds.
+ */
 const READS_MAX = 8
 
-/** The class path of a jar of a hosted repository. Each `detail` is a clause. */
+/** Resolves the class path of a jar in a hosted repository. An error's `detail` is a clause. */
 export async function classPathOf(
   query: ClassPathQuery,
   parts: RepositoryParts,
@@ -61,23 +63,23 @@ export async function classPathOf(
       open: () => source.open(file, describeWay(neededBy)),
     }))
     const files = resolved.value.jars.map(({ file }) => file)
-    const doubts = gradle.warningsOf(project.value, files, query.embeddedPom !== undefined)
-    return ok({ jars, warnings: [...resolved.value.warnings, ...doubts] })
+    const gradleWarnings = gradle.warningsOf(project.value, files, query.embeddedPom !== undefined)
+    return ok({ jars, warnings: [...resolved.value.warnings, ...gradleWarnings] })
   } catch (cause) {
     if (cause instanceof SourceFailure) return err(refusal('unavailable', cause.message))
     throw cause
   }
 }
 
-/** A repository or an upstream did not answer, so nothing can be said about the class path. */
+/** Thrown if a repository or upstream is unavailable, so the class path cannot be determined. */
 class SourceFailure extends Error {}
 
-/** Reads as a build of the caller would from `public`, and from the other hosted repositories. */
+/** Reads from `public` and the other hosted repositories, with the caller's permissions. */
 class RepositorySource implements JarSource {
   readonly #project: Gav
   readonly #query: ClassPathQuery
   readonly #parts: RepositoryParts
-  readonly #turns = new Semaphore(READS_MAX, Number.POSITIVE_INFINITY)
+  readonly #readSlots = new Semaphore(READS_MAX, Number.POSITIVE_INFINITY)
 
   constructor(project: Gav, query: ClassPathQuery, parts: RepositoryParts) {
     this.#project = project
@@ -87,7 +89,7 @@ class RepositorySource implements JarSource {
 
   async pom(gav: Gav): Promise<Uint8Array | Withheld | undefined> {
     if (formatGav(gav) !== formatGav(this.#project)) {
-      return this.#turns.take(() => this.#read(gav, this.#repositoryFor(gav)))
+      return this.#readSlots.take(() => this.#read(gav, this.#repositoryFor(gav)))
     }
     const deployed = await this.#read(gav, this.#parts.repositories.allHosted())
     return isEmptyPom(deployed) ? (this.#query.embeddedPom ?? deployed) : deployed
@@ -106,23 +108,25 @@ class RepositorySource implements JarSource {
   }
 
   async has(file: Coordinates): Promise<boolean> {
-    const found = await this.#turns.take(() => this.#find(file, this.#repositoryFor(file)))
-    return found?.ok !== false || found.error.kind !== 'not-found'
+    const found = await this.#readSlots.take(() => this.#find(file, this.#repositoryFor(file)))
+    const isMissing = found?.ok === false && found.error.kind === 'not-found'
+    return !isMissing
   }
 
-  /** `way` says what needs the file. */
-  async open(file: Coordinates, way: string) {
+  /**
+   * Opens a jar for download. `neededBy` is a suffix for error messages that says what needs the
+   * jar.
+   */
+  async open(file: Coordinates, neededBy: string) {
     const { reader, store } = this.#parts
     const name = formatCoordinates(file)
-    const refuse = (why: Refusal) =>
-      err(
-        refusal(
-          why.kind,
-          why.kind === 'not-found'
-            ? `no repository has ${name}${way}. ${this.hint()}`
-            : `${name}${way} cannot be downloaded: ${clauseOf(why)}`,
-        ),
-      )
+    const refuse = (cause: Refusal) => {
+      const detail =
+        cause.kind === 'not-found'
+          ? `no repository has ${name}${neededBy}. ${this.hint()}`
+          : `${name}${neededBy} cannot be downloaded: ${clauseOf(cause)}`
+      return err(refusal(cause.kind, detail))
+    }
     const found = await this.#find(file, this.#repositoryFor(file), true)
     if (!found.ok) return refuse(found.error)
     const source = await reader.source(found.value)
@@ -133,7 +137,7 @@ class RepositorySource implements JarSource {
     })
   }
 
-  /** What helps when no repository has a file. */
+  /** Returns the advice to show when no repository has a file. */
   hint(): string {
     if (!this.#query.caller.may('read'))
       return 'Only artifacts that this token can read were searched'
@@ -175,8 +179,11 @@ class RepositorySource implements JarSource {
 
   #repositoryFor({ groupId, artifactId }: Target): Repository {
     const { repositories } = this.#parts
-    const usual = repositories.find('public')
-    const members = new Set([...(usual.ok ? membersOf(usual.value) : []), ...repositories.hosted()])
+    const publicGroup = repositories.find('public')
+    const members = new Set([
+      ...(publicGroup.ok ? membersOf(publicGroup.value) : []),
+      ...repositories.hosted(),
+    ])
     const readable = [...members].filter(({ name }) =>
       this.#query.caller.may('read', { repository: name, groupId, artifactId }),
     )

@@ -1,4 +1,7 @@
-/** What a build gets for a dependency. Advisories, clean-up, stages and promotion all use this. */
+/**
+ * Resolves a dependency to the files and versions that a build would get. Shared by advisories,
+ * cleanup, stages and promotion.
+ */
 import { ok, type Result } from '../../base/result.ts'
 import { METADATA_FILE, parseLayout } from '../model/layout.ts'
 import type { Refusal } from '../model/refusal.ts'
@@ -22,33 +25,39 @@ export type ResolverParts = VersionParts & {
   readonly reader: Reader
 }
 
-/** A version list, and the members that have contributed to it. */
+/** A version list, and the group members that contributed to it. */
 type Listing = { readonly versions: readonly string[]; readonly members: readonly Member[] }
 
 /**
- * Returns where builds look for the dependencies of a version in `origin`: first the members of its
- * group in their order, and then all other repositories, which a build would have to name itself.
+ * Returns the repositories in which builds look for the dependencies of a version in `origin`, in
+ * two tiers: the members of its group in order, then all other repositories, which a build would
+ * have to configure explicitly.
  */
 export function searchOrderOf(
   repositories: Repositories,
   origin: Member | undefined,
 ): readonly (readonly Member[])[] {
   const groups = repositories.all().filter(({ type }) => type === 'group')
-  const ofPublic = groups.filter(({ name }) => name === PUBLIC).flatMap(membersOf)
+  const publicMembers = groups.filter(({ name }) => name === PUBLIC).flatMap(membersOf)
   const home = origin && accountOf(origin)
-  const ofHome = [ofPublic, ...groups.map(membersOf)].find((members) =>
+  const homeMembers = [publicMembers, ...groups.map(membersOf)].find((members) =>
     members.some(({ name }) => name === home?.name),
   )
   const stage = origin === home ? undefined : origin
-  const usual = [stage, ...(ofHome ?? [home]), ...ofPublic].filter((it) => it !== undefined)
-  const byName = new Map(usual.map((member) => [member.name, member]))
+  const preferred = [stage, ...(homeMembers ?? [home]), ...publicMembers].filter(
+    (it) => it !== undefined,
+  )
+  const byName = new Map(preferred.map((member) => [member.name, member]))
   const others = [...repositories.hosted(), ...repositories.proxies()].filter(
     ({ name }) => !byName.has(name) && name !== UNINDEXED,
   )
   return [[...byName.values()], others]
 }
 
-/** Texts that change with the settings that decide which file, and which version, builds get. */
+/**
+ * Fingerprints of the settings that decide which file (`ofFiles`) and which version of a range
+ * (`ofRanges`) builds get.
+ */
 export type ResolutionRules = { readonly ofFiles: string; readonly ofRanges: string }
 
 export function resolutionRulesOf(parts: {
@@ -77,8 +86,8 @@ export class Resolver {
   }
 
   /**
-   * Reads the stored files of a version, in the order in which builds find them. A blocked version
-   * is included: builds that name it get no other in its place, and may have it in their caches.
+   * Reads the stored files of a version, in the order in which builds find them. Blocked versions
+   * are included, because builds that declare them get no substitute and may have them cached.
    */
   async files(
     artifactDirectory: string,
@@ -101,8 +110,8 @@ export class Resolver {
   }
 
   /**
-   * Lists the versions among which a range chooses. An upstream is contacted only for an artifact
-   * that came from it before, so it learns no internal name. If it fails, no version is known.
+   * Lists the versions that a range can select. An upstream is contacted only for artifacts that it
+   * has supplied before, so it never learns internal names. If it fails, the list is empty.
    */
   async versions(artifactDirectory: string): Promise<Result<Listing, Refusal>> {
     for (const candidates of this.#order) {

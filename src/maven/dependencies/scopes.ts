@@ -4,18 +4,19 @@ import type { Conflict, TreeNode } from './dependency-tree.ts'
 const SCOPES = ['system', 'test', 'provided', 'runtime', 'compile']
 
 /**
- * The scope of each artifact: the one that the project itself declares, or else the widest that
- * any declaration has by way of its parent.
+ * Returns the scope of each artifact: the scope that the project declares, or otherwise the widest
+ * scope derived from any of its declarations.
  */
 export function scopesOf(conflicts: readonly Conflict[]): ReadonlyMap<Conflict, string> {
   const conflictOf = new Map(conflicts.map((conflict) => [conflict.winner, conflict]))
   const scopes = new Map<Conflict, string>()
   const scopeOf = (node: TreeNode) => {
-    const above = conflictOf.get(node.parent)
-    const parentScope = above && scopes.get(above)
+    const parentConflict = conflictOf.get(node.parent)
+    const parentScope = parentConflict && scopes.get(parentConflict)
     return parentScope === undefined ? [] : derive(node, parentScope)
   }
-  // A later declaration can widen a scope, and with it those below. Scopes only widen, so this ends.
+  // Iterate to a fixed point: a later declaration can widen a scope, and with it the scopes of its
+  // dependencies. Scopes only widen, so the loop terminates.
   for (let hasChanged = true; hasChanged; ) {
     hasChanged = false
     for (const conflict of conflicts) {
@@ -34,14 +35,20 @@ function fixedScope({ nodes: [nearest], winner }: Conflict): string | undefined 
   return nearest?.parent === undefined ? nearest?.dependency.scope : undefined
 }
 
-/** Maven's table of transitive scopes. A managed scope holds wherever the artifact is declared. */
+/**
+ * Derives a transitive scope according to Maven's table. A managed scope applies wherever the
+ * artifact is declared.
+ */
 function derive({ dependency: { scope }, isScopeManaged }: TreeNode, parentScope: string): string {
   if (isScopeManaged || scope === 'system' || parentScope === 'compile') return scope
   if (parentScope === 'test' || parentScope === 'runtime') return parentScope
   return parentScope === 'provided' || parentScope === 'system' ? 'provided' : 'runtime'
 }
 
-/** Scopes that Maven does not know are the narrowest; of those the first stays. */
+/**
+ * Returns the widest scope. Scopes that Maven does not define are the narrowest, and among them the
+ * first wins.
+ */
 function widest(scopes: readonly (string | undefined)[]): string | undefined {
   const known = SCOPES.findLast((scope) => scopes.includes(scope))
   return known ?? scopes.find((scope) => scope !== undefined)

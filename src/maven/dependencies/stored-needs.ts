@@ -19,15 +19,21 @@ import { VersionChoice } from './version-choice.ts'
 
 export type StoredVersion = ArtifactKey & { readonly version: string }
 
-/** With `fault`, a clause, some POM could not be read, and needs may be missing. */
+/**
+ * The needs of a version. If `fault` (an error clause) is set, a POM could not be read and the list
+ * may be incomplete.
+ */
 export type Needs = {
   readonly needs: readonly Need[]
   readonly fault: string | undefined
-  /** Present if the needs follow entirely from the given records and these POMs. */
+  /**
+   * The parents and BOMs that were used. Set only if the needs depend on nothing but these POMs and
+   * the records that the caller passed.
+   */
   readonly inputs?: PomInputs | undefined
 }
 
-/** A version that another needs. `reason` is such as `parent of g:a:1.0`. */
+/** A version that another version needs, with a `reason` such as `parent of g:a:1.0`. */
 export type Needed = { readonly artifact: string; readonly reason: string }
 
 export function reasonOf({ role }: Need, { artifactDirectory, version }: StoredVersion): string {
@@ -35,23 +41,29 @@ export function reasonOf({ role }: Need, { artifactDirectory, version }: StoredV
 }
 
 /**
- * Parents and BOMs are forgotten when their files come to this size together. Those of one version
- * of Spring Boot have about a megabyte, and take three times that in memory.
+ * Total file size at which the cache of parents and BOMs is cleared. One Spring Boot version has
+ * about 1 MB of them, which takes 3 MB of memory.
  */
-const REMEMBERED_BYTES_MAX = 16 * 1_024 * 1_024
+const CACHED_POM_BYTES_MAX = 16 * 1_024 * 1_024
 
-/** Versions that stay sorted for the ranges that name their artifacts: some 10 MB. */
+/** Number of sorted versions cached for resolving ranges, about 10 MB. */
 const SORTED_VERSIONS_MAX = 200_000
 
 const UNREADABLE = 'its POM or .module file is damaged or too large'
 
-/** What stored versions need, by the POMs that are here. Serves one request or one clean-up. */
+/**
+ * Computes the needs of stored versions from the locally stored POMs. Use one instance per request
+ * or cleanup run.
+ */
 export class StoredNeeds {
   readonly #parts: ResolverParts
-  /** By the repository of the dependent version. */
+  /** POM caches, by the repository of the dependent version. */
   readonly #poms = new Map<string, StoredPoms>()
   readonly #stages = new Map<string, HostedRepository>()
-  /** An artifact that is larger than the cache still stays, alone. */
+  /**
+   * Sorted versions by artifact. The weight is capped, so that an artifact larger than the cache
+   * still fits alone.
+   */
   readonly #usable = boundedMap<string, VersionChoice>(SORTED_VERSIONS_MAX, ({ size }) =>
     Math.min(size + 1, SORTED_VERSIONS_MAX),
   )
@@ -60,22 +72,26 @@ export class StoredNeeds {
     this.#parts = parts
   }
 
-  /** Makes stages known, so that their versions resolve as they will in their destinations. */
+  /**
+   * Registers stages, so that their versions resolve as they will in their destination
+   * repositories.
+   */
   addStages(stages: readonly HostedRepository[]): this {
     for (const stage of stages) this.#stages.set(stage.name, stage)
     return this
   }
 
-  /** `entries` are the version's records, if they were just read. */
+  /** Returns the needs of a version. Pass its records as `entries` if they have just been read. */
   async of(stored: StoredVersion, entries?: readonly Entry[]): Promise<Result<Needs, Refusal>> {
     const files =
       entries &&
       contentOf(this.#parts.store, stored.repository, entries.filter(mayBeDescriptor)).files
-    const known = files && (await this.#of(stored, files))
-    // The given files may have been replaced or deleted since they were read.
+    const known = files && (await this.#needsFromFiles(stored, files))
+    // On failure, read the records again: the files may have been replaced or deleted in the
+    // meantime.
     if (known?.ok) return known
     const current = await readNamedFiles(this.#parts, stored, stored.version)
-    const found = current.ok ? await this.#of(stored, current.value) : current
+    const found = current.ok ? await this.#needsFromFiles(stored, current.value) : current
     return found.ok ? ok({ ...found.value, inputs: undefined }) : found
   }
 
@@ -84,7 +100,10 @@ export class StoredNeeds {
     return this.#pomsOf(repository).digestsOf(names)
   }
 
-  async #of(stored: StoredVersion, files: readonly VersionFile[]): Promise<Result<Needs, Refusal>> {
+  async #needsFromFiles(
+    stored: StoredVersion,
+    files: readonly VersionFile[],
+  ): Promise<Result<Needs, Refusal>> {
     const { repository, artifactDirectory, version } = stored
     const { store } = this.#parts
     const variants = await this.#pomsOf(repository).variants(artifactDirectory, version, files)
@@ -92,20 +111,20 @@ export class StoredNeeds {
     const module = fileOfKind(files, 'module')
     const bytes = module ? await readDescriptor(store, module) : ok(undefined)
     if (!bytes.ok) return bytes
-    const ofModule = bytes.value && needsOfModule(bytes.value)
+    const moduleNeeds = bytes.value && needsOfModule(bytes.value)
     const { poms, inputs } = variants.value
-    const needs = [...poms.flatMap((pom) => [...needsOf(pom)]), ...(ofModule ?? [])]
+    const needs = [...poms.flatMap((pom) => [...needsOf(pom)]), ...(moduleNeeds ?? [])]
     const [pom] = poms
-    const isUnread = (fileOfKind(files, 'pom') && !pom) || (module && !ofModule)
-    const fault = isUnread ? UNREADABLE : pom?.faults[0]
+    const isUnreadable = (fileOfKind(files, 'pom') && !pom) || (module && !moduleNeeds)
+    const fault = isUnreadable ? UNREADABLE : pom?.faults[0]
     return ok({
       needs: withSbtPlugins(artifactDirectory, needs),
       fault,
-      inputs: isUnread ? undefined : inputs,
+      inputs: isUnreadable ? undefined : inputs,
     })
   }
 
-  /** Whether the repository has the version with its POM. */
+  /** Reports whether the repository has the version's POM. */
   async has({
     repository,
     artifactDirectory,
@@ -118,7 +137,7 @@ export class StoredNeeds {
       : files
   }
 
-  /** Tells whether a delete or a clean-up has ever removed the release from the repository. */
+  /** Reports whether a delete or a cleanup has ever removed the release from the repository. */
   async wasRemoved({
     repository,
     artifactDirectory,
@@ -127,11 +146,14 @@ export class StoredNeeds {
     const path = artifactPath({ ...idsOf(artifactDirectory), version, extension: 'pom' })
     if (!checkPath(path).ok) return ok(false)
     const partitionKey = partitionKeyOf(repository, artifactDirectory)
-    const noted = await wasRemovedDeliberately(this.#parts.store, { partitionKey, path })
-    return noted.ok ? ok(noted.value !== undefined) : noted
+    const removal = await wasRemovedDeliberately(this.#parts.store, { partitionKey, path })
+    return removal.ok ? ok(removal.value !== undefined) : removal
   }
 
-  /** The versions of an artifact among which a range chooses, as they were when first asked for. */
+  /**
+   * Returns the versions of an artifact that a range can select. The result is cached from the
+   * first call.
+   */
   async usable({
     repository,
     artifactDirectory,
@@ -152,7 +174,7 @@ export class StoredNeeds {
   #pomsOf(repository: string): StoredPoms {
     let rememberedBytes = 0
     for (const each of this.#poms.values()) rememberedBytes += each.rememberedBytes
-    if (rememberedBytes > REMEMBERED_BYTES_MAX) this.#poms.clear()
+    if (rememberedBytes > CACHED_POM_BYTES_MAX) this.#poms.clear()
     const known = this.#poms.get(repository)
     if (known !== undefined) return known
     const { store, repositories } = this.#parts
@@ -166,12 +188,18 @@ export class StoredNeeds {
   }
 }
 
-/** Saves decoding the records of jars. */
+/**
+ * Reports whether the entry may be a POM or `.module` file. Checks only the key, to avoid decoding
+ * jar records.
+ */
 export function mayBeDescriptor({ sortKey }: Entry): boolean {
   return sortKey.endsWith('.pom') || sortKey.endsWith('.module')
 }
 
-/** The POM of an sbt plugin names other plugins without the suffix that their directories have. */
+/**
+ * Adds the suffixed variant of each need of an sbt plugin. Its POM names other plugins without the
+ * suffix that their directories have.
+ */
 function withSbtPlugins(artifactDirectory: string, needs: readonly Need[]): readonly Need[] {
   const suffix = sbtSuffixOf(artifactDirectory)
   if (suffix === undefined) return needs

@@ -1,4 +1,4 @@
-/** The POMs that this server has. No upstream is asked. */
+/** Reads the POMs stored on this server, without contacting any upstream. */
 import { hash } from 'node:crypto'
 import { ok, type Result } from '../../base/result.ts'
 import { formatGav } from '../model/coordinates.ts'
@@ -13,27 +13,30 @@ import { orRefusal, orThrow, ReadFailure } from '../store/read-failure.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import { type EffectivePom, EffectivePoms } from './effective-poms.ts'
 
-/** Where a POM is stored, as far as the right to read it depends on that. */
+/** The location of a POM, in as much detail as a read permission check needs. */
 export type PomPlace = { readonly repository: string; readonly groupId: string }
 
-/** An effective POM with the places of all POMs that it is made of. */
+/** An effective POM, with the locations of all POMs that contributed to it. */
 export type PlacedPom = EffectivePom & { readonly places: readonly PomPlace[] }
 
 /** The SHA-256 of each parent and BOM that a result was derived from, by coordinates. */
 export type PomInputs = ReadonlyMap<string, string | undefined>
 
-/** `inputs` is undefined if any POM was missing or unreadable, including the version's own. */
+/**
+ * The variants of a POM. `inputs` is undefined if any POM was missing or unreadable, including the
+ * version's own.
+ */
 type Variants = { readonly poms: readonly EffectivePom[]; readonly inputs: PomInputs | undefined }
 
-/** About what is remembered of a POM besides its text, also of one that is missing. */
+/** Estimated memory of a cache entry in addition to the POM's text. Missing POMs are cached too. */
 const OVERHEAD_BYTES = 1_024
 
-/** Remembers the POMs that it has read, and its failures. */
+/** Builds effective POMs from stored files. Caches every POM that it reads, and every failure. */
 export class StoredPoms {
   #rememberedBytes = 0
   readonly #store: ArtifactStore
   readonly #repositoriesOf: (artifactDirectory: string) => readonly string[]
-  /** Keyed by coordinates. */
+  /** The location of each POM that was read, by coordinates. */
   readonly #places = new Map<string, PomPlace>()
   readonly #parsedDigests = new Map<string, string>()
   readonly #recordedDigests = new Map<string, Promise<string | undefined>>()
@@ -57,7 +60,7 @@ export class StoredPoms {
     },
   })
 
-  /** `repositoriesOf` says where to look for an artifact, in which order. */
+  /** `repositoriesOf` returns the repositories to search for an artifact, in order. */
   constructor(
     store: ArtifactStore,
     repositoriesOf: (artifactDirectory: string) => readonly string[],
@@ -66,14 +69,15 @@ export class StoredPoms {
     this.#repositoriesOf = repositoriesOf
   }
 
-  /** The size of the POMs that it remembers. */
+  /** Approximate size of the cached POMs. */
   get rememberedBytes(): number {
     return this.#rememberedBytes
   }
 
   /**
-   * The POM merged with its parents and BOMs, as far as they are stored here. If the version's
-   * `files` are given and have the POM, it is not looked for, and its own place is left out.
+   * Returns the POM merged with those of its parents and BOMs that are stored locally. If the
+   * version's `files` contain the POM, that file is used, and its location is omitted from
+   * `places`.
    */
   async effective(
     artifactDirectory: string,
@@ -93,7 +97,10 @@ export class StoredPoms {
     return ok(pom && { ...pom, places })
   }
 
-  /** See `EffectivePoms.variantsOf`. `files` are as for `effective`. */
+  /**
+   * Returns the POM's profile variants (see `EffectivePoms.variantsOf`). `files` is used as in
+   * `effective`.
+   */
   async variants(
     artifactDirectory: string,
     version: string,
@@ -127,7 +134,8 @@ export class StoredPoms {
   }
 
   /**
-   * What the POM among a version's files says itself, without texts that are made of properties.
+   * Returns the name and description declared in a version's own POM, omitting values that contain
+   * properties.
    */
   async declared(
     files: readonly VersionFile[],
@@ -136,7 +144,7 @@ export class StoredPoms {
     if (!bytes.ok) return bytes
     const pom = bytes.value && parsePom(bytes.value)
     if (!pom?.ok) return ok(undefined)
-    const literal = (prose: string | undefined) => (prose?.includes('${') ? undefined : prose)
+    const literal = (text: string | undefined) => (text?.includes('${') ? undefined : text)
     return ok({ name: literal(pom.value.name), description: literal(pom.value.description) })
   }
 
@@ -164,7 +172,7 @@ export class StoredPoms {
   }
 }
 
-/** The bytes of a POM or a `.module` file; undefined when it is damaged or too large. */
+/** Reads a POM or `.module` file. Returns undefined if it is damaged or too large. */
 export async function readDescriptor(
   store: ArtifactStore,
   { place, stored }: Pick<VersionFile, 'place' | 'stored'>,
@@ -172,5 +180,6 @@ export async function readDescriptor(
   if (stored.record.sizeBytes > POM_BYTES_MAX) return ok(undefined)
   const source = await store.sourceOf(place, stored)
   const bytes = source.ok ? await bytesOf(store.blobs, source.value) : source
-  return bytes.ok || bytes.error.kind !== 'corrupt' ? bytes : ok(undefined)
+  if (!bytes.ok && bytes.error.kind === 'corrupt') return ok(undefined)
+  return bytes
 }

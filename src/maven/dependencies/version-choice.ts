@@ -2,7 +2,7 @@ import { isSnapshot, sortVersions } from '../model/version.ts'
 import { type Interval, parseIntervals } from '../model/version-range.ts'
 import { rangeOf } from './needs.ts'
 
-/** The versions of an artifact, sorted once, so that a range finds its own without trying all. */
+/** The versions of an artifact, sorted once so that ranges can be resolved by binary search. */
 export class VersionChoice {
   readonly #all: readonly string[]
   readonly #releases: readonly string[]
@@ -17,8 +17,8 @@ export class VersionChoice {
   }
 
   /**
-   * What builds get for a version or a range: the highest version in it, or without SNAPSHOTs the
-   * highest release.
+   * Returns the versions that builds may get for a version or range: the highest match, and the
+   * highest matching release for builds without SNAPSHOTs.
    */
   chosenFor(wanted: string): readonly string[] {
     const intervals = parseIntervals(wanted)
@@ -39,12 +39,15 @@ function highestIn(intervals: readonly Interval[], ascending: readonly string[])
   return ascending[highest]
 }
 
-/** Binary search: those that satisfy `holds` come first. */
-function countWhile(versions: readonly string[], holds: (version: string) => boolean): number {
+/**
+ * Counts the versions that satisfy `predicate`, by binary search. They must all be at the start of
+ * the list.
+ */
+function countWhile(versions: readonly string[], predicate: (version: string) => boolean): number {
   let [low, high] = [0, versions.length]
   while (low < high) {
     const middle = (low + high) >> 1
-    if (holds(versions[middle] as string)) low = middle + 1
+    if (predicate(versions[middle] as string)) low = middle + 1
     else high = middle
   }
   return low

@@ -1,4 +1,4 @@
-/** What JFrog's build plugins and CLI need from the URLs below `/artifactory/`. */
+/** Compatibility for JFrog's build plugins and CLI on the URLs under `/artifactory/`. */
 import type { IncomingMessage } from 'node:http'
 import { type Exchange, maySomewhere } from '../../slice/index.ts'
 import { parseLayout } from '../model/layout.ts'
@@ -11,14 +11,20 @@ import type { ArtifactStore } from '../store/store.ts'
 const ARTIFACTORY = /^\/artifactory\//
 const API = /^\/artifactory\/+api(?:\/+([^?]*)|\?|$)/
 
-/** Their URLs are rewritten before the response is written. */
+/**
+ * Requests that arrived under `/artifactory/`. They are tracked here because their URL is rewritten
+ * before the response is sent.
+ */
 const artifactoryRequests = new WeakSet<IncomingMessage>()
 
 export function isArtifactoryRequest({ request }: Exchange): boolean {
   return artifactoryRequests.has(request)
 }
 
-/** Remembers a request whose `path` is below `/artifactory/`, or rejects it. */
+/**
+ * Marks a request whose `path` is under `/artifactory/`, or rejects it if it uses an unsupported
+ * feature.
+ */
 export function acceptArtifactoryRequest(
   { request, principal }: Exchange,
   path: string,
@@ -39,7 +45,7 @@ const NO_EXPLODE = refusal(
   'X-Explode-Archive is not supported. Extract the archive, and upload its files.',
 )
 
-/** What to use instead, by the beginning of the path below `api/`. */
+/** Advice for unsupported API calls, by the start of the path under `api/`. */
 const ALTERNATIVES: readonly (readonly [RegExp, string])[] = [
   [
     /^build\b/,
@@ -55,18 +61,22 @@ const ALTERNATIVES: readonly (readonly [RegExp, string])[] = [
   [/^(?:copy|move)\b/, 'To copy a version to another repository, run aether promote.'],
 ]
 
-const OTHERWISE =
+const DEFAULT_ALTERNATIVE =
   'Use GET, PUT and DELETE on /artifactory/<repository>/<path>, or the aether command.'
 
-/** JFrog's plugins request the server's version before uploads, and continue only after a 404. */
+/**
+ * Returns the error for an unsupported API call. It must be a 404: JFrog's plugins request the
+ * server version before they upload, and abort on any other error.
+ */
 function unsupportedApi(path: string): Refusal {
-  const [, alternative = OTHERWISE] = ALTERNATIVES.find(([start]) => start.test(path)) ?? []
+  const [, alternative = DEFAULT_ALTERNATIVE] =
+    ALTERNATIVES.find(([start]) => start.test(path)) ?? []
   return refusal('not-found', `Artifactory's REST API is not supported. ${alternative}`)
 }
 
 /**
- * Describes a stored upload as Artifactory does. JFrog's plugins fail without `path` and
- * `checksums`. Metadata and checksum files have no record, and so no details.
+ * Describes a stored upload in Artifactory's format. JFrog's plugins fail without `path` and
+ * `checksums`. Metadata and checksum files have no record, so their details are omitted.
  */
 export async function describeUpload(store: ArtifactStore, repository: string, path: string) {
   const found = await store.file(recordKeyOf(repository, parseLayout(path)))

@@ -1,4 +1,6 @@
-/** `/badge/<groupId>/<artifactId>.svg`: the latest version of a hosted artifact. */
+/**
+ * Serves `/badge/<groupId>/<artifactId>.svg`, which shows the latest version of a hosted artifact.
+ */
 import { type Exchange, maySomewhere } from '../../slice/index.ts'
 import { forbidden, type Refusal, refusal } from '../model/refusal.ts'
 import { parseArtifactSelector } from '../model/selector.ts'
@@ -14,7 +16,7 @@ export type BadgeParts = { readonly repositories: Repositories; readonly reader:
 
 const TARGET = /^(?:https?:\/\/[^/]*)?\/badge\/([\w.-]+)\/([\w.-]+)\.svg(?:\?(.*))?$/
 
-/** Answers, or returns why not. */
+/** Sends the badge, or returns an error for the caller to send. */
 export async function sendBadge(
   { repositories, reader }: BadgeParts,
   exchange: Exchange,

@@ -2,9 +2,9 @@ import type { IncomingMessage } from 'node:http'
 import { giveBack } from '../../base/transient.ts'
 
 /**
- * The body of a request, in pieces that are valid only until the next one is asked for: their
- * memory is then given back. Ask for one piece at a time. To stop early, call `return`; the rest is
- * discarded as it arrives.
+ * Returns an iterator over a request body. Each piece is valid only until the next call to `next`,
+ * which frees its memory. Do not call `next` concurrently. To stop early, call `return`, which
+ * discards the rest of the body as it arrives.
  */
 export function bodyOf(request: IncomingMessage): AsyncIterableIterator<Uint8Array, undefined> {
   return new Body(request)
@@ -13,20 +13,22 @@ export function bodyOf(request: IncomingMessage): AsyncIterableIterator<Uint8Arr
 type Step = IteratorResult<Uint8Array, undefined>
 
 /**
- * Replaces the request's own iterator, which uses two generators and a dozen promises for bodies
- * that mostly have one piece.
+ * A lightweight replacement for the request's built-in iterator, which allocates two generators and
+ * a dozen promises although most bodies have a single piece.
  */
 class Body implements AsyncIterableIterator<Uint8Array, undefined> {
   readonly #request: IncomingMessage
-  /** Pieces that came before they were asked for; the request is paused meanwhile. */
+  /**
+   * Pieces that arrived before `next` was called. The request is paused until they are consumed.
+   */
   readonly #pieces: Buffer[] = []
-  #given: Buffer | undefined
+  #current: Buffer | undefined
   #end: 'reached' | Error | undefined
   #waiting: PromiseWithResolvers<Step> | undefined
 
   constructor(request: IncomingMessage) {
     this.#request = request
-    if (request.destroyed) this.#end = cut()
+    if (request.destroyed) this.#end = abortedError()
     request.on('data', this.#onData).on('end', this.#onEnd)
     request.on('error', this.#onError).on('close', this.#onClose)
   }
@@ -36,9 +38,9 @@ class Body implements AsyncIterableIterator<Uint8Array, undefined> {
   }
 
   next(): Promise<Step> {
-    if (this.#given !== undefined) giveBack(this.#given)
-    this.#given = this.#pieces.shift()
-    if (this.#given !== undefined) return Promise.resolve({ done: false, value: this.#given })
+    if (this.#current !== undefined) giveBack(this.#current)
+    this.#current = this.#pieces.shift()
+    if (this.#current !== undefined) return Promise.resolve({ done: false, value: this.#current })
     if (this.#end === 'reached') return Promise.resolve(DONE)
     if (this.#end !== undefined) return Promise.reject(this.#end)
     this.#waiting = Promise.withResolvers()
@@ -62,7 +64,7 @@ class Body implements AsyncIterableIterator<Uint8Array, undefined> {
       return
     }
     this.#waiting = undefined
-    this.#given = piece
+    this.#current = piece
     waiting.resolve({ done: false, value: piece })
   }
 
@@ -77,12 +79,12 @@ class Body implements AsyncIterableIterator<Uint8Array, undefined> {
   }
 
   readonly #onClose = (): void => {
-    if (this.#end === undefined) this.#onError(cut())
+    if (this.#end === undefined) this.#onError(abortedError())
   }
 }
 
 const DONE: Step = { done: true, value: undefined }
 
-function cut(): Error {
+function abortedError(): Error {
   return new Error('aborted')
 }

@@ -9,18 +9,18 @@ import { bodyOf } from './body.http.ts'
 import { clientAddressOf } from './client-address.http.ts'
 
 /**
- * Marks the upload of a file that an upstream has published; its value is the address of the
- * repository there.
+ * Header that marks an upload as a copy of an upstream file. Its value is the upstream repository's
+ * URL.
  */
-const ORIGIN = 'aether-origin'
+const ORIGIN_HEADER = 'aether-origin'
 
 export function isCacheImport({ request }: Exchange): boolean {
-  return request.headers[ORIGIN] !== undefined
+  return request.headers[ORIGIN_HEADER] !== undefined
 }
 
 /**
- * `PUT /repository/<name>/<path>` with an `Aether-Origin`, for administrators: answers, or returns
- * why not.
+ * Handles `PUT /repository/<name>/<path>` with an `Aether-Origin` header, which only administrators
+ * may send. Sends the response, or returns an error for the caller to send.
  */
 export async function importCopy(
   cacheImport: CacheImport,
@@ -34,16 +34,16 @@ export async function importCopy(
   if (!sums.ok) return sums.error
   const history = announcedHistory(request.headers, principal)
   if (!history.ok) return history.error
-  const url = String(request.headers[ORIGIN])
+  const url = String(request.headers[ORIGIN_HEADER])
   const origin = url === '' ? {} : { url }
   const actor = clientActor('copy', principal, clientAddressOf(exchange))
   const file = { actor, repository, path, sums: sums.value, origin, history: history.value }
-  const taken = await cacheImport.take(file, () => {
+  const imported = await cacheImport.take(file, () => {
     exchange.acceptBody()
     return bodyOf(request)
   })
-  if (!taken.ok) return taken.error
-  const status = taken.value.outcome === 'created' ? 201 : 200
+  if (!imported.ok) return imported.error
+  const status = imported.value.outcome === 'created' ? 201 : 200
   response.writeHead(status, { 'Content-Length': 0 }).end()
   return undefined
 }

@@ -1,6 +1,9 @@
 import type { Exchange } from '../../slice/index.ts'
 
-/** Nodes up to 0.4.0 give only the other end of the connection. */
+/**
+ * Returns the client's address. Falls back to the socket's peer, because nodes up to 0.4.0 do not
+ * set `clientAddress`.
+ */
 export function clientAddressOf({ clientAddress, request }: Exchange): string {
   return clientAddress ?? request.socket.remoteAddress ?? ''
 }

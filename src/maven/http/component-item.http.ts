@@ -1,4 +1,4 @@
-/** `GET` and `DELETE` of `/service/rest/v1/components/<id>` and `/assets/<id>` of Nexus. */
+/** Serves `GET` and `DELETE` on Nexus's `/service/rest/v1/components/<id>` and `/assets/<id>`. */
 import { ok, type Result } from '../../base/result.ts'
 import type { Exchange } from '../../slice/index.ts'
 import { artifactPath } from '../model/coordinates.ts'
@@ -15,19 +15,24 @@ import { decodeId, NexusItems, sendJson } from './nexus-items.http.ts'
 
 export type ComponentItemParts = ComponentListParts & DeleteRequestParts
 
-/** What an id names: one file, or for a Maven component the place of its POM. */
+/**
+ * The target of an id: a single file, or a Maven component, whose `layout` is the path of its POM.
+ */
 type Item = { readonly isFile: boolean; readonly repository: string; readonly layout: LayoutPath }
 
 const NO_SUCH_ITEM = refusal('not-found', 'No item has this ID. It may have been deleted.')
 
-/** Answers, or returns why not. */
+/**
+ * Returns or deletes the item with this id. Sends the response, or returns an error for the caller
+ * to send.
+ */
 export async function answerItem(
   parts: ComponentItemParts,
   exchange: Exchange,
   kind: ItemKind,
   id: string,
 ): Promise<Refusal | undefined> {
-  const item = itemOf(kind, id)
+  const item = parseItemId(kind, id)
   if (item === undefined) {
     const list = `GET /service/rest/v1/${kind}?repository=<name>`
     return refuseAsNexus(exchange, `Invalid ID. Get a valid ID from ${list}`)
@@ -37,17 +42,19 @@ export async function answerItem(
   if (!files.ok) return files.error
   const [first] = files.value
   if (first === undefined) return NO_SUCH_ITEM
-  const shown = await NexusItems.of(parts, exchange, files.value, '/')
-  if (!shown.ok) return shown.error
-  if (kind === 'assets') return sendJson(exchange, shown.value.asset(first))
-  const json = item.isFile ? shown.value.rawComponent(first) : shown.value.component(files.value)
+  const formatter = await NexusItems.of(parts, exchange, files.value, '/')
+  if (!formatter.ok) return formatter.error
+  if (kind === 'assets') return sendJson(exchange, formatter.value.asset(first))
+  const json = item.isFile
+    ? formatter.value.rawComponent(first)
+    : formatter.value.component(files.value)
   return sendJson(exchange, json)
 }
 
-function itemOf(kind: ItemKind, id: string): Item | undefined {
+function parseItemId(kind: ItemKind, id: string): Item | undefined {
   const [repository = '', ...names] = decodeId(id)
   const [groupId = '', artifactId = '', version = ''] = names
-  // A raw component has the id of its asset.
+  // A raw component has the same id as its asset.
   const isFile = names.length === 1
   const isVersion = names.length === 3 && kind === 'components'
   if (!(isFile || isVersion) || names.includes('')) return undefined
@@ -68,10 +75,10 @@ async function filesOfItem(
   if (!scope.ok) return scope
   const { artifactDirectory } = layout
   const version = layout.kind === 'artifact' ? layout.baseVersion : ''
-  const isWanted = ({ layout: other }: RepositoryFile) =>
-    !isFile && layout.kind === 'artifact' && other.kind === 'artifact'
-      ? other.fileVersion === layout.fileVersion
-      : other.path === layout.path
+  const isWanted = ({ layout: other }: RepositoryFile) => {
+    const comparesBuilds = !isFile && layout.kind === 'artifact' && other.kind === 'artifact'
+    return comparesBuilds ? other.fileVersion === layout.fileVersion : other.path === layout.path
+  }
   const files: RepositoryFile[] = []
   const key = { repository, artifactDirectory, version }
   for await (const found of filesWith(parts, scope.value, key)) {
@@ -81,7 +88,10 @@ async function filesOfItem(
   return ok(files)
 }
 
-/** Into the trash. A release goes as a whole; of a SNAPSHOT, only the files of the named build. */
+/**
+ * Moves an item to the trash. A release is deleted as a whole, while a SNAPSHOT loses only the
+ * files of the named build.
+ */
 async function deleteItem(
   parts: ComponentItemParts,
   exchange: Exchange,
@@ -99,9 +109,10 @@ async function deleteItem(
   if (!files.ok) return files.error
   if (files.value.length === 0) return NO_SUCH_ITEM
   const options = removeOptionsOf(store, exchange)
-  const removed = await (!item.isFile && layout.kind === 'artifact'
-    ? parts.remover.removeBuild(repository, layout, options)
-    : parts.remover.remove(repository, layout.path, options))
+  const isComponent = !item.isFile && layout.kind === 'artifact'
+  const removed = isComponent
+    ? await parts.remover.removeBuild(repository, layout, options)
+    : await parts.remover.remove(repository, layout.path, options)
   if (!removed.ok) return removed.error
   response.writeHead(204).end()
   return undefined

@@ -1,4 +1,7 @@
-/** `GET /service/rest/v1/components` and `/assets` of Nexus: all of a repository, page by page. */
+/**
+ * Serves Nexus's `GET /service/rest/v1/components` and `/assets`, which list a repository page by
+ * page.
+ */
 import { ok, type Result } from '../../base/result.ts'
 import type { Exchange } from '../../slice/index.ts'
 import { checkPath } from '../model/path.ts'
@@ -26,10 +29,13 @@ export type ComponentListParts = NexusItemParts &
 
 export type ItemKind = 'components' | 'assets'
 
-/** Some 70 KB of JSON. A page of components goes on to the end of its last version. */
+/**
+ * Files per page, about 70 KB of JSON. A page of components is extended to the end of its last
+ * version.
+ */
 const PAGE_FILES = 100
 
-/** Answers, or returns why not. */
+/** Sends one page of components or assets, or returns an error for the caller to send. */
 export async function listAsNexus(
   parts: ComponentListParts,
   exchange: Exchange,
@@ -41,14 +47,17 @@ export async function listAsNexus(
   if (!name) return refuseAsNexus(exchange, `Specify the repository: /${kind}?repository=<name>`)
   const unknown = [...parameters.keys()].find((key) => !PARAMETERS.includes(key))
   if (unknown !== undefined)
-    return refusal('invalid', `${unknown} is not supported as a filter here. ${SEARCH}`)
+    return refusal('invalid', `${unknown} is not supported as a filter here. ${SEARCH_ADVICE}`)
   const repository = findBrowsable(parts.repositories, principal, repositoryNameFor(name), '')
   if (!repository.ok) return repository.error
   const members = membersOf(repository.value)
   const names = members.map((member) => member.name)
   const token = parameters.get('continuationToken')
   const [first = names[0] ?? '', after] = token ? decodeId(token) : []
-  if (token && !(names.includes(first) && checkPath(after ?? '').ok)) return FOREIGN_TOKEN
+  if (token) {
+    const isOwnToken = names.includes(first) && checkPath(after ?? '').ok
+    if (!isOwnToken) return FOREIGN_TOKEN
+  }
   const scope = new Scope(principal, members)
   const page = await pageOf(
     filesOfAll(parts, scope, names.slice(names.indexOf(first)), after),
@@ -56,12 +65,14 @@ export async function listAsNexus(
   )
   if (!page.ok) return page.error
   const { files, hasMore } = page.value
-  const shown = await NexusItems.of(parts, exchange, files, '/')
-  if (!shown.ok) return shown.error
+  const formatter = await NexusItems.of(parts, exchange, files, '/')
+  if (!formatter.ok) return formatter.error
   const items =
     kind === 'assets'
-      ? files.map((file) => shown.value.asset(file))
-      : [...Map.groupBy(files, buildOf).values()].map((some) => shown.value.component(some))
+      ? files.map((file) => formatter.value.asset(file))
+      : [...Map.groupBy(files, buildKeyOf).values()].map((group) =>
+          formatter.value.component(group),
+        )
   const last = hasMore ? files.at(-1) : undefined
   const continuationToken = last ? encodeId(`${last.repository}:${last.layout.path}`) : null
   return sendJson(exchange, { items, continuationToken })
@@ -69,20 +80,23 @@ export async function listAsNexus(
 
 const PARAMETERS = ['repository', 'continuationToken']
 
-const SEARCH = 'To filter, use /service/rest/v1/search.'
+const SEARCH_ADVICE = 'To filter, use /service/rest/v1/search.'
 
 export const FOREIGN_TOKEN = refusal(
   'invalid',
   'This continuationToken was not issued by this server.',
 )
 
-/** With the status that Nexus has for a missing parameter and a malformed id. */
+/** Responds with 422, which Nexus uses for a missing parameter or a malformed id. */
 export function refuseAsNexus(exchange: Exchange, detail: string): undefined {
   exchange.refuse({ status: 422, title: 'Unprocessable content', detail })
   return undefined
 }
 
-/** `after` is a path in the first of the repositories. */
+/**
+ * Yields the files of the repositories in order, starting after the path `after` in the first
+ * repository.
+ */
 async function* filesOfAll(
   parts: RepositoryFilesParts,
   scope: Scope,
@@ -116,6 +130,6 @@ function directoryOf({ repository, layout: { path } }: RepositoryFile): string {
   return `${repository}/${path.slice(0, path.lastIndexOf('/'))}`
 }
 
-function buildOf(file: RepositoryFile): string {
+function buildKeyOf(file: RepositoryFile): string {
   return `${directoryOf(file)}:${file.layout.kind === 'artifact' ? file.layout.fileVersion : ''}`
 }

@@ -16,7 +16,10 @@ const ITEM = /^(components|assets)\/([\w-]+)\/?$/
 
 const REPOSITORY = /^repositories\/([\w.-]+)\/?$/
 
-/** What scripts read and delete through the interface of Nexus; undefined for everything else. */
+/**
+ * Handles the read and delete endpoints of Nexus's REST API. Returns undefined for any other
+ * request.
+ */
 export function readOfNexus(
   parts: ReadParts,
   exchange: Exchange,
@@ -30,14 +33,14 @@ export function readOfNexus(
   }
   if (!isReading) return undefined
   const [, name] = REPOSITORY.exec(path) ?? []
-  if (name !== undefined) return Promise.resolve(showRepositories(parts, exchange, name))
+  if (name !== undefined) return Promise.resolve(sendRepositories(parts, exchange, name))
   switch (path.toLowerCase().replace(/\/$/, '')) {
     case 'status':
     case 'status/writable':
       exchange.response.writeHead(200, { 'Content-Length': 0 }).end()
       return Promise.resolve(undefined)
     case 'repositories':
-      return Promise.resolve(showRepositories(parts, exchange))
+      return Promise.resolve(sendRepositories(parts, exchange))
     case 'components':
       return listAsNexus(parts, exchange, 'components', new URLSearchParams(query))
     case 'assets':
@@ -53,8 +56,8 @@ export function readOfNexus(
   }
 }
 
-/** All that the sender may see, or only the one of this name. */
-function showRepositories(
+/** Sends the repositories that the principal can see, or only the repository called `name`. */
+function sendRepositories(
   { repositories, rootUrlOf }: ReadParts,
   exchange: Exchange,
   name?: string,
@@ -62,7 +65,7 @@ function showRepositories(
   const { principal, request } = exchange
   if (!maySomewhere(principal, 'read')) return forbidden()
   const listed = visibleRepositories(repositories, principal)
-    // The node's own services are nobody else's.
+    // Hide the internal repository that holds the node's own services.
     .filter((repository) => repository.name !== UNINDEXED)
     .map((repository) => ({
       name: repository.name,
@@ -74,7 +77,7 @@ function showRepositories(
   if (name === undefined) return sendJson(exchange, listed)
   const found = listed.find((each) => each.name === repositoryNameFor(name))
   if (found !== undefined) return sendJson(exchange, found)
-  // A client sends its credentials only after it was asked for them.
+  // Challenge anonymous clients, which send their credentials only after a 401.
   return principal.isAnonymous && !principal.may('read')
     ? forbidden()
     : refusal('not-found', `There is no repository '${name}'.`)

@@ -1,4 +1,4 @@
-/** `/service/rest/v1/search` of Nexus, with `/assets` and `/assets/download`. */
+/** Serves Nexus's `/service/rest/v1/search`, `/search/assets` and `/search/assets/download`. */
 import { err, ok, type Result } from '../../base/result.ts'
 import { type Exchange, maySomewhere } from '../../slice/index.ts'
 import { encodePath } from '../model/path.ts'
@@ -18,53 +18,56 @@ export type NexusSearchParts = NexusItemParts & {
   readonly search: SearchParts
 }
 
-/** Answers, or returns why not. */
+/** Runs a search and sends the result, or returns an error for the caller to send. */
 export async function searchAsNexus(
   parts: NexusSearchParts,
   exchange: Exchange,
-  wanted: 'components' | 'assets' | 'download',
+  resultKind: 'components' | 'assets' | 'download',
   parameters: URLSearchParams,
 ): Promise<Refusal | undefined> {
   const { principal } = exchange
   if (!maySomewhere(principal, 'read')) return forbidden()
   const parsed = parseNexusQuery([...parameters])
   if (!parsed.ok) return parsed.error
-  const query = wanted === 'download' ? forDownload(parsed.value) : parsed.value
+  const query = resultKind === 'download' ? forDownload(parsed.value) : parsed.value
   const scope = scopeOf(
     parts.repositories,
     principal,
     query.repository && repositoryNameFor(query.repository),
   )
   if (!scope.ok) return scope.error
-  if (wanted === 'download') return redirect(parts.search, exchange, scope.value, query)
+  if (resultKind === 'download') return redirectToMatch(parts.search, exchange, scope.value, query)
   const position = positionOf(query.continuationToken)
   if (!position.ok) return position.error
   const page = await findPage(parts.search, scope.value, query, position.value)
   if (!page.ok) return page.error
   const { components, rawFiles, next } = page.value
   const all = components.flatMap(({ files }) => files)
-  const shown = await NexusItems.of(parts, exchange, [...all, ...rawFiles], '')
-  if (!shown.ok) return shown.error
+  const formatter = await NexusItems.of(parts, exchange, [...all, ...rawFiles], '')
+  if (!formatter.ok) return formatter.error
   const items =
-    wanted === 'assets'
-      ? components.flatMap(({ matching }) => matching.map((file) => shown.value.asset(file)))
-      : components.flatMap(({ files }) => shown.value.component(files) ?? [])
+    resultKind === 'assets'
+      ? components.flatMap(({ matching }) => matching.map((file) => formatter.value.asset(file)))
+      : components.flatMap(({ files }) => formatter.value.component(files) ?? [])
   const rawItems = rawFiles.map((file) =>
-    wanted === 'assets' ? shown.value.rawAsset(file) : shown.value.rawComponent(file),
+    resultKind === 'assets' ? formatter.value.rawAsset(file) : formatter.value.rawComponent(file),
   )
   const continuationToken = next === undefined ? null : encodeId(JSON.stringify(next))
   return sendJson(exchange, { items: [...items, ...rawItems], continuationToken })
 }
 
-/** Scripts that name no checksum mean what builds would get. */
+/**
+ * Defaults a Maven download without a checksum to `public`, so that scripts get the same file as
+ * builds.
+ */
 function forDownload(query: NexusQuery): NexusQuery {
   if (query.checksums.length > 0 || !query.isMaven) return query
   return { ...query, repository: query.repository ?? 'public' }
 }
 
 /**
- * Nexus takes any classifier where none is named. Beside the main file of its version and
- * extension, such as a jar beside its sources, a script means that one.
+ * Drops classified files that have a main file with the same version and extension, such as a
+ * sources jar. Nexus matches any classifier if none is specified, but scripts want the main file.
  */
 function preferMainFiles(files: readonly VersionFile[]): readonly VersionFile[] {
   const isMain = ({ layout }: VersionFile) => !layout.coordinates.classifier
@@ -73,8 +76,8 @@ function preferMainFiles(files: readonly VersionFile[]): readonly VersionFile[] 
   return files.filter((file) => isMain(file) || !withMain.has(kindOf(file)))
 }
 
-/** To the only file that matches, or with `sort` to the first. */
-async function redirect(
+/** Redirects to the only matching file, or to the first match if the query has `sort`. */
+async function redirectToMatch(
   parts: SearchParts,
   exchange: Exchange,
   scope: Scope,
@@ -92,21 +95,21 @@ async function redirect(
       const isDecided = isOneFile || query.sort !== undefined || query.checksums.length > 0
       return isDecided ? redirectTo(exchange, raw.repository, raw.layout.path) : SEVERAL_RAW_FILES
     }
-    return page.value.next === undefined
-      ? refusal('not-found', 'There is no such file.')
-      : refusal(
-          'invalid',
-          'Too many artifacts match. Narrow the search with the group and name parameters.',
-        )
+    if (page.value.next === undefined) return refusal('not-found', 'There is no such file.')
+    return refusal(
+      'invalid',
+      'Too many artifacts match. Narrow the search with the group and name parameters.',
+    )
   }
-  // Equal bytes are one file, and so are the builds of a SNAPSHOT, of which the newest is first.
+  // Files with the same checksum count as one match. So do the builds of a SNAPSHOT, and the newest
+  // build comes first.
   const nameOf = ({ layout: { directory, coordinates } }: VersionFile) =>
     `${directory}:${coordinates.classifier}:${coordinates.extension}`
-  const isOne = query.checksums.length > 0 || files.every((it) => nameOf(it) === nameOf(first))
-  if (!isOne && query.sort === undefined) {
-    const mend =
+  const isUnique = query.checksums.length > 0 || files.every((it) => nameOf(it) === nameOf(first))
+  if (!isUnique && query.sort === undefined) {
+    const advice =
       'specify maven.extension and maven.classifier, and add sort=version to get the newest'
-    return refusal('invalid', `Several files match: ${mend}.`)
+    return refusal('invalid', `Several files match: ${advice}.`)
   }
   return redirectTo(exchange, first.repository, first.place.path)
 }
@@ -117,9 +120,10 @@ const SEVERAL_RAW_FILES = refusal(
 )
 
 function redirectTo({ request, response }: Exchange, repository: string, path: string): undefined {
-  // From here to the root of the server, which may have a prefix.
-  const up = '../'.repeat(/download\/(?:\?|$)/i.test(request.url ?? '') ? 6 : 5)
-  const location = `${up}repository/${repository}/${encodePath(path)}`
+  // Use a relative path to the server root, because the server may be mounted under a prefix.
+  const hasTrailingSlash = /download\/(?:\?|$)/i.test(request.url ?? '')
+  const rootPath = '../'.repeat(hasTrailingSlash ? 6 : 5)
+  const location = `${rootPath}repository/${repository}/${encodePath(path)}`
   response.writeHead(302, { Location: location, 'Content-Length': 0 }).end()
   return undefined
 }

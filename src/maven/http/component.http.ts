@@ -18,32 +18,34 @@ import { refuse } from './problem.http.ts'
 import { isStaging, refuseStaging } from './staging.http.ts'
 
 /**
- * Enough for twenty files with their fields. Files of up to 64 KiB are in memory until the form has
- * ended.
+ * Parts per form, enough for twenty files with their fields. Files up to 64 KiB stay in memory
+ * until the form is complete.
  */
 const PARTS_MAX = 64
-/** Together they hold some hundred megabytes at most, and mostly next to nothing. */
+/**
+ * Concurrent form uploads. Together they use a few hundred megabytes at most, and usually far less.
+ */
 const FORMS_MAX = 64
 /**
- * Parts are parsed while an earlier file is still being stored, and wait in memory. One more than
- * allowed is enough to refuse the form; the rest is discarded.
+ * Parser limits. Parts are parsed while an earlier file is being stored, and wait in memory. One
+ * part above the maximum is enough to reject the form, so further parts are discarded.
  */
 const LIMITS = {
   fields: PARTS_MAX + 1,
   files: PARTS_MAX + 1,
-  /** No path is longer. */
+  /** The maximum path length. */
   fieldSize: 1_024,
 }
 
 const COMPONENTS = /^(?:https?:\/\/[^/]*)?\/service\/rest\/v1\/components(?:\?(.*))?$/i
 
 /**
- * What scripts use of the interface of Sonatype Nexus:
- * `POST /service/rest/v1/components?repository=<name>`, and those that read and delete.
+ * Serves the parts of Sonatype Nexus's REST API that scripts use: `POST
+ * /service/rest/v1/components?repository=<name>`, and the read and delete endpoints.
  */
 export class ComponentHttp {
   readonly #parts: ComponentParts & ReadParts & UploadRouterParts
-  #forms = 0
+  #activeForms = 0
 
   constructor(parts: ComponentParts & ReadParts & UploadRouterParts) {
     this.#parts = parts
@@ -53,20 +55,22 @@ export class ComponentHttp {
     if (isStaging(exchange)) return refuseStaging(exchange)
     const read = readOfNexus(this.#parts, exchange)
     if (read !== undefined) {
-      const refused = await read
-      if (refused !== undefined) refuse(exchange, refused)
+      const denial = await read
+      if (denial !== undefined) refuse(exchange, denial)
       return
     }
-    const stored = await this.#take(exchange)
+    const stored = await this.#upload(exchange)
     if (stored.ok) exchange.response.writeHead(204).end()
     else refuse(exchange, stored.error)
   }
 
-  async #take(exchange: Exchange): Promise<Result<void, Refusal>> {
+  async #upload(exchange: Exchange): Promise<Result<void, Refusal>> {
     const { request, principal } = exchange
     const target = COMPONENTS.exec(request.url ?? '')
     if (request.method !== 'POST' || target === null) {
-      return err(maySomewhere(principal, 'read') ? refusal('not-found', ONLY_THIS) : forbidden())
+      return err(
+        maySomewhere(principal, 'read') ? refusal('not-found', SUPPORTED_ENDPOINTS) : forbidden(),
+      )
     }
     const [name = '', ...others] = new URLSearchParams(target[1]).getAll('repository')
     const destination = await findFormTarget(this.#parts, exchange, repositoryNameFor(name))
@@ -77,28 +81,28 @@ export class ComponentHttp {
     if (!sums.ok) return sums
     const form = formOf(request)
     if (form === undefined) return err(refusal('invalid', NO_FORM))
-    if (this.#forms >= FORMS_MAX) {
+    if (this.#activeForms >= FORMS_MAX) {
       return err(
         refusal('unavailable', `${FORMS_MAX} form uploads are already in progress. Try again.`),
       )
     }
-    this.#forms += 1
-    const from = clientAddressOf(exchange)
-    const upload = new ComponentUpload(this.#parts, destination.value, principal, from)
+    this.#activeForms += 1
+    const clientAddress = clientAddressOf(exchange)
+    const upload = new ComponentUpload(this.#parts, destination.value, principal, clientAddress)
     try {
       exchange.acceptBody()
       const body = new CheckedBody(bodyOf(request), sums.value)
       const read = await readForm(body, form, upload)
-      if (!read.ok) return body.refusal === undefined ? read : err(body.refusal)
+      if (!read.ok) return err(body.refusal ?? read.error)
       return await upload.store()
     } finally {
       await upload.end()
-      this.#forms -= 1
+      this.#activeForms -= 1
     }
   }
 }
 
-const ONLY_THIS =
+const SUPPORTED_ENDPOINTS =
   'Only these Nexus API endpoints are supported: ' +
   'POST /service/rest/v1/components?repository=<name>. ' +
   'GET or DELETE: .../components/<id>, .../assets/<id>. GET: .../components, ' +
@@ -110,7 +114,8 @@ const ONE_REPOSITORY = 'The URL specifies several repositories. Specify only one
 const NO_FORM = 'Send a form (multipart/form-data), as curl does with -F.'
 
 /**
- * Passes the parts to `upload` as they arrive. After a refusal the rest of the body is discarded.
+ * Passes the form's parts to `upload` as they arrive. After an error, the rest of the body is
+ * discarded.
  */
 async function readForm(
   body: AsyncIterable<Uint8Array>,
@@ -124,9 +129,9 @@ async function readForm(
       if (count > PARTS_MAX) {
         return err(refusal('too-large', `A form can have at most ${PARTS_MAX} fields and files.`))
       }
-      const taken =
+      const added =
         typeof content === 'string' ? upload.field(name, content) : await upload.file(name, content)
-      if (!taken.ok) return taken
+      if (!added.ok) return added
     }
     return ok(undefined)
   } catch (cause) {

@@ -17,12 +17,18 @@ export type DeleteRequestParts = {
   readonly remover: Remover
 }
 
-/** With an empty variable in its URL a script would delete all versions instead of one. */
+/**
+ * Error for a path that needs normalization. With an empty variable in its URL, a script would
+ * otherwise delete all versions instead of one.
+ */
 const NOT_EXACT =
   'The path to delete must not contain ".", ".." or "//". ' +
   'Check whether a variable in the path is empty.'
 
-/** Moves a file or directory to the trash and answers the request, or returns why not. */
+/**
+ * Moves a file or directory to the trash. Sends the response, or returns an error for the caller to
+ * send.
+ */
 export async function answerDelete(
   parts: DeleteRequestParts,
   exchange: Exchange,

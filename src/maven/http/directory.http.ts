@@ -13,7 +13,10 @@ type DirectoryParts = ListingParts & { readonly repositories: Repositories }
 
 type Page = { readonly head: Head; readonly bytes: Uint8Array }
 
-/** The pages for people who browse the repositories. Each method answers, or returns why not. */
+/**
+ * Serves HTML directory listings. Each method sends the response, or returns an error for the
+ * caller to send.
+ */
 export class DirectoryHttp {
   readonly #parts: DirectoryParts
   readonly #listings = new SingleFlight<Result<Page | undefined, Refusal>>()
@@ -38,7 +41,7 @@ export class DirectoryHttp {
     const repository = findBrowsable(this.#parts.repositories, principal, name, path)
     if (!repository.ok) return repository.error
     const render = () => this.#render(repository.value, path, principal)
-    // Only those who see everything can share a page.
+    // Concurrent requests share one rendering only if their principals can read everything.
     const listed = await (principal.may('read')
       ? this.#listings.of(`${name}/${path}`, render)
       : render())
@@ -63,7 +66,9 @@ export class DirectoryHttp {
   }
 }
 
-/** The links of a listing are relative to its slash. */
+/**
+ * Redirects to the directory URL with a trailing slash, which the listing's relative links need.
+ */
 export function redirectToListing({ response }: Exchange, name: string): undefined {
   response.writeHead(301, { Location: `${encodePath(name)}/`, 'Content-Length': 0 }).end()
   return undefined

@@ -8,20 +8,23 @@ import type { ArtifactStore, StoredFile } from '../store/store.ts'
 import { fileHead, generatedHead, type Head } from './head.http.ts'
 import { sendBytes, sendCached, sendFile } from './response.http.ts'
 
-/** Undefined when the answer is on its way already. */
+/**
+ * The result of sending a response: undefined if it was written synchronously, otherwise a promise
+ * of an optional error.
+ */
 export type Sent = Promise<Refusal | undefined> | undefined
 
-/** Those of the files that some dozen projects need, of about a kilobyte each. */
-const CHECKSUM_ANSWERS_MAX = 4_096
+/** Cached checksum responses, about 1 KB each. Enough for the files of a few dozen projects. */
+const CHECKSUM_RESPONSES_MAX = 4_096
 
 const NO_BYTES = new Uint8Array()
 
-/** Answers with what `Reader` has found, and prepares the head of each answer once. */
+/** Sends the files that `Reader` finds, and caches their response headers. */
 export class FileSender {
   readonly #store: ArtifactStore
   readonly #heads = new WeakMap<StoredFile, { path: string; isFinal: boolean; head: Head }>()
   readonly #metadataHeads = new WeakMap<Generated, Head>()
-  readonly #checksumAnswer = memoize(CHECKSUM_ANSWERS_MAX, (sum) => {
+  readonly #checksumResponse = memoize(CHECKSUM_RESPONSES_MAX, (sum) => {
     const bytes = new TextEncoder().encode(sum)
     return { head: generatedHead('text/plain', bytes), bytes }
   })
@@ -30,7 +33,7 @@ export class FileSender {
     this.#store = store
   }
 
-  /** `path` is the name that was asked for. */
+  /** Sends a stored file. `path` is the requested path, which may differ from the stored path. */
   file(exchange: Exchange, found: FoundFile, path: string): Sent {
     const { inline, sums } = found.stored.record
     const { blobs } = this.#store
@@ -47,17 +50,17 @@ export class FileSender {
   }
 
   checksum(exchange: Exchange, sum: string): undefined {
-    const { head, bytes } = this.#checksumAnswer(sum)
+    const { head, bytes } = this.#checksumResponse(sum)
     sendBytes(exchange, head, bytes)
   }
 
-  metadata(exchange: Exchange, made: Generated): undefined {
-    let head = this.#metadataHeads.get(made)
+  metadata(exchange: Exchange, generated: Generated): undefined {
+    let head = this.#metadataHeads.get(generated)
     if (head === undefined) {
-      head = generatedHead('application/xml', made.bytes, made.modifiedMs)
-      this.#metadataHeads.set(made, head)
+      head = generatedHead('application/xml', generated.bytes, generated.modifiedMs)
+      this.#metadataHeads.set(generated, head)
     }
-    sendBytes(exchange, head, made.bytes)
+    sendBytes(exchange, head, generated.bytes)
   }
 
   #localBody({ place, stored }: FoundFile): Uint8Array | undefined {
@@ -80,12 +83,12 @@ export class FileSender {
   }
 
   /**
-   * A file has one head, unless it is also read under its SNAPSHOT name; the last one used is
-   * cached.
+   * Returns a file's response headers. They differ if the file is also requested under its SNAPSHOT
+   * name, and only the last variant is cached.
    */
   #headOf({ place, stored, isFinal }: FoundFile, path: string): Head {
-    const known = this.#heads.get(stored)
-    if (known?.path === path && known.isFinal === isFinal) return known.head
+    const cached = this.#heads.get(stored)
+    if (cached?.path === path && cached.isFinal === isFinal) return cached.head
     const head = fileHead(parseLayout(path), stored.record, isFinal && place.path === path)
     this.#heads.set(stored, { path, isFinal, head })
     return head

@@ -1,4 +1,4 @@
-/** Decides where the files of Nexus's upload form go: to a repository, or to a stage. */
+/** Decides whether the files of a Nexus upload form go to a repository or to a stage. */
 import { err, ok, type Result } from '../../base/result.ts'
 import { type Exchange, maySomewhere } from '../../slice/index.ts'
 import { forbidden, type Refusal } from '../model/refusal.ts'
@@ -14,21 +14,21 @@ export async function findFormTarget(
   name: string,
 ): Promise<Result<FormTarget, Refusal>> {
   const { repositories, stageStore } = parts
-  const named = stageNamed(repositories, name)
-  const id = named ?? markerOf(request)
+  const stageInUrl = stageNamed(repositories, name)
+  const id = stageInUrl ?? markerOf(request)
   if (id !== undefined && !maySomewhere(principal, 'deploy')) return err(forbidden())
   const found = id === undefined ? ok(undefined) : await stageStore.read(id)
   if (!found.ok) return found
   const stage = found.value?.stage
-  if (named && stage === undefined) return noSuchStage(named)
+  if (stageInUrl && stage === undefined) return noSuchStage(stageInUrl)
   const repository =
-    named && stage
+    stageInUrl && stage
       ? findDestination(repositories, principal, stage)
       : findWritable(repositories, principal, name, 'deploy')
   if (!repository.ok) return repository
   if (stage === undefined) return ok({ repository: repository.value })
   const router = new UploadRouter(parts)
-  const addressed = named ? undefined : repository.value
+  const addressed = stageInUrl ? undefined : repository.value
   return ok({
     repository: repository.value,
     staging: {

@@ -7,39 +7,40 @@ import { publishedMs, timesOf } from '../store/published.ts'
 import type { FileRecord, Sums } from '../store/record.ts'
 
 /**
- * The head of an answer, prepared once for each state of a file: flat name-value pairs, as Node
- * writes them fastest.
+ * Response headers, prepared once for each state of a file. `fields` is a flat list of names and
+ * values, the form that Node writes fastest.
  */
 export type Head = { readonly fields: string[]; readonly validators: Validators }
 
 /**
- * Whatever was uploaded is shown as data, and no browser guesses a type. Sandboxed, a document has
- * an origin of its own: it can read nothing here, and the node refuses what it would change.
- * `allow-downloads` lets links in a listing save files.
+ * Policy for uploaded content, which is served as data and without type sniffing. A sandboxed
+ * document has a unique origin, so it cannot read from this server, and the node rejects its
+ * writes. `allow-downloads` lets links in a listing save files.
  */
 const SANDBOX = 'sandbox allow-downloads'
 
 /**
- * The pages of a site may run their scripts, and open links in new windows, which are then as free
- * as any. Never add `allow-same-origin`: a page could then do here whatever its reader may.
+ * Policy for the pages of a published site. They may run scripts and open links in new, unsandboxed
+ * windows. Never add `allow-same-origin`: a page could then act on this server with its reader's
+ * permissions.
  */
 const PAGE_SANDBOX = `${SANDBOX} allow-scripts allow-popups allow-popups-to-escape-sandbox`
 
-/** The Content-Security-Policy for whatever was uploaded. */
+/** Returns the Content-Security-Policy for an uploaded file. */
 export function sandboxFor(mediaType: string): string {
   return isPage(mediaType) ? PAGE_SANDBOX : SANDBOX
 }
 
 /**
- * A year, the customary "for ever". Not `public`, which would let a shared cache hand it to those
- * without a token.
+ * Caches for a year, the usual maximum. Omits `public`, which would let a shared cache serve the
+ * file to clients without a token.
  */
 const IMMUTABLE = 'max-age=31536000, immutable'
 const REVALIDATE = 'no-cache'
 
 /**
- * The head for a stored file under the name that was asked for. `isFinal`: under that name there
- * will be no other.
+ * Returns the headers for a stored file under the requested path. `isFinal` means that the content
+ * at that path will never change.
  */
 export function fileHead(layout: LayoutPath, record: FileRecord, isFinal: boolean): Head {
   const { sums, sizeBytes } = record
@@ -56,7 +57,7 @@ export function fileHead(layout: LayoutPath, record: FileRecord, isFinal: boolea
   return { fields, validators: { etag: sums.sha256, modifiedMs, isDated: true, sizeBytes } }
 }
 
-/** The head for a file that is still being fetched. It has the checksums that are known already. */
+/** Returns the headers for a file that is still being fetched, with the checksums known so far. */
 export function arrivingHead(layout: LayoutPath, file: ArrivingFile): Head {
   const { sums, sizeBytes } = file
   const modifiedMs = publishedMs(file)
@@ -72,7 +73,7 @@ export function arrivingHead(layout: LayoutPath, file: ArrivingFile): Head {
   return { fields, validators: { etag, modifiedMs, isDated: true, sizeBytes } }
 }
 
-/** The head for bytes that the server made: metadata, a checksum, a listing. */
+/** Returns the headers for generated content, such as metadata, a checksum or a listing. */
 export function generatedHead(mediaType: string, bytes: Uint8Array, modifiedMs?: number): Head {
   const sums = sumsOf(bytes)
   const fields = [
@@ -86,7 +87,10 @@ export function generatedHead(mediaType: string, bytes: Uint8Array, modifiedMs?:
   return { fields, validators }
 }
 
-/** The head for a file of a build cache. It has no validators, since no build asks twice. */
+/**
+ * Returns the headers for a build cache file. There are no validators, because builds never request
+ * a file twice.
+ */
 export function cachedOutputHead(sizeBytes: number): Head {
   const fields = [
     ...commonFields('application/octet-stream', {}, undefined, sizeBytes),

@@ -52,30 +52,31 @@ export type MavenHttpParts = DeleteRequestParts & {
   readonly facts: FactSource
   readonly tree: Tree
   readonly policy: DownloadPolicy
-  /** Whether all nodes know that an imported file may have been in use since its date. */
+  /** Reports whether all nodes can store the original dates of imported files. */
   readonly keepsHistory: () => Promise<boolean>
-  /** Names this server to others; see `via.ts`. */
+  /** The id of this server in `Via` headers. See `via.ts`. */
   readonly serverId: string
 }
 
-/** Each holds at most some hundred kilobytes, so this bounds the memory of all uploads together. */
+/** Concurrent uploads. Bounds their memory, since each buffers at most a few hundred kilobytes. */
 const UPLOADS_MAX = 512
 
 /**
- * Maven 4 asks for the groups that a repository has, and never asks it for others; a stale answer
- * hides artifacts. This one says that there is no such list (maven-resolver's PrefixesSource).
+ * Maven 4 requests this list of a repository's groupIds, and never queries the repository for other
+ * groupIds, so a stale list would hide artifacts. Aether's response declares the list unsupported
+ * (see maven-resolver's PrefixesSource).
  */
 const PREFIXES_PATH = '.meta/prefixes.txt'
 const NO_PREFIXES = Buffer.from('## repository-prefixes/2.0\n@ unsupported\n')
 
-const NOT_AT_HAND = Symbol('not at hand')
+const NOT_LOCAL = Symbol('not local')
 
 const METHODS = 'GET, HEAD, PUT, DELETE'
 
-/** `/repository/<name>/<path>`: the protocol that Maven, Gradle and the others speak. */
+/** Serves `/repository/<name>/<path>`, the protocol of Maven, Gradle and other build tools. */
 export class MavenHttp {
   readonly #parts: MavenHttpParts
-  #uploads = 0
+  #activeUploads = 0
   readonly #sender: FileSender
   readonly #directories: DirectoryHttp
 
@@ -85,37 +86,40 @@ export class MavenHttp {
     this.#directories = new DirectoryHttp(parts)
   }
 
-  /** Answers synchronously if possible, which spares most requests a dozen promises. */
+  /** Handles a request, synchronously if possible. That saves most requests a dozen promises. */
   readonly handle = (exchange: Exchange): Promise<void> | undefined => {
-    const sent = this.#sendAtHand(exchange)
-    const answered = sent === NOT_AT_HAND ? this.#dispatch(exchange) : sent
-    return answered?.then((refused) => {
-      if (refused !== undefined) refuse(exchange, refused)
+    const sent = this.#trySendLocal(exchange)
+    const pending = sent === NOT_LOCAL ? this.#dispatch(exchange) : sent
+    return pending?.then((denial) => {
+      if (denial !== undefined) refuse(exchange, denial)
     })
   }
 
-  /** Sends a release that this node has, or its checksum. Refusals are left to `#dispatch`. */
-  #sendAtHand(exchange: Exchange): Sent | typeof NOT_AT_HAND {
+  /**
+   * Fast path: sends a locally stored release file or its checksum. Returns `NOT_LOCAL` for
+   * everything else, including errors, which `#dispatch` then handles.
+   */
+  #trySendLocal(exchange: Exchange): Sent | typeof NOT_LOCAL {
     const { request, principal } = exchange
     const { repositories, reader } = this.#parts
-    if (!isReading(request)) return NOT_AT_HAND
+    if (!isReading(request)) return NOT_LOCAL
     const target = parseRequestUrl(request.url ?? '')
-    if (!target.ok || target.value.isDirectory) return NOT_AT_HAND
-    const { repository: name, path } = withOwnName(target.value)
+    if (!target.ok || target.value.isDirectory) return NOT_LOCAL
+    const { repository: name, path } = withCurrentName(target.value)
     const layout = parseLayout(path)
     const file = layout.kind === 'checksum' ? layout.target : layout
-    if (!isRelease(file)) return NOT_AT_HAND
+    if (!isRelease(file)) return NOT_LOCAL
     const repository = findReadableForFile(repositories, principal, name, file)
-    if (!repository.ok) return NOT_AT_HAND
+    if (!repository.ok) return NOT_LOCAL
     if (layout.kind !== 'checksum') {
       const found = reader.fileAtHand(repository.value, file, useOf(exchange))
-      return found === undefined ? NOT_AT_HAND : this.#sender.file(exchange, found, path)
+      return found === undefined ? NOT_LOCAL : this.#sender.file(exchange, found, path)
     }
     const sum = reader.fileAtHand(repository.value, file)?.stored.record.sums[layout.algorithm]
-    return sum === undefined ? NOT_AT_HAND : this.#sender.checksum(exchange, sum)
+    return sum === undefined ? NOT_LOCAL : this.#sender.checksum(exchange, sum)
   }
 
-  /** Answers, or returns why not. */
+  /** Handles any request. Sends the response, or returns an error for the caller to send. */
   async #dispatch(exchange: Exchange): Promise<Refusal | undefined> {
     const { request } = exchange
     if (isReading(request) && ROOT.test(request.url ?? '')) {
@@ -123,7 +127,7 @@ export class MavenHttp {
     }
     const parsed = parseRequestUrl(request.url ?? '')
     if (!parsed.ok) return refusal('invalid', parsed.error.detail)
-    const target = withOwnName(parsed.value)
+    const target = withCurrentName(parsed.value)
     switch (request.method) {
       case 'GET':
       case 'HEAD':
@@ -153,9 +157,10 @@ export class MavenHttp {
     if (target.isDirectory) return this.#readDirectory(exchange, target)
     const layout = parseLayout(path)
     const prefixes = prefixesAt(layout)
-    // These two paths belong to the repository as a whole, and reveal nothing about its files.
-    const isCommon = path === '' || prefixes !== undefined
-    const found = isCommon
+    // The root and the prefixes file belong to the whole repository, and reveal nothing about its
+    // files.
+    const isRepositoryWide = path === '' || prefixes !== undefined
+    const found = isRepositoryWide
       ? findBrowsable(repositories, principal, name, '')
       : await findReadableFor(this.#parts, principal, name, layout)
     if (!found.ok) return found.error
@@ -172,16 +177,17 @@ export class MavenHttp {
       return undefined
     }
     const repository = via === undefined ? found.value : seenVia(found.value, via)
-    const why = isArchetypeCatalog(layout)
+    const failure = isArchetypeCatalog(layout)
       ? await this.#readCatalog(exchange, target, repository, layout)
       : await this.#readFile(exchange, target, repository, layout)
-    const refused =
-      why?.kind === 'blocked'
-        ? await withoutHiddenBlock(this.#parts, principal, { name, layout }, why)
-        : why
-    const shown = refused && redact(repositories, principal, { name, layout }, refused)
-    const isMiss = shown?.kind === 'not-found' || shown?.kind === 'withheld'
-    return isMiss && needsCredentials(repositories, principal, found.value) ? forbidden() : shown
+    const denial =
+      failure?.kind === 'blocked'
+        ? await withoutHiddenBlock(this.#parts, principal, { name, layout }, failure)
+        : failure
+    const redacted = denial && redact(repositories, principal, { name, layout }, denial)
+    const isMiss = redacted?.kind === 'not-found' || redacted?.kind === 'withheld'
+    if (isMiss && needsCredentials(repositories, principal, found.value)) return forbidden()
+    return redacted
   }
 
   async #readFile(
@@ -196,8 +202,8 @@ export class MavenHttp {
       return sum.ok ? this.#sender.checksum(exchange, sum.value) : sum.error
     }
     if (layout.kind === 'metadata') {
-      const made = await reader.metadata(repository, layout)
-      return made.ok ? this.#sender.metadata(exchange, made.value) : made.error
+      const generated = await reader.metadata(repository, layout)
+      return generated.ok ? this.#sender.metadata(exchange, generated.value) : generated.error
     }
     const file = isConditional(exchange.request)
       ? await reader.file(repository, layout, useOf(exchange))
@@ -232,7 +238,7 @@ export class MavenHttp {
     return this.#sender.checksum(exchange, hash(layout.algorithm, catalog.file.bytes, 'hex'))
   }
 
-  /** The directory's `index.html`, or else its listing. */
+  /** Sends the directory's `index.html` if it has one, and otherwise its listing. */
   async #readDirectory(exchange: Exchange, target: RequestPath): Promise<Refusal | undefined> {
     const layout = parseLayout([...target.segments, 'index.html'].join('/'))
     const found = await findReadableFor(this.#parts, exchange.principal, target.repository, layout)
@@ -240,10 +246,11 @@ export class MavenHttp {
       const page = await this.#parts.reader.file(found.value, layout, useOf(exchange))
       if (page.ok) return this.#sender.file(exchange, page.value, layout.path)
       const request = { name: target.repository, layout }
-      const why = await withoutHiddenBlock(this.#parts, exchange.principal, request, page.error)
-      if (why.kind !== 'not-found' && why.kind !== 'blocked') return why
-      const unlisted = await this.#directories.list(exchange, target)
-      return unlisted?.kind === 'not-found' && why.kind === 'blocked' ? why : unlisted
+      const failure = await withoutHiddenBlock(this.#parts, exchange.principal, request, page.error)
+      if (failure.kind !== 'not-found' && failure.kind !== 'blocked') return failure
+      const listingError = await this.#directories.list(exchange, target)
+      if (listingError?.kind === 'not-found' && failure.kind === 'blocked') return failure
+      return listingError
     }
     return this.#directories.list(exchange, target)
   }
@@ -256,7 +263,10 @@ export class MavenHttp {
     return hosted.ok ? this.deploy(exchange, hosted.value, target) : hosted.error
   }
 
-  /** Stores the body and answers, or returns why not. `confirm` may refuse what was stored. */
+  /**
+   * Stores the request body. Sends the response, or returns an error for the caller to send.
+   * `confirm` runs after the file is stored, and can still fail the request.
+   */
   async deploy(
     exchange: Exchange,
     repository: HostedRepository,
@@ -269,28 +279,25 @@ export class MavenHttp {
     if (prefixesAt(parseLayout(target.path)) !== undefined) {
       return refusal('read-only', 'The server generates this file itself.')
     }
-    const announced = announcementOf(exchange)
+    const announced = parseUploadHeaders(exchange)
     if (!announced.ok) return announced.error
     if (announced.value.history && !(await this.#parts.keepsHistory())) return NO_HISTORY_YET
-    if (this.#uploads >= UPLOADS_MAX) {
+    if (this.#activeUploads >= UPLOADS_MAX) {
       return refusal('unavailable', `${UPLOADS_MAX} uploads are already in progress. Try again.`)
     }
-    this.#uploads += 1
+    this.#activeUploads += 1
     try {
       const stored = await this.#upload(exchange, repository, target.path, announced.value)
-      const refused = stored.ok ? confirm && (await confirm()) : stored.error
-      if (!stored.ok || refused !== undefined) return refused
+      if (!stored.ok) return stored.error
+      const denial = confirm && (await confirm())
+      if (denial !== undefined) return denial
       const description = isArtifactoryRequest(exchange)
         ? await describeUpload(this.#parts.store, repository.name, stored.value.path)
         : undefined
-      answerStored(
-        exchange,
-        stored.value,
-        description && { repo: target.repository, ...description },
-      )
+      sendStored(exchange, stored.value, description && { repo: target.repository, ...description })
       return undefined
     } finally {
-      this.#uploads -= 1
+      this.#activeUploads -= 1
     }
   }
 
@@ -298,7 +305,7 @@ export class MavenHttp {
     exchange: Exchange,
     repository: HostedRepository,
     path: string,
-    { sums, ...announced }: Announcement,
+    { sums, ...announced }: UploadHeaders,
   ): Promise<Result<Stored, Refusal>> {
     const { request, principal } = exchange
     const isByChecksum = request.headers['x-checksum-deploy'] === 'true'
@@ -319,21 +326,22 @@ export class MavenHttp {
     const stored = await upload.value.receive(body)
     if (stored.ok) return stored
     const isUnreadable = isByChecksum && stored.error.kind === 'interrupted'
-    return err(body.refusal ?? (isUnreadable ? SEND_THE_FILE : stored.error))
+    const storeError = isUnreadable ? SEND_THE_FILE : stored.error
+    return err(body.refusal ?? storeError)
   }
 }
 
-/** The server's own `.meta/prefixes.txt` and its checksums, the same in every repository. */
+/** Returns the generated `.meta/prefixes.txt` or its checksum, or undefined for other paths. */
 function prefixesAt(layout: LayoutPath): Buffer | undefined {
   if (layout.path === PREFIXES_PATH) return NO_PREFIXES
   if (layout.kind !== 'checksum' || layout.target.path !== PREFIXES_PATH) return undefined
   return Buffer.from(hash(layout.algorithm, NO_PREFIXES, 'hex'))
 }
 
-/** Where all repositories are mounted. */
+/** The URL under which all repositories are mounted. */
 const ROOT = /^\/repository\/+(?:\?|$)/
 
-/** A request is carried out or refused; nothing in it is ignored. */
+/** Error for a write with a query string, which must not be silently ignored. */
 const NO_QUERY = 'A query string is not allowed here: remove "?" and everything after it.'
 
 const NO_HISTORY_YET = refusal(
@@ -341,26 +349,26 @@ const NO_HISTORY_YET = refusal(
   'Some nodes must be upgraded before the dates of imported files can be preserved.',
 )
 
-/** Builds may still have the name that the repository had in Nexus. */
-function withOwnName(target: RequestPath): RequestPath {
+/** Translates a Nexus repository name, which builds may still use, to the name in Aether. */
+function withCurrentName(target: RequestPath): RequestPath {
   const { repository } = target
-  return OLD_NAME.test(repository)
+  return NEXUS_ONLY_CHARACTER.test(repository)
     ? { ...target, repository: repositoryNameFor(repository) }
     : target
 }
 
-const OLD_NAME = /[A-Z.]/
+const NEXUS_ONLY_CHARACTER = /[A-Z.]/
 
 function isReading({ method }: IncomingMessage): boolean {
   return method === 'GET' || method === 'HEAD'
 }
 
-type Announcement = Pick<UploadRequest, 'sizeBytes' | 'sha256' | 'precondition' | 'history'> & {
+type UploadHeaders = Pick<UploadRequest, 'sizeBytes' | 'sha256' | 'precondition' | 'history'> & {
   readonly sums: AnnouncedSums
 }
 
-/** What the headers say about the body, and about the file that it replaces. */
-function announcementOf({ request, principal }: Exchange): Result<Announcement, Refusal> {
+/** Parses the upload headers: the body's size and checksums, preconditions, and import history. */
+function parseUploadHeaders({ request, principal }: Exchange): Result<UploadHeaders, Refusal> {
   const { headers } = request
   if (headers['content-encoding'] !== undefined || headers['content-range'] !== undefined) {
     return invalid(
@@ -379,7 +387,7 @@ function announcementOf({ request, principal }: Exchange): Result<Announcement, 
   return ok({ sizeBytes, precondition, sums: sums.value, history: history.value, ...digest })
 }
 
-function answerStored({ response }: Exchange, { outcome }: Stored, description?: object): void {
+function sendStored({ response }: Exchange, { outcome }: Stored, description?: object): void {
   const body = description && JSON.stringify(description)
   const headers = body
     ? { 'Content-Type': 'application/json', 'Content-Length': Buffer.byteLength(body) }

@@ -1,4 +1,7 @@
-/** `/javadoc/` and `/sources/`, then `<groupId>/<artifactId>/<version>/[<ticket>/]<entry>`. */
+/**
+ * Serves jar entries under `/javadoc/` and `/sources/`, followed by
+ * `<groupId>/<artifactId>/<version>/[<ticket>/]<entry>`.
+ */
 import { err, ok, type Result } from '../../base/result.ts'
 import { type Exchange, maySomewhere } from '../../slice/index.ts'
 import { artifactPath, parseCoordinates } from '../model/coordinates.ts'
@@ -33,14 +36,17 @@ export type JarContentsParts = {
 type Target = {
   readonly jar: JarName
   readonly ticket: string | undefined
-  /** Empty, or with a slash at its end, for a directory. Undefined lacks the version's slash. */
+  /**
+   * Path within the jar. A directory is empty or ends with a slash. Undefined if the URL has no
+   * slash after the version.
+   */
   readonly entry: string | undefined
   /** The relative URL of the server's root. */
   readonly root: string
   readonly query: string
 }
 
-/** Stands for the highest release. */
+/** Version alias for the highest release. */
 const LATEST = 'latest'
 
 export class JarContentsHttp {
@@ -53,7 +59,8 @@ export class JarContentsHttp {
   }
 
   /**
-   * Answers, or returns why not. The jar is read like any file: blocks apply, and proxies fetch.
+   * Sends a jar entry, or returns an error for the caller to send. The jar is read like any other
+   * file, so blocks apply and proxies fetch it.
    */
   async answer(exchange: Exchange): Promise<Refusal | undefined> {
     const { principal, request } = exchange
@@ -64,14 +71,16 @@ export class JarContentsHttp {
     const granted = ticket === undefined ? ok(undefined) : await tickets.verify(jar, ticket)
     if (!granted.ok) return granted.error
     const usesCredentials = granted.value === undefined && !principal.isAnonymous
-    // Otherwise another site could load a script of the jar with the credentials that a browser
-    // remembers. Sandboxed pages count as another site too, so they are opened with a ticket.
+    // Without this header, another site could load a script from the jar with the browser's saved
+    // credentials. Sandboxed pages also count as another site, so they are opened with a ticket.
     if (usesCredentials) exchange.response.setHeader('Cross-Origin-Resource-Policy', 'same-origin')
     const repository =
-      granted.value === undefined ? this.#readable(exchange, jar) : repositories.find(granted.value)
+      granted.value === undefined
+        ? this.#readableGroup(exchange, jar)
+        : repositories.find(granted.value)
     if (!repository.ok) return repository.error
     if (jar.version === LATEST && granted.value === undefined) {
-      return this.#toLatest(exchange, repository.value, target.value)
+      return this.#redirectToLatest(exchange, repository.value, target.value)
     }
     const file = await this.#fileOf(exchange, repository.value, jar)
     if (!file.ok) {
@@ -85,8 +94,9 @@ export class JarContentsHttp {
       if (issued.ok) return redirect(exchange, { ...target.value, ticket: issued.value })
       if (usesCredentials) return issued.error
     }
-    // A sandboxed page has no origin, so it can fetch only what every origin may. Without a ticket
-    // that would let any site read what anonymous may, through the browser of a visitor.
+    // A sandboxed page has no origin, so it can fetch only what all origins may fetch. Allow that
+    // only with a ticket, or any site could use a visitor's browser to read anonymously readable
+    // files.
     if (granted.value) exchange.response.setHeader('Access-Control-Allow-Origin', '*')
     if (entry === undefined) return redirect(exchange, target.value)
     const opened = await this.#jars.open(file.value)
@@ -94,7 +104,7 @@ export class JarContentsHttp {
     return sendEntry(exchange, store.blobs, { name: jar, jar: opened.value, path: entry, isPage })
   }
 
-  #readable({ principal }: Exchange, jar: JarName): Result<Repository, Refusal> {
+  #readableGroup({ principal }: Exchange, jar: JarName): Result<Repository, Refusal> {
     const scope = scopeOf(this.#parts.repositories, principal, undefined)
     if (!scope.ok) return scope
     const members = scope.value.membersFor(artifactDirectoryOf(jar))
@@ -115,22 +125,19 @@ export class JarContentsHttp {
     const { principal } = exchange
     const counted = useOf(exchange)
     const use = counted && { ...counted, isDownload: false }
-    const read =
-      layout.kind === 'artifact'
-        ? await this.#parts.reader.file(repository, layout, use)
-        : undefined
-    const request = { name: repository.name, layout }
-    const found =
-      read?.ok === false
-        ? err(await withoutHiddenBlock(this.#parts, principal, request, read.error))
-        : read
-    // The reader's own words may name repositories that the caller cannot see.
-    const isMissing = !found || (!found.ok && /^(?:not-found|withheld)$/.test(found.error.kind))
     const name = `${jar.groupId}:${jar.artifactId}:${jar.version}`
-    return isMissing ? err(refusal('not-found', `${name} has no ${jar.classifier} jar.`)) : found
+    const notFound = () => err(refusal('not-found', `${name} has no ${jar.classifier} jar.`))
+    if (layout.kind !== 'artifact') return notFound()
+    const found = await this.#parts.reader.file(repository, layout, use)
+    if (found.ok) return found
+    const request = { name: repository.name, layout }
+    const failure = await withoutHiddenBlock(this.#parts, principal, request, found.error)
+    // Replace the reader's message, which may name repositories that the caller cannot see.
+    const isMissing = failure.kind === 'not-found' || failure.kind === 'withheld'
+    return isMissing ? notFound() : err(failure)
   }
 
-  async #toLatest(
+  async #redirectToLatest(
     exchange: Exchange,
     repository: Repository,
     target: Target,
@@ -147,7 +154,10 @@ export class JarContentsHttp {
   }
 }
 
-/** Whether a browser opens a page. Over plain HTTP it sends only the second header. */
+/**
+ * Reports whether the request is a browser navigation. Over plain HTTP, browsers send only the
+ * second header.
+ */
 function isNavigation({ request: { headers } }: Exchange): boolean {
   return headers['sec-fetch-mode'] === 'navigate' || headers['upgrade-insecure-requests'] === '1'
 }
@@ -166,7 +176,7 @@ function parseTarget(url: string): Result<Target, Refusal> {
   const [, kind, path = '', query = ''] = TARGET.exec(url) ?? []
   const classifier = kind === 'sources' ? kind : 'javadoc'
   const usage = `Use /${classifier}/<groupId>/<artifactId>/<version or ${LATEST}>/.`
-  const segments = decoded(path.split('/'))
+  const segments = decodeSegments(path.split('/'))
   const [groupId = '', artifactId = '', version = '', ...rest] = segments
   const file = parseCoordinates(`${groupId}:${artifactId}:jar:${classifier}:${version}`)
   if (!file.ok) return err(refusal('not-found', usage))
@@ -180,8 +190,8 @@ function parseTarget(url: string): Result<Target, Refusal> {
   })
 }
 
-/** None if one is malformed. */
-function decoded(segments: readonly string[]): string[] {
+/** Percent-decodes path segments. Returns an empty list if any segment is malformed. */
+function decodeSegments(segments: readonly string[]): string[] {
   try {
     return segments.map(decodeURIComponent)
   } catch {

@@ -15,25 +15,28 @@ import { redirectToListing } from './directory.http.ts'
 import { generatedHead, sandboxFor } from './head.http.ts'
 import { sendBytes } from './response.http.ts'
 
-type Wanted = {
+type EntryRequest = {
   readonly name: JarName
   readonly jar: StoredJar
   readonly path: string
-  /** A browser opens it, as opposed to a script or a program that wants its bytes. */
+  /**
+   * True if a browser opens the entry as a page, as opposed to a script or program fetching its
+   * bytes.
+   */
   readonly isPage: boolean
 }
 
-/** The index of the JDK's own Javadoc has a tenth of it. More is a zip bomb. */
+/** Entry size limit against zip bombs: ten times the index of the JDK's own Javadoc. */
 const ENTRY_BYTES_MAX = 256 * 1_024 * 1_024
 
-/** Up to so many files below a directory are listed with their paths, which saves clicks. */
+/** A directory with up to this many files below it is listed recursively, which saves clicks. */
 const FLAT_FILES_MAX = 500
 
-/** Answers, or returns why not. */
+/** Sends an entry or a directory listing, or returns an error for the caller to send. */
 export async function sendEntry(
   exchange: Exchange,
   blobs: BlobStore,
-  { name, jar, path, isPage }: Wanted,
+  { name, jar, path, isPage }: EntryRequest,
 ): Promise<Refusal | undefined> {
   const isJavadoc = name.classifier === 'javadoc'
   const isDirectory = path === '' || path.endsWith('/')
@@ -53,7 +56,10 @@ export async function sendEntry(
   return undefined
 }
 
-/** Sources are shown as text, whatever their language, pages among them too. */
+/**
+ * Returns the media type of an entry in a sources jar. Everything but raster images and archives is
+ * served as plain text, including HTML.
+ */
 function sourceTypeOf(path: string): string {
   const mediaType = mediaTypeOf(path)
   const isBinary = /^image\/(?!svg)|zip$|archive$/.test(mediaType)
@@ -64,7 +70,7 @@ function childrenOf({ entries }: StoredJar, directory: string): Child[] {
   const below = [...entries.keys()]
     .filter((name) => name.startsWith(directory))
     .map((name) => name.slice(directory.length))
-    // As links, such names would lead out of the jar.
+    // Skip names with empty, `.` or `..` segments, whose links would lead out of the jar.
     .filter((name) => !/(?:^|\/)\.{0,2}(?:\/|$)/.test(name))
     .sort()
   const names = below.length > FLAT_FILES_MAX ? below.map((it) => it.replace(/\/.*/s, '/')) : below
@@ -105,31 +111,34 @@ async function sendBody(
     return undefined
   }
   const stored = copiesOf(pieces(blobs, jar.source, range.value))
-  const exact = (body: AsyncIterable<Uint8Array>) => {
-    const checked = exactly(entry.sizeBytes, body)
+  const transform = (body: AsyncIterable<Uint8Array>) => {
+    const checked = checkSize(entry.sizeBytes, body)
     return hasScript ? withSandboxScript(checked) : checked
   }
   const sent =
     entry.method === 'deflated'
-      ? pipeline(stored, createInflateRaw(), exact, response)
-      : pipeline(stored, exact, response)
-  // After the head, only the end of the connection tells the client of damage.
+      ? pipeline(stored, createInflateRaw(), transform, response)
+      : pipeline(stored, transform, response)
+  // Once the headers are sent, closing the connection is the only way to signal a damaged entry.
   await sent.catch(() => response.destroy())
   return undefined
 }
 
-/** The blob store reuses the memory of its pieces. */
+/** Copies each piece, because the blob store reuses its buffers. */
 async function* copiesOf(body: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   for await (const piece of body) yield Buffer.from(piece)
 }
 
-/** Throws unless the body has the size that the directory of the jar names. */
-async function* exactly(sizeBytes: number, body: AsyncIterable<Uint8Array>) {
-  let left = sizeBytes
+/**
+ * Passes the body through, and throws unless it has the size that the jar's central directory
+ * declares.
+ */
+async function* checkSize(sizeBytes: number, body: AsyncIterable<Uint8Array>) {
+  let remaining = sizeBytes
   for await (const piece of body) {
-    left -= piece.length
-    if (left < 0) break
+    remaining -= piece.length
+    if (remaining < 0) break
     yield piece
   }
-  if (left !== 0) throw new Error('the entry size differs from the size that the jar declares')
+  if (remaining !== 0) throw new Error('the entry size differs from the size that the jar declares')
 }

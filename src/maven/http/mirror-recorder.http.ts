@@ -6,72 +6,80 @@ import { parseRequestUrl } from '../model/path.ts'
 import type { Refusal } from '../model/refusal.ts'
 import { refuse } from './problem.http.ts'
 
-/** The file that a request is about. */
+/** The file that a request refers to. */
 type Requested = { readonly repository: string; readonly layout: Exclude<LayoutPath, ChecksumPath> }
 
-type Refused = Parameters<Exchange['refuse']>
+type ErrorResponse = Parameters<Exchange['refuse']>
 
 /**
- * Records what recorded builds ask for and the answers, before they get the answer, so that nothing
- * they rely on is missing from the site's list. All other requests pass unchanged.
+ * Wraps a handler to record the requests of recorded builds. Each request is recorded before its
+ * response is sent, so the site's list has every file that the build relies on. Other requests pass
+ * through unchanged.
  */
 export function recorded(handler: HttpHandler, mirror: Mirror): HttpHandler {
   return (exchange) => {
     const { records } = exchange.principal
     const requested = records === undefined ? undefined : requestedIn(exchange)
-    return records && requested ? record(exchange, records, requested) : handler(exchange)
+    if (records && requested) return record(exchange, records, requested)
+    return handler(exchange)
   }
 
   async function record(exchange: Exchange, site: string, requested: Requested): Promise<void> {
     const { repository, layout } = requested
-    const [recording, name] = [exchange.principal.name, `${repository}/${layout.path}`]
+    const recording = exchange.principal.name
+    const name = `${repository}/${layout.path}`
     let noted = await mirror.sites.note(site, recording, name)
     if (noted.ok && layout.kind === 'metadata') {
       noted = await mirror.noteVersions(site, repository, layout)
     }
     if (!noted.ok) return refuse(exchange, noted.error)
-    const refused = await answerUnlessRefused(handler, exchange)
-    const status = refused?.[0].status ?? exchange.response.statusCode
-    if (NO_FILE.has(status)) await mirror.sites.drop(site, recording, name)
-    const kept: Result<void, Refusal> =
+    const errorResponse = await runDeferringError(handler, exchange)
+    const status = errorResponse?.[0].status ?? exchange.response.statusCode
+    if (NO_FILE_STATUSES.has(status)) await mirror.sites.drop(site, recording, name)
+    const notedAbsent: Result<void, Refusal> =
       status === 404 && layout.kind === 'artifact'
         ? await mirror.answers.noteAbsent(site, layout.path)
         : ok(undefined)
-    if (!kept.ok) refuse(exchange, kept.error)
-    else if (refused !== undefined) exchange.refuse(...refused)
+    if (!notedAbsent.ok) refuse(exchange, notedAbsent.error)
+    else if (errorResponse !== undefined) exchange.refuse(...errorResponse)
   }
 }
 
-/** After these the build has no file, nor would it get one by asking again. 301: a directory. */
-const NO_FILE: ReadonlySet<number> = new Set([301, 400, 401, 403, 404])
+/**
+ * Statuses that give the build no file, even on a retry. A 301 means that the path is a directory.
+ */
+const NO_FILE_STATUSES: ReadonlySet<number> = new Set([301, 400, 401, 403, 404])
 
-/** Lets the handler answer, but returns its refusal instead of sending it. */
-async function answerUnlessRefused(
+/** Runs the handler, but returns its error response instead of sending it. */
+async function runDeferringError(
   handler: HttpHandler,
   exchange: Exchange,
-): Promise<Refused | undefined> {
+): Promise<ErrorResponse | undefined> {
   const { request, response, principal, requestId } = exchange
-  let refused: Refused | undefined
+  let errorResponse: ErrorResponse | undefined
   await handler({
     request,
     response,
     principal,
     requestId,
     acceptBody: () => exchange.acceptBody(),
-    refuse: (...answer) => {
-      refused = answer
+    refuse: (...args) => {
+      errorResponse = args
     },
   })
-  return refused
+  return errorResponse
 }
 
-/** A request for a checksum is about its file, which Gradle may have already. */
+/**
+ * Returns the file that a read request refers to. A checksum request counts for its file, which
+ * Gradle may have cached.
+ */
 function requestedIn({ request }: Exchange): Requested | undefined {
   if (request.method !== 'GET' && request.method !== 'HEAD') return undefined
   const target = parseRequestUrl(request.url ?? '')
   if (!target.ok || target.value.isDirectory) return undefined
   const { repository, path } = target.value
-  // Every server makes what is below .meta for itself.
+  // Every server generates its own files under `.meta`.
   if (path === '' || path.startsWith('.meta/')) return undefined
   const layout = parseLayout(path)
   return { repository, layout: layout.kind === 'checksum' ? layout.target : layout }

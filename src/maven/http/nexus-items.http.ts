@@ -1,4 +1,4 @@
-/** Files and versions as the interface of Nexus shows them: assets and components. */
+/** Formats files and versions as the assets and components of Nexus's REST API. */
 import { ok, type Result } from '../../base/result.ts'
 import type { Exchange } from '../../slice/index.ts'
 import { mediaTypeOf } from '../model/media-type.ts'
@@ -14,15 +14,15 @@ import { sendBytes } from './response.http.ts'
 export type NexusItemParts = {
   readonly downloads: Pick<DownloadStore, 'of'>
   readonly flushDownloads: () => Promise<unknown>
-  /** The root of the server as the client knows it, without a slash at its end. */
+  /** Returns the server's root URL as the client sees it, without a trailing slash. */
   readonly rootUrlOf: (request: Exchange['request']) => string
 }
 
-/** Describes the files of one answer. */
+/** Formats the files of one response. */
 export class NexusItems {
   readonly #root: string
   readonly #pathPrefix: string
-  /** By `sortKeyOf` of a version. */
+  /** The last download time of each version, by its `sortKeyOf`. */
   readonly #lastUses: ReadonlyMap<string, number>
 
   private constructor(root: string, pathPrefix: string, lastUses: ReadonlyMap<string, number>) {
@@ -31,7 +31,11 @@ export class NexusItems {
     this.#lastUses = lastUses
   }
 
-  /** Nexus 3.71 begins paths with a slash. Released versions of our search answer without. */
+  /**
+   * Reads the download times of `files` and returns a formatter for them. `pathPrefix` exists
+   * because Nexus 3.71 starts paths with a slash, while Aether's search has been released without
+   * it.
+   */
   static async of(
     parts: NexusItemParts,
     { request }: Exchange,
@@ -52,7 +56,7 @@ export class NexusItems {
     return ok(new NexusItems(parts.rootUrlOf(request), pathPrefix, lastUses))
   }
 
-  /** `files` are those of one release, or of one build of a SNAPSHOT. */
+  /** Describes the files of one release or one SNAPSHOT build as a component. */
   component(files: readonly RepositoryFile[]) {
     const [first] = files
     if (first?.layout.kind !== 'artifact') return undefined
@@ -108,8 +112,9 @@ export class NexusItems {
   }
 
   /**
-   * Downloads are counted by version. Scripts delete what has none, so a file whose downloads
-   * before its import are unknown counts as used then.
+   * Returns a file's last download time, which is tracked per version. Scripts delete files that
+   * were never downloaded, so an imported file without download history counts as downloaded at
+   * import time.
    */
   #lastUseMs(file: RepositoryFile): number {
     const { imported } = file.stored.record
@@ -131,7 +136,7 @@ export function encodeId(text: string): string {
   return Buffer.from(text).toString('base64url')
 }
 
-/** The parts of an id or of a continuation token; no name and no path contains a colon. */
+/** Splits an id or a continuation token into its parts. Names and paths never contain a colon. */
 export function decodeId(id: string): readonly string[] {
   return Buffer.from(id, 'base64url').toString().split(':')
 }

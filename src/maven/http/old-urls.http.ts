@@ -1,32 +1,40 @@
-/** The URLs of Nexus and Artifactory, so that builds need no change after a migration. */
+/** Supports the URLs of Nexus and Artifactory, so that builds need no change after a migration. */
 import type { HttpHandler } from '../../slice/index.ts'
 import { refusal } from '../model/refusal.ts'
 import type { Repositories } from '../repositories/repository.ts'
 import { acceptArtifactoryRequest } from './artifactory.http.ts'
 import { refuse } from './problem.http.ts'
 
-/** The first segments of such URLs. `/nexus` is the context path that Nexus 2 has by default. */
+/** Prefixes of the legacy URLs. `/nexus` is the default context path of Nexus 2. */
 export const OLD_PREFIXES = ['/nexus/', '/content/', '/artifactory/', '/service/']
 
 const AUTHORITY = /^https?:\/\/[^/]*/i
 
-/** Each is replaced in turn. Nothing is decoded: the result is checked like any other target. */
+/**
+ * URL rewrites, applied in order. Nothing is decoded, and the result is validated like any other
+ * URL.
+ */
 const REWRITES: readonly (readonly [RegExp, string])[] = [
   [/^\/nexus\/+/, '/'],
   [/^\/content\/(?:repositories|groups)\//, '/repository/'],
   [/^\/service\/local\/(?:repositories|repo_groups)\/([^/?]+)\/content\//, '/repository/$1/'],
-  // Artifactory takes properties after the repository's name and after the path: `;build.number=7`.
+  // Artifactory accepts properties such as `;build.number=7` after the repository name and the
+  // path.
   [/^\/artifactory\/+(?:(?:list|simple)\/)?([^/;?]*)(?:;[^/?]*)?([^;?]*)[^?]*/, '/repository/$1$2'],
 ]
 
-/** A request target as this server names it; the same text if it is no old one. */
+/** Rewrites a legacy request target to Aether's form. Other targets are returned unchanged. */
 export function ownTarget(target: string): string {
   const [authority = ''] = AUTHORITY.exec(target) ?? []
-  const path = target.slice(authority.length)
-  return authority + REWRITES.reduce((text, [old, own]) => text.replace(old, own), path)
+  let path = target.slice(authority.length)
+  for (const [pattern, replacement] of REWRITES) path = path.replace(pattern, replacement)
+  return authority + path
 }
 
-/** Passes a request on under its own target, so that the same rights and rules apply. */
+/**
+ * Returns a handler that rewrites legacy URLs and forwards the requests, so that the usual
+ * permissions and rules apply.
+ */
 export function oldUrlHandler(
   repositories: Repositories,
   repository: HttpHandler,

@@ -7,7 +7,7 @@ type ProblemResponse = {
   readonly headers: Readonly<Record<string, string>>
 }
 
-/** How long a client should wait before it tries again: a failover takes about as long. */
+/** Default `Retry-After` delay, about the duration of a failover. */
 const RETRY_AFTER_S = 3
 
 const STATUS: Readonly<Record<RefusalKind, { readonly status: number; readonly title: string }>> = {
@@ -32,35 +32,42 @@ const STATUS: Readonly<Record<RefusalKind, { readonly status: number; readonly t
 }
 
 /**
- * For answers to readers after which they should go on. From 3.9.11 on, Maven takes every
- * `application/problem+json` for a failure: after a 404 it would not look elsewhere for a file, nor
- * deploy an artifact that has no metadata yet; after a 412 it would not restart a download.
+ * Content type for error responses after which a client should continue. Since 3.9.11, Maven treats
+ * every `application/problem+json` response as fatal: after a 404 it would neither try other
+ * repositories nor deploy an artifact without metadata, and after a 412 it would not restart the
+ * download.
  */
 export const NOT_A_FAILURE = { 'Content-Type': 'application/json' }
 
-/** Answers a refused request. */
-export function refuse(exchange: Exchange, why: Refusal): void {
+/** Sends the error response for a `Refusal`. */
+export function refuse(exchange: Exchange, error: Refusal): void {
   const { method } = exchange.request
   const { problem, headers } =
-    why.kind === 'forbidden' ? forbiddenProblem(exchange.principal, why) : problemOf(why)
-  const isAnswer = why.kind === 'not-found' && (method === 'GET' || method === 'HEAD')
-  exchange.refuse(problem, isAnswer ? NOT_A_FAILURE : headers)
+    error.kind === 'forbidden' ? forbiddenProblem(exchange.principal, error) : problemOf(error)
+  const isReadMiss = error.kind === 'not-found' && (method === 'GET' || method === 'HEAD')
+  exchange.refuse(problem, isReadMiss ? NOT_A_FAILURE : headers)
 }
 
-/** The status line names the token and the right that it lacks. */
-function forbiddenProblem(principal: Principal, why: Refusal): ProblemResponse {
-  const { needed, summary } = why
+/**
+ * Builds a 401 or 403 response. For a token, the status line names the token and the missing
+ * permission.
+ */
+function forbiddenProblem(principal: Principal, error: Refusal): ProblemResponse {
+  const { needed, summary } = error
   const { problem, headers } = challengeOf(principal, needed)
   if (principal.isAnonymous) return { problem, headers }
-  if (summary !== undefined) return problemOf(why)
+  if (summary !== undefined) return problemOf(error)
   const limit = needed && principal.explainLimit?.(needed)
-  const cause = limit ?? `the token '${principal.name}' ${lackOf(needed)}`
+  const cause = limit ?? `the token '${principal.name}' ${describeMissingPermission(needed)}`
   const title = `${problem.title}: ${cause}`
   return { problem: { ...problem, title }, headers }
 }
 
-/** Without the repository and the groupId, which come from the request. Tools print its URL. */
-function lackOf(needed: Permission | undefined): string {
+/**
+ * Describes a missing permission. Omits the repository and groupId, because they come from the
+ * request URL, which build tools already print.
+ */
+function describeMissingPermission(needed: Permission | undefined): string {
   if (needed === undefined) return 'may not do this'
   const what = needed.groupId === undefined ? '' : ' this groupId'
   const where = needed.repository === undefined ? '' : ' in this repository'

@@ -10,11 +10,11 @@ import { readRefusal } from '../store/content.ts'
 import type { Head } from './head.http.ts'
 import { NOT_A_FAILURE } from './problem.http.ts'
 
-/** Answers with bytes in memory; honours conditions and ranges. */
+/** Sends a body from memory, honouring conditional and range requests. */
 export function sendBytes(exchange: Exchange, head: Head, bytes: Uint8Array): void {
   const { request, response } = exchange
   const decision = decideOn(request, head)
-  if (answerWithoutBody(exchange, head, decision)) return
+  if (respondWithoutBody(exchange, head, decision)) return
   if (decision.kind === 'part') {
     writePartHead(response, head, decision.range)
     endInBatch(response, bytes.subarray(decision.range.start, decision.range.end))
@@ -26,12 +26,12 @@ export function sendBytes(exchange: Exchange, head: Head, bytes: Uint8Array): vo
 
 const NO_BODY = new Uint8Array()
 
-/** The responses that are ready in this turn of the event loop; at most one per connection. */
+/** The responses that became ready in this turn of the event loop, at most one per connection. */
 const batch: { readonly response: ServerResponse; readonly body: Uint8Array }[] = []
 
 /**
- * Sends the response after all requests that have already arrived are handled. Under load that
- * takes a quarter less CPU time than alternating between handling and writing.
+ * Defers a response until all requests that have already arrived are handled. Under load, this uses
+ * 25% less CPU time than alternating between handling and writing.
  */
 function endInBatch(response: ServerResponse, body: Uint8Array): void {
   if (batch.length === 0) setImmediate(sendBatch)
@@ -43,30 +43,30 @@ function sendBatch(): void {
 }
 
 /**
- * Up to this size a body is sent as text: Node then writes head and body as one piece, without more
- * memory.
+ * Bodies up to this size are sent as a string. Node then writes headers and body together, without
+ * an extra allocation.
  */
 const SENT_AS_TEXT_BYTES_MAX = 12 * 1_024
 
 /**
- * From 350 to 520 KiB the size makes no difference. Smaller pieces cost the server more, larger
- * ones the client.
+ * Write size for large bodies. Anything from 350 to 520 KiB performs the same. Smaller pieces cost
+ * the server more CPU time, and larger pieces the client.
  */
 const PIECE_BYTES = 384 * 1_024
 
 /**
- * With TLS each connection keeps a copy of its piece until it is closed. This size costs 5 % more
- * processor time than the one above.
+ * Write size with TLS, where each connection keeps a copy of its piece until it closes. Costs 5%
+ * more CPU time than `PIECE_BYTES`.
  */
 const ENCRYPTED_PIECE_BYTES = 128 * 1_024
 
 /**
- * Ends the response with `bytes`. Other connections are served between the pieces of a large body,
- * so that everything in flight still fits into the processor's cache.
+ * Ends the response with `bytes`. Yields to other connections between the pieces of a large body,
+ * so that the data in flight fits into the CPU cache.
  */
 function endWith(response: ServerResponse, bytes: Uint8Array): void {
   if (bytes.length <= SENT_AS_TEXT_BYTES_MAX) {
-    // In Latin-1 each character is a byte.
+    // Latin-1 maps each byte to one character.
     response.end(Buffer.prototype.latin1Slice.call(bytes, 0, bytes.length), 'latin1')
     return
   }
@@ -84,8 +84,9 @@ function endWith(response: ServerResponse, bytes: Uint8Array): void {
 }
 
 /**
- * Answers with a blob if the memory cache has it. It is pinned until the client has it or is gone;
- * otherwise slow clients would hold more and more memory that the cache no longer counts.
+ * Sends a blob if it is in the memory cache, and reports whether it did. The blob is pinned until
+ * the response closes. Otherwise slow clients could hold unbounded memory that the cache does not
+ * account for.
  */
 export function sendCached(
   exchange: Exchange,
@@ -96,16 +97,13 @@ export function sendCached(
   const cached = blobs.cached(digest)
   if (cached === undefined) return false
   const { response } = exchange
-  // A client that is gone already causes no further event.
+  // A destroyed response emits no further `close` event, so it would never unpin the blob.
   if (!response.destroyed) response.once('close', blobs.pin(digest))
   sendBytes(exchange, head, cached)
   return true
 }
 
-/**
- * Answers with a blob: in one piece from the memory cache, or streamed from the disk in bounded
- * memory.
- */
+/** Sends a blob from the memory cache, or streams it from disk in bounded memory. */
 export async function sendFile(
   exchange: Exchange,
   head: Head,
@@ -115,7 +113,7 @@ export async function sendFile(
   if (sendCached(exchange, head, blobs, digest)) return undefined
   const { request, response } = exchange
   const decision = decideOn(request, head)
-  if (answerWithoutBody(exchange, head, decision)) return undefined
+  if (respondWithoutBody(exchange, head, decision)) return undefined
   const range = decision.kind === 'part' ? decision.range : undefined
   const opened = await blobs.get(digest, range)
   if (!opened.ok) return readRefusal(opened.error)
@@ -130,8 +128,8 @@ export async function sendFile(
 }
 
 /**
- * Answers with a file that is still being fetched. Its client notices that a body which fails is
- * incomplete.
+ * Streams a file that is still being fetched. If the fetch fails, closes the connection so that the
+ * client detects the incomplete body.
  */
 export async function sendArriving(
   exchange: Exchange,
@@ -141,13 +139,13 @@ export async function sendArriving(
   if (body.bytes !== undefined) return sendBytes(exchange, head, body.bytes)
   const { request, response } = exchange
   const decision = decideOn(request, head)
-  if (answerWithoutBody(exchange, head, decision)) return
+  if (respondWithoutBody(exchange, head, decision)) return
   const range = decision.kind === 'part' ? decision.range : { start: 0, end: body.sizeBytes }
   if (decision.kind === 'part') writePartHead(response, head, range)
   else response.writeHead(200, head.fields)
   try {
     for await (const piece of body.read(range)) {
-      if (!(await writtenWhole(response, piece))) return
+      if (!(await writeAll(response, piece))) return
     }
     response.end()
   } catch {
@@ -155,14 +153,17 @@ export async function sendArriving(
   }
 }
 
-/** Whether the answer depends on the whole file, as for a client that has a copy. */
+/**
+ * Reports whether the request has a condition, such as `If-None-Match`, that can only be evaluated
+ * against the complete file.
+ */
 export function isConditional({ headers }: IncomingMessage): boolean {
   return CONDITIONS.some((name) => name !== 'range' && headers[name] !== undefined)
 }
 
 /**
- * The head is sent with the first intact piece, so that damage at the beginning can still be
- * answered with a refusal.
+ * Streams a blob. Delays the headers until the first piece is verified, so that damage at the start
+ * can still produce an error response.
  */
 async function stream(
   reader: BlobReader,
@@ -173,7 +174,7 @@ async function stream(
     const piece = await reader.next()
     if (!piece.ok) {
       if (!response.headersSent) return readRefusal(piece.error)
-      // Too late for a status: the client must notice that the body is incomplete.
+      // The status is already sent, so close the connection to signal an incomplete body.
       response.destroy()
       return undefined
     }
@@ -182,14 +183,14 @@ async function stream(
       response.end()
       return undefined
     }
-    if (!(await writtenWhole(response, piece.value))) return undefined
+    if (!(await writeAll(response, piece.value))) return undefined
   }
 }
 
-async function writtenWhole(response: ServerResponse, piece: Uint8Array): Promise<boolean> {
+async function writeAll(response: ServerResponse, piece: Uint8Array): Promise<boolean> {
   const partBytes = isEncrypted(response) ? ENCRYPTED_PIECE_BYTES : piece.length
   for (let at = 0; at < piece.length; at += partBytes) {
-    if (!(await written(response, piece.subarray(at, at + partBytes)))) return false
+    if (!(await writePiece(response, piece.subarray(at, at + partBytes)))) return false
   }
   return true
 }
@@ -199,23 +200,26 @@ function isEncrypted({ socket }: ServerResponse): boolean {
 }
 
 /**
- * Resolves when the system has taken the piece and its memory can be reused; false when the client
- * is gone. A response that waits behind another one on its connection gets no error for a failed
- * write, only `close`.
+ * Writes a piece, and resolves with true once the OS has accepted it and its memory can be reused,
+ * or with false if the client has disconnected. Listens for `close`, because a response queued
+ * behind another on its connection gets no write error.
  */
-function written(response: ServerResponse, piece: Uint8Array): Promise<boolean> {
+function writePiece(response: ServerResponse, piece: Uint8Array): Promise<boolean> {
   return new Promise((resolve) => {
-    const gone = () => resolve(false)
-    response.once('close', gone)
+    const onClose = () => resolve(false)
+    response.once('close', onClose)
     response.write(piece, (error) => {
-      response.off('close', gone)
+      response.off('close', onClose)
       resolve(error === undefined || error === null)
     })
   })
 }
 
-/** True when the decision, or a HEAD request, needs no body and has been answered. */
-function answerWithoutBody(exchange: Exchange, head: Head, decision: Decision): boolean {
+/**
+ * Sends the response if it needs no file content (304, 412, 416 or HEAD), and reports whether it
+ * did.
+ */
+function respondWithoutBody(exchange: Exchange, head: Head, decision: Decision): boolean {
   const { request, response } = exchange
   switch (decision.kind) {
     case 'not-modified':
@@ -249,7 +253,7 @@ function answerWithoutBody(exchange: Exchange, head: Head, decision: Decision): 
   }
 }
 
-/** The hot path: most requests carry no condition at all. */
+/** Shared result for the hot path: most requests have no conditional or range header. */
 const FULL: Decision = { kind: 'full' }
 
 const CONDITIONS = [

@@ -32,7 +32,10 @@ export type StageReadParts = {
 
 type Handled = Promise<Refusal | undefined>
 
-/** Serves staged files to whoever may read them in the destination. No download is counted. */
+/**
+ * Serves staged files to principals that may read them in the destination repository. Downloads are
+ * not counted.
+ */
 export class StageReadHttp {
   readonly #parts: StageReadParts
   readonly #sender: FileSender
@@ -42,13 +45,13 @@ export class StageReadHttp {
     this.#sender = new FileSender(parts.store)
   }
 
-  /** Serves the stage alone. */
+  /** Serves a file from the stage only. */
   async read(exchange: Exchange, stage: StageRecord, { path, isDirectory }: RequestPath): Handled {
     const layout = parseLayout(path)
     const { id, repository } = stage
     if (!mayUseFile(exchange.principal, 'read', repository, layout))
       return forbidden({ action: 'read', repository, groupId: groupIdOfFile(layout) })
-    if (!isUnderWay(stage)) return ended(stage)
+    if (!isUnderWay(stage)) return stageClosedError(stage)
     if (isDirectory || path === '') {
       const detail = `A stage has no directory listings. See: aether stage show ${shellWord(id)}`
       return refusal('not-found', detail)
@@ -57,7 +60,10 @@ export class StageReadHttp {
     return this.#send(exchange, staged, staged, layout)
   }
 
-  /** Serves the stage on top of the target's repository. `passOn` serves that repository alone. */
+  /**
+   * Serves a file from the stage overlaid on the target repository. `passOn` serves that repository
+   * without the stage.
+   */
   async readView(
     exchange: Exchange,
     stage: StageRecord,
@@ -65,7 +71,7 @@ export class StageReadHttp {
     passOn: () => Handled,
   ): Handled {
     const { principal } = exchange
-    if (!isUnderWay(stage)) return ended(stage)
+    if (!isUnderWay(stage)) return stageClosedError(stage)
     if (target.isDirectory || target.path === '') return passOn()
     const layout = parseLayout(target.path)
     if (!mayUseFile(principal, 'read', stage.repository, layout)) return passOn()
@@ -75,7 +81,10 @@ export class StageReadHttp {
     return source.value ? this.#send(exchange, staged, source.value, layout) : passOn()
   }
 
-  /** Returns undefined if the stage does not affect the path. No upstream learns a staged name. */
+  /**
+   * Returns the repository to serve the path from, or undefined if the stage does not affect the
+   * path. The names of staged artifacts are never sent to an upstream.
+   */
   async #sourceOf(
     principal: Principal,
     staged: HostedRepository,
@@ -98,10 +107,10 @@ export class StageReadHttp {
     const hasDirectory = await tree.has(staged.name, file.directory)
     if (!hasDirectory.ok) return hasDirectory
     if (!hasDirectory.value) return ok(undefined)
-    const below = findReadableForFile(repositories, principal, name, file)
-    if (!below.ok) return ok(staged)
-    // Publishing will claim the artifact, which hides the versions of upstreams.
-    const others = files.length > 0 ? hostedOf(below.value) : membersOf(below.value)
+    const underlying = findReadableForFile(repositories, principal, name, file)
+    if (!underlying.ok) return ok(staged)
+    // Publishing will claim the artifact and hide its upstream versions, so hide them here too.
+    const others = files.length > 0 ? hostedOf(underlying.value) : membersOf(underlying.value)
     return ok({ type: 'group', name, members: [staged, ...others] })
   }
 
@@ -120,8 +129,8 @@ export class StageReadHttp {
       return sum.ok ? this.#sender.checksum(exchange, sum.value) : sum.error
     }
     if (layout.kind === 'metadata') {
-      const made = await reader.metadata(visible.value, layout)
-      return made.ok ? this.#sender.metadata(exchange, made.value) : made.error
+      const generated = await reader.metadata(visible.value, layout)
+      return generated.ok ? this.#sender.metadata(exchange, generated.value) : generated.error
     }
     const file = await reader.file(visible.value, layout)
     if (!file.ok) return file.error
@@ -133,6 +142,6 @@ export class StageReadHttp {
   }
 }
 
-function ended(stage: StageRecord): Refusal {
+function stageClosedError(stage: StageRecord): Refusal {
   return { ...refusal('not-found', `The ${notOpen(stage)}.`), summary: notOpen(stage) }
 }

@@ -1,4 +1,4 @@
-/** Reads from a request which stage it names. */
+/** Extracts the stage id from a request. */
 import type { IncomingMessage } from 'node:http'
 import {
   markedStageIn,
@@ -14,18 +14,24 @@ const VIEW = new RegExp(
   `^((?:https?://[^/]*)?/repository)/${STAGE_PREFIX}${ID}${STAGE_VIEW_SUFFIX}(/.*)`,
 )
 
-/** Returns the stage id in a name below `/repository/`. A real repository of that name wins. */
+/**
+ * Returns the stage id in a repository name from a URL. An actual repository with that name takes
+ * precedence.
+ */
 export function stageNamed(repositories: Repositories, name: string): string | undefined {
   return Object.hasOwn(repositories.settings, name) ? undefined : NAME.exec(name)?.[1]
 }
 
-/** Splits the URL of a view into the stage id and the URL without the stage. */
+/**
+ * Splits a view URL (`/repository/stage-<id>-in/…`) into the stage id and the URL without the
+ * stage.
+ */
 export function viewAt(url: string): { readonly id: string; readonly url: string } | undefined {
   const [, mount, id, rest] = VIEW.exec(url) ?? []
   return id === undefined ? undefined : { id, url: `${mount}${rest}` }
 }
 
-/** Returns the stage id in the user agent or after the token. */
+/** Returns the stage id that a build has added to its user agent or appended to its token. */
 export function markerOf({ headers }: IncomingMessage): string | undefined {
   const { authorization = '', 'user-agent': userAgent = '' } = headers
   const credentials = /^basic /i.test(authorization)

@@ -22,11 +22,11 @@ type Handled = Promise<Refusal | undefined>
 const MOUNT = `/repository/${STAGE_PREFIX}`
 
 /**
- * Maven's protocol for requests that name a stage:
+ * Serves Maven's protocol for requests that refer to a stage:
  *
- *     /repository/stage-<id>/<path>              the stage alone
- *     /repository/stage-<id>-in/<name>/<path>    a repository with the stage on top
- *     PUT /repository/<name>/<path>              with the marker of a run
+ *     /repository/stage-<id>/<path>              the stage only
+ *     /repository/stage-<id>-in/<name>/<path>    a repository with the stage overlaid
+ *     PUT /repository/<name>/<path>              an upload with a stage marker (see `markerOf`)
  */
 export class StageHttp {
   readonly #parts: StageHttpParts
@@ -34,7 +34,7 @@ export class StageHttp {
   readonly #router: UploadRouter
   readonly #reads: StageReadHttp
 
-  /** `next` gets all other requests. */
+  /** `next` handles all other requests. */
   constructor(parts: StageHttpParts, next: HttpHandler) {
     this.#parts = parts
     this.#next = next
@@ -92,7 +92,7 @@ export class StageHttp {
   #writeAddressed(exchange: Exchange, stage: StageRecord, target: RequestPath): Handled {
     const name = repositoryNameFor(target.repository)
     const addressed = findWritable(this.#parts.repositories, exchange.principal, name, 'deploy')
-    // The usual handler rejects these, or imports a copy into a proxy repository.
+    // The regular handler rejects these requests, or imports a copy into a proxy repository.
     if (!addressed.ok || target.hasQuery || target.path === '') return this.#passOn(exchange)
     return this.#write(exchange, stage, target, addressed.value)
   }

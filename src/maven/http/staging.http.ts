@@ -1,7 +1,10 @@
-/** The staging of Nexus is not supported. Its plugins learn what replaces it. */
+/** Rejects Nexus staging, which is not supported, and points its plugins to the replacement. */
 import type { Exchange } from '../../slice/index.ts'
 
-/** The plugins for Nexus 2 begin with the status or the profiles, that for Nexus 3 with a tag. */
+/**
+ * Staging endpoints. The Nexus 2 plugins first request the status or the profiles, and the Nexus 3
+ * plugin first requests a tag.
+ */
 const STAGING =
   /^(?:https?:\/\/[^/]*)?\/service\/(?:local\/(?:status|staging)|rest\/v1\/(?:staging|tags))(?:[/?.]|$)/i
 
@@ -17,8 +20,8 @@ const DETAIL =
   'and release with: aether stage run -- mvn deploy'
 
 /**
- * The plugin for Maven prints no refusal, but it prints the `appName` of an edition without
- * staging.
+ * A status response that carries the error message in `appName`. The Maven plugin does not print
+ * error responses, but it prints the `appName` of an edition without staging.
  */
 const STATUS = Buffer.from(
   `<status><data><appName>${DETAIL}</appName><version>2.0</version><apiVersion>2.0</apiVersion>` +
@@ -31,5 +34,7 @@ export function refuseStaging(exchange: Exchange): void {
   if (request.method === 'GET' && /\/local\/status/i.test(request.url ?? '')) {
     const headers = { 'Content-Type': 'application/xml', 'Content-Length': STATUS.length }
     response.writeHead(200, headers).end(STATUS)
-  } else exchange.refuse({ status: 400, title: TITLE, detail: DETAIL })
+  } else {
+    exchange.refuse({ status: 400, title: TITLE, detail: DETAIL })
+  }
 }

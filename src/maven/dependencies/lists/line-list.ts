@@ -3,32 +3,42 @@ import { parseCoordinates } from '../../model/coordinates.ts'
 import { runtimeLines } from './runtime-lines.ts'
 import { type Listing, type ListRefusal, ofType, type Project, type Wanted } from './wanted.ts'
 
-/** A line without what loggers put before it. `isWarning`: Maven's level is not INFO. */
+/**
+ * A line without its log prefix. `isWarning` is true if it has a Maven log level other than INFO.
+ */
 type Line = { readonly text: string; readonly isWarning: boolean; readonly isLogged: boolean }
 
-/** The time that a CI server or Maven puts first, the name of a thread, and Maven's level. */
+/**
+ * A log prefix: an optional timestamp from a CI server or Maven, an optional thread name, and
+ * Maven's log level.
+ */
 const PREFIX =
   /^(?:\[?\d[\d:.,TZ+ -]*\]?\s+(?=\[))?(?:\[[\w-]+\] (?=\[[A-Z]+\]))?\[(INFO|WARN(?:ING)?|ERROR|DEBUG)\]/
 
-/** The branches of Maven's and Gradle's trees, in ASCII and in box drawing (│, ├, └, ─). */
+/**
+ * A branch of a Maven or Gradle dependency tree, in ASCII or box-drawing characters (│, ├, └, ─).
+ */
 const BRANCH = /^[|\u2502\s]*[+\\\u251c\u2514][-\u2500]+ /
 
-/** Begins a list that Maven has written into a file. */
+/** The heading of a list that Maven has written to a file. */
 const HEADING = /^The following (?:files|plugins) have been resolved/
 
 const COORDINATES = /^[a-z][\w.-]*:[\w.-]+(?::[^\s:]*)+$/i
 
-/** Maven's scope, and the file's path, which `-DoutputAbsoluteArtifactFilename` adds. */
+/**
+ * The suffixes after coordinates: Maven's scope, and the path that
+ * `-DoutputAbsoluteArtifactFilename` adds.
+ */
 const SCOPE = /:(compile|provided|runtime|test|system|import)(?:-only|-runtime)?$/
 const PATH = /:(?:\/|[A-Za-z]:\\).*$/
 
 /**
- * The artifacts in lines of text without colours. In what Maven or Gradle have printed, every other
- * line is passed over; in a list that somebody has written it is a mistake.
+ * Parses the artifacts in text without colour codes. Lines without coordinates are ignored in Maven
+ * or Gradle output, but are an error in a hand-written list.
  */
 export function parseLines(list: string, isRuntimeOnly: boolean): Result<Listing, ListRefusal> {
   const lines = list.split(/\r\n|\n|\r/).map(lineOf)
-  const isOutput = lines.some(
+  const isToolOutput = lines.some(
     ({ text, isLogged }) => isLogged || HEADING.test(text) || BRANCH.test(text),
   )
   const texts = lines.map(({ text }) => text)
@@ -39,16 +49,16 @@ export function parseLines(list: string, isRuntimeOnly: boolean): Result<Listing
   const wanted: Wanted[] = []
   const projects: Project[] = []
   for (const [index, line] of lines.entries()) {
-    const refuse = (why: string) =>
-      err({ kind: 'no-coordinates', detail: `line ${index + 1}: ${why}` } as const)
+    const refuse = (reason: string) =>
+      err({ kind: 'no-coordinates', detail: `line ${index + 1}: ${reason}` } as const)
     if (/^BUILD FAIL(?:URE|ED)\b/.test(line.text)) {
       return refuse('the build that wrote this list failed, so the list may be incomplete')
     }
     const next = lines[index + 1]?.text ?? ''
     projects.push(...moduleIn(line.text, next))
     const entry = isKept[index] === false ? undefined : entryIn(line)
-    if (entry === undefined || (isOutput && !COORDINATES.test(entry.coordinates))) continue
-    const parsed = wantedBy(entry)
+    if (entry === undefined || (isToolOutput && !COORDINATES.test(entry.coordinates))) continue
+    const parsed = toWanted(entry)
     if (!parsed.ok) return refuse(parsed.error)
     wanted.push(parsed.value)
     const isRoot = !BRANCH.test(line.text) && BRANCH.test(next)
@@ -58,7 +68,7 @@ export function parseLines(list: string, isRuntimeOnly: boolean): Result<Listing
 }
 
 function lineOf(raw: string): Line {
-  // GitHub Actions puts its time before every line.
+  // GitHub Actions prefixes every line with a timestamp.
   const line = raw.replace(/^\d{4}-\d\d-\d\dT[\d:.]+Z /, '').trim()
   const [prefix = '', level] = PREFIX.exec(line) ?? []
   const isLogged = level !== undefined
@@ -69,7 +79,7 @@ function lineOf(raw: string): Line {
   }
 }
 
-/** Maven heads each module with `---< group:name >---`, and names its version in the next line. */
+/** Parses a Maven module header, `---< group:name >---`, whose version is on the next line. */
 function moduleIn(line: string, next: string): readonly Project[] {
   const groupId = /^-+< ([^:\s]+):\S+ >-+$/.exec(line)?.[1]
   if (groupId === undefined) return []
@@ -79,18 +89,18 @@ function moduleIn(line: string, next: string): readonly Project[] {
 
 type Entry = {
   readonly coordinates: string
-  /** The build reads its POM, and takes another version or another artifact. */
+  /** True if the build reads only the POM, and then uses another version or artifact. */
   readonly isPomOnly?: boolean
   readonly isOptional?: boolean
 }
 
-/** The coordinates in a line without what tools write around them. */
+/** Extracts the coordinates from a line, without the decoration that build tools add. */
 function entryIn({ text, isWarning }: Line): Entry | undefined {
   if (isWarning) {
     const moved = /^The artifact (\S+) has been relocated/.exec(text)?.[1]
     return moved === undefined ? undefined : { coordinates: moved, isPomOnly: true }
   }
-  // Gradle marks constraints with (c), and what it has not resolved with (n).
+  // Gradle marks constraints with (c), and unresolved dependencies with (n).
   if (text === '' || /^(?:#|empty=)| \([cn]\)$/.test(text)) return undefined
   const branch = text.replace(BRANCH, '')
   const omitted = /^\((\S+) - .*\bomitted for /.exec(branch)?.[1]
@@ -99,19 +109,22 @@ function entryIn({ text, isWarning }: Line): Entry | undefined {
   return {
     coordinates: coordinates.replace(SCOPE, ''),
     isPomOnly: omitted !== undefined,
-    // Such a file comes from a path on the machine.
+    // A system dependency comes from a local path, not from a repository.
     isOptional: SCOPE.exec(coordinates)?.[1] === 'system',
   }
 }
 
-/** Gradle writes `group:name:asked -> version`, or `-> group:name:version` for another module. */
+/**
+ * Returns the coordinates that Gradle selected. It prints `group:name:requested -> version`, or `->
+ * group:name:version` if it substituted another module.
+ */
 function selectedIn(named: string): string {
-  const [asked = '', selected] = named.split(' -> ')
-  if (selected === undefined) return asked.replace(/\{strictly (\S+)\}$/, '$1')
-  return selected.includes(':') ? selected : [...asked.split(':', 2), selected].join(':')
+  const [requested = '', selected] = named.split(' -> ')
+  if (selected === undefined) return requested.replace(/\{strictly (\S+)\}$/, '$1')
+  return selected.includes(':') ? selected : [...requested.split(':', 2), selected].join(':')
 }
 
-function wantedBy({ coordinates, isPomOnly, isOptional }: Entry): Result<Wanted, string> {
+function toWanted({ coordinates, isPomOnly, isOptional }: Entry): Result<Wanted, string> {
   const parsed = parseCoordinates(coordinates)
   if (!parsed.ok) return err(parsed.error.detail)
   const { extension, ...rest } = parsed.value

@@ -4,27 +4,27 @@ import { parseSbom } from './sbom-list.ts'
 import type { ListRefusal, Project, Wanted } from './wanted.ts'
 
 type ListContext = {
-  /** Projects that the list may be of, if it does not say so itself. */
+  /** Projects that the list may belong to, in case the list does not name them. */
   readonly projects?: readonly Project[]
-  /** Called for each entry that is left out. */
+  /** Called for each skipped entry. */
   readonly notice?: (line: string) => void
-  /** Leaves out what the list marks as needed only to compile or to test. */
+  /** Skips entries that the list marks as compile-only or test-only. */
   readonly isRuntimeOnly?: boolean
 }
 
-/** The control sequences with which tools colour their output. */
+/** ANSI escape sequences for coloured output. */
 const COLOUR = /(?!\s)\p{Cc}\[[\d;?]*[A-Za-z]/gu
 
 /**
- * The artifacts that a text names: an SBOM, a `gradle.lockfile`, what `mvn dependency:list`,
- * `dependency:tree` or `gradle dependencies` print, or coordinates, one a line.
+ * Parses a list of artifacts: an SBOM, a `gradle.lockfile`, the output of `mvn dependency:list`,
+ * `mvn dependency:tree` or `gradle dependencies`, or one set of coordinates per line.
  */
 export function parseArtifactList(
-  given: string,
+  input: string,
   { projects = [], notice = () => {}, isRuntimeOnly = false }: ListContext = {},
 ): Result<readonly Wanted[], ListRefusal> {
-  // Lists that were pasted from a wiki or a chat come with its spaces, fences and comments.
-  const text = given
+  // Lists pasted from a wiki or chat may contain non-breaking spaces, code fences and comments.
+  const text = input
     .replace(COLOUR, '')
     .replaceAll('\uFEFF', '')
     .replaceAll('\u00A0', ' ')
@@ -32,15 +32,22 @@ export function parseArtifactList(
   const isSbom = /^\s*[{<]/.test(text) || (text.includes('pkg:maven/') && !text.includes('[INFO]'))
   const listing = isSbom ? parseSbom(text, notice, isRuntimeOnly) : parseLines(text, isRuntimeOnly)
   if (!listing.ok) return listing
-  const own = [...projects, ...listing.value.projects]
+  const ownProjects = [...projects, ...listing.value.projects]
   const wanted = listing.value.wanted.map((each): Wanted => {
-    return own.some((project) => isModuleOf(project, each)) ? { ...each, isOptional: true } : each
+    return ownProjects.some((project) => isModuleOf(project, each))
+      ? { ...each, isOptional: true }
+      : each
   })
   return ok([...new Map(wanted.map((each) => [JSON.stringify(each), each])).values()])
 }
 
-/** Lists name the other modules of a project like any dependency. They share its version. */
+/**
+ * Reports whether an artifact appears to be a module of the project: it has the same version and a
+ * related groupId. Lists show modules like any other dependency.
+ */
 export function isModuleOf(project: Project, { groupId, version }: Project): boolean {
-  const [one, other] = [`${project.groupId}.`, `${groupId}.`]
-  return version === project.version && (one.startsWith(other) || other.startsWith(one))
+  const projectPrefix = `${project.groupId}.`
+  const prefix = `${groupId}.`
+  const isRelatedGroup = projectPrefix.startsWith(prefix) || prefix.startsWith(projectPrefix)
+  return version === project.version && isRelatedGroup
 }

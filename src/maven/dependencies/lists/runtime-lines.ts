@@ -1,25 +1,28 @@
-/** Gradle's configuration for the main program; others end with `RuntimeClasspath`. */
+/**
+ * Gradle's configuration for the main program. The names of other source sets' configurations end
+ * with `RuntimeClasspath`.
+ */
 const RUNTIME = 'runtimeClasspath'
 
-/** A line of `gradle.lockfile`, with the configurations that have its artifact. */
+/** A line of `gradle.lockfile`. Captures the configurations that contain the artifact. */
 const LOCKED = /^(?:empty|[^\s=#]+:[^\s=]+)\s*=\s*([\w,\s-]*)$/
 
-/** What `gradle dependencies` prints above the tree of a configuration. */
+/** The heading that `gradle dependencies` prints above a configuration's tree. */
 const CONFIGURATION = /^([a-z]\w*)(?: - .*| \([n*]\))?$/
 
 /** Maven's scopes that are not on the runtime class path. */
-const OTHER_SCOPE = /:(?:provided|test|system)(?:-only|-runtime)?(?=$|[\s:])/
+const NON_RUNTIME_SCOPE = /:(?:provided|test|system)(?:-only|-runtime)?(?=$|[\s:])/
 
 /**
- * For each line of a list, whether it may name a jar of the runtime class path. Undefined when the
- * list has Gradle's configurations, and that one is not among them.
+ * Reports for each line whether it may name a jar on the runtime class path. Returns undefined if
+ * the list has Gradle configurations, but no `runtimeClasspath`.
  */
 export function runtimeLines(
   lines: readonly string[],
   isBranch: (line: string) => boolean,
 ): readonly boolean[] | undefined {
   const configurations = new Set<string>()
-  let tree: string | undefined
+  let currentConfiguration: string | undefined
   const kept = lines.map((line, index) => {
     const locked = LOCKED.exec(line)?.[1]
       ?.split(',')
@@ -28,17 +31,24 @@ export function runtimeLines(
       for (const name of locked) configurations.add(name)
       return locked.includes(RUNTIME)
     }
-    if (isBranch(line)) return (tree ?? RUNTIME) === RUNTIME && !hasOtherScope(line)
+    if (isBranch(line)) {
+      const isRuntimeTree = (currentConfiguration ?? RUNTIME) === RUNTIME
+      return isRuntimeTree && !hasNonRuntimeScope(line)
+    }
     const next = lines[index + 1] ?? ''
-    tree = isBranch(next) || next === 'No dependencies' ? CONFIGURATION.exec(line)?.[1] : undefined
-    if (tree !== undefined) configurations.add(tree)
-    return !hasOtherScope(line)
+    const isHeading = isBranch(next) || next === 'No dependencies'
+    currentConfiguration = isHeading ? CONFIGURATION.exec(line)?.[1] : undefined
+    if (currentConfiguration !== undefined) configurations.add(currentConfiguration)
+    return !hasNonRuntimeScope(line)
   })
   return configurations.size === 0 || configurations.has(RUNTIME) ? kept : undefined
 }
 
-/** The scope follows group, name, type and version, any of which may be `test` too. */
-function hasOtherScope(line: string): boolean {
+/**
+ * Reports whether the line has a non-runtime scope. Skips the group, name, type and version first,
+ * because any of them may also be `test`.
+ */
+function hasNonRuntimeScope(line: string): boolean {
   const [, afterVersion = ''] = /[\w.-]+(?::[\w.+-]+){3}(:\S+)/.exec(line) ?? []
-  return OTHER_SCOPE.test(afterVersion)
+  return NON_RUNTIME_SCOPE.test(afterVersion)
 }

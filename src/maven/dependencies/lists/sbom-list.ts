@@ -6,44 +6,48 @@ import { componentsWithoutPurl } from './sbom-without-purl.ts'
 import { type Listing, type ListRefusal, ofType, type Wanted } from './wanted.ts'
 
 /**
- * The Maven artifacts of an SBOM, by their package URLs: CycloneDX as JSON or XML, SPDX as JSON,
- * and any other text that has such URLs. `notice` is called for those that name no file.
+ * Extracts the Maven artifacts of an SBOM from their package URLs. Supports CycloneDX (JSON or
+ * XML), SPDX (JSON), and any other text that contains such URLs. Calls `notice` for each URL that
+ * does not identify a file.
  */
 export function parseSbom(
   text: string,
   notice: (line: string) => void,
   isRuntimeOnly: boolean,
 ): Result<Listing, ListRefusal> {
-  const parts = partsOf(text, isRuntimeOnly)
-  if (!parts.ok) return parts
-  const wanted = [...new Set(purlsIn(parts.value.components))].flatMap((purl) => {
-    const named = wantedBy(purl)
+  const sections = sectionsOf(text, isRuntimeOnly)
+  if (!sections.ok) return sections
+  const wanted = [...new Set(purlsIn(sections.value.components))].flatMap((purl) => {
+    const named = toWanted(purl)
     if (named === undefined) notice(`${purl} was skipped: it does not identify an artifact version`)
     return named ?? []
   })
-  const projects = purlsIn(parts.value.subject).flatMap((purl) => wantedBy(purl) ?? [])
+  const projects = purlsIn(sections.value.subject).flatMap((purl) => toWanted(purl) ?? [])
   return ok({ wanted, projects })
 }
 
-/** Returns the runtime components that `parseSbom` does not see, since they have no package URL. */
+/** Returns the runtime components that `parseSbom` misses because they have no package URL. */
 export function unlistedComponentsOf(text: string): readonly Gav[] {
-  const parts = partsOf(text, true)
-  return parts.ok ? componentsWithoutPurl(parts.value.components, parts.value.subject) : []
+  const sections = sectionsOf(text, true)
+  return sections.ok ? componentsWithoutPurl(sections.value.components, sections.value.subject) : []
 }
 
-function partsOf(text: string, isRuntimeOnly: boolean): Result<Parts, ListRefusal> {
+function sectionsOf(text: string, isRuntimeOnly: boolean): Result<Sections, ListRefusal> {
   return /^\s*\{/.test(text)
-    ? partsOfJson(text, isRuntimeOnly)
-    : ok(partsOfText(text, isRuntimeOnly))
+    ? sectionsOfJson(text, isRuntimeOnly)
+    : ok(sectionsOfText(text, isRuntimeOnly))
 }
 
-/** The texts that describe what the SBOM is of, and what that is made of. */
-type Parts = { readonly subject: string; readonly components: string }
+/**
+ * The two sections of an SBOM, as text: the project that it describes, and that project's
+ * components.
+ */
+type Sections = { readonly subject: string; readonly components: string }
 
-/** Any of these can be missing, or be something else. */
-type Json = {
-  /** GitHub wraps the document. */
-  readonly sbom?: Json
+/** An unvalidated JSON SBOM. Any field may be missing or have another type. */
+type SbomJson = {
+  /** GitHub wraps the document in this field. */
+  readonly sbom?: SbomJson
   readonly metadata?: { readonly component?: unknown }
   readonly components?: unknown
   readonly documentDescribes?: unknown
@@ -51,14 +55,14 @@ type Json = {
   readonly packages?: unknown
 }
 
-function partsOfJson(text: string, isRuntimeOnly: boolean): Result<Parts, ListRefusal> {
+function sectionsOfJson(text: string, isRuntimeOnly: boolean): Result<Sections, ListRefusal> {
   try {
-    const given = JSON.parse(text) as Json
-    const document = given.sbom ?? given
+    const root = JSON.parse(text) as SbomJson
+    const document = root.sbom ?? root
     const subject = document.metadata?.component ?? describedPackages(document)
-    // Written again, it has none of the escapes that Go and PHP put into URLs.
+    // Serializing again removes the escapes that Go and PHP encoders put into URLs.
     const components = JSON.stringify(document.components ?? document, (key, value: unknown) =>
-      NO_COMPONENTS.has(key) || (isRuntimeOnly && isNotAtRuntime(value)) ? undefined : value,
+      IGNORED_SECTIONS.has(key) || (isRuntimeOnly && isNotAtRuntime(value)) ? undefined : value,
     )
     return ok({ subject: JSON.stringify(subject), components })
   } catch (cause) {
@@ -67,7 +71,10 @@ function partsOfJson(text: string, isRuntimeOnly: boolean): Result<Parts, ListRe
   }
 }
 
-/** CycloneDX marks a component by its scope, and its plugin for Gradle by a property. */
+/**
+ * Reports whether a component is marked as not used at runtime. CycloneDX uses the scope for this,
+ * and its Gradle plugin uses a property.
+ */
 function isNotAtRuntime(component: unknown): boolean {
   const { scope, properties } = (component ?? {}) as { scope?: unknown; properties?: unknown }
   const isForTests =
@@ -76,15 +83,18 @@ function isNotAtRuntime(component: unknown): boolean {
   return scope === 'excluded' || isForTests
 }
 
-/** The same in XML, for a component without components inside. */
+/** An XML component without nested components, and the markers that exclude it from the runtime. */
 const COMPONENT = /<component\b(?:(?!<component\b).)*?<\/component>/gs
 const NOT_AT_RUNTIME = /<scope>excluded<|"cdx:maven:package:test">true</
 
-/** The tools that made the SBOM, what a component descends from, and references to components. */
-const NO_COMPONENTS: ReadonlySet<string> = new Set(['metadata', 'pedigree', 'dependencies'])
+/**
+ * Sections that list no components: the tools that generated the SBOM, component ancestry, and
+ * references between components.
+ */
+const IGNORED_SECTIONS: ReadonlySet<string> = new Set(['metadata', 'pedigree', 'dependencies'])
 
-/** The packages that an SPDX document is about. */
-function describedPackages({ documentDescribes, relationships, packages }: Json): unknown[] {
+/** Returns the packages that an SPDX JSON document describes. */
+function describedPackages({ documentDescribes, relationships, packages }: SbomJson): unknown[] {
   type Entry = Readonly<Record<string, unknown>> | null
   const listOf = (value: unknown) => (Array.isArray(value) ? (value as Entry[]) : [])
   const related = listOf(relationships)
@@ -94,17 +104,17 @@ function describedPackages({ documentDescribes, relationships, packages }: Json)
   return listOf(packages).filter((each) => ids.has(each?.['SPDXID']))
 }
 
-function partsOfText(text: string, isRuntimeOnly: boolean): Parts {
+function sectionsOfText(text: string, isRuntimeOnly: boolean): Sections {
   const element = (name: string) => new RegExp(`<((?:\\w+:)?${name})\\b[^>/]*>.*?</\\1>`, 'gs')
   const [metadata = ''] = text.match(element('metadata')) ?? []
-  const components = [...NO_COMPONENTS].reduce(
+  const components = [...IGNORED_SECTIONS].reduce(
     (rest, name) => rest.replace(element(name), ''),
     isRuntimeOnly ? text.replace(COMPONENT, (it) => (NOT_AT_RUNTIME.test(it) ? '' : it)) : text,
   )
   return { subject: metadata.replace(element('tools'), '') + describedTags(text), components }
 }
 
-/** The packages that an SPDX document in its tag-value form is about. */
+/** Returns the packages that an SPDX tag-value document describes. */
 function describedTags(text: string): string {
   const ids = [...text.matchAll(/^Relationship: \S+ DESCRIBES (\S+)/gm)].map(([, id]) => id)
   const packages = text.split(/^(?=PackageName:)/m).slice(1)
@@ -115,15 +125,16 @@ function purlsIn(text: string): readonly string[] {
   return text.replace(/&(?:amp|#38);/g, '&').match(/pkg:maven\/[^"'<>\s,;\\]+/g) ?? []
 }
 
-/** `pkg:maven/group/name@version?type=…&classifier=…` */
-function wantedBy(purl: string): Wanted | undefined {
+/** Parses `pkg:maven/group/name@version?type=…&classifier=…`. */
+function toWanted(purl: string): Wanted | undefined {
   const parsed = parsePurl(purl)
   if (!parsed?.namespace || !parsed.version) return undefined
   const { namespace: groupId, name: artifactId, version } = parsed
   const { classifier, type, project_path: projectPath } = parsed.qualifiers ?? {}
-  const whole = [groupId, artifactId, type || 'jar', classifier ?? '', version].join(':')
-  if (version === 'UNKNOWN' || !parseCoordinates(whole).ok) return undefined
-  // Gradle's plugin marks the projects of the build, and calls a missing version thus.
+  const coordinates = [groupId, artifactId, type || 'jar', classifier ?? '', version].join(':')
+  if (version === 'UNKNOWN' || !parseCoordinates(coordinates).ok) return undefined
+  // Gradle's plugin marks the build's own projects with `project_path`, and writes `unspecified`
+  // for a missing version.
   const isProject = projectPath !== undefined || version === 'unspecified'
   const wanted: Wanted = {
     groupId,

@@ -1,31 +1,36 @@
-/** Finds the components of an SBOM that have no package URL, which both formats leave optional. */
+/**
+ * Finds the SBOM components without a package URL, which is optional in both CycloneDX and SPDX.
+ */
 import { formatGav, type Gav } from '../../model/coordinates.ts'
 
-/** A field that the SBOM does not have is empty. */
+/** An SBOM component. Missing fields are empty strings. */
 type Component = Gav & { readonly type: string; readonly hasPurl: boolean }
 
-/** Types of CycloneDX and purposes of SPDX that no Maven library has. */
-const NO_LIBRARY =
+/** CycloneDX types and SPDX purposes that cannot be Maven libraries. */
+const NON_LIBRARY_TYPE =
   /^(?:file|data|source|container|platform|firmware|device|operating|machine|crypto)/i
 
-/** Takes the texts that describe an SBOM's components and its subject, which is no component. */
+/**
+ * Returns the libraries in `components` that have no package URL, excluding the SBOM's own
+ * `subject`.
+ */
 export function componentsWithoutPurl(components: string, subject: string): readonly Gav[] {
   const subjects = new Set(componentsIn(subject).map(formatGav))
   return componentsIn(components).filter(
-    (it) => !it.hasPurl && !NO_LIBRARY.test(it.type) && !subjects.has(formatGav(it)),
+    (it) => !it.hasPurl && !NON_LIBRARY_TYPE.test(it.type) && !subjects.has(formatGav(it)),
   )
 }
 
 function componentsIn(text: string): readonly Component[] {
   try {
     const parsed = JSON.parse(text)
-    return inJson(Array.isArray(parsed) ? parsed : parsed?.packages)
+    return parseJsonComponents(Array.isArray(parsed) ? parsed : parsed?.packages)
   } catch {
-    return [...inXml(text), ...inTags(text)]
+    return [...parseXmlComponents(text), ...parseTagValueComponents(text)]
   }
 }
 
-function inJson(list: unknown): readonly Component[] {
+function parseJsonComponents(list: unknown): readonly Component[] {
   const textOf = (value: unknown) => (typeof value === 'string' ? value : '')
   return (Array.isArray(list) ? list : []).filter(Boolean).flatMap((it) => [
     {
@@ -35,12 +40,15 @@ function inJson(list: unknown): readonly Component[] {
       type: textOf(it.type ?? it.primaryPackagePurpose),
       hasPurl: JSON.stringify([it.purl, it['bom-ref'], it.externalRefs]).includes('"pkg:'),
     },
-    ...inJson(it.components),
+    ...parseJsonComponents(it.components),
   ])
 }
 
-/** A component's own fields precede those nested in it, and its name follows its group. */
-function inXml(text: string): readonly Component[] {
+/**
+ * Parses CycloneDX XML. Relies on the element order: a component's own fields precede its nested
+ * components, and its name follows its group.
+ */
+function parseXmlComponents(text: string): readonly Component[] {
   return text
     .split(/<(?:\w+:)?component(?=[\s>])/)
     .slice(1)
@@ -58,7 +66,7 @@ function inXml(text: string): readonly Component[] {
     })
 }
 
-function inTags(text: string): readonly Component[] {
+function parseTagValueComponents(text: string): readonly Component[] {
   return text
     .split(/^PackageName:/m)
     .slice(1)

@@ -1,14 +1,17 @@
 import type { Coordinates } from '../../model/coordinates.ts'
 import { fileOf } from '../dependency.ts'
 
-/** An artifact in a list; without an extension its POM says what it is. */
+/** An artifact in a list. If it has no extension, its POM determines the file. */
 export type Wanted = Omit<Coordinates, 'extension'> & {
   readonly extension?: string
-  /** The artifact need not be in any repository, as a module of the project that the list is of. */
+  /**
+   * Set if the artifact may be absent from all repositories, such as a module of the list's own
+   * project.
+   */
   readonly isOptional?: true
 }
 
-/** The artifacts of a list. `projects` are those that the list itself describes. */
+/** The artifacts in a list, and the projects that the list itself describes. */
 export type Listing = {
   readonly wanted: readonly Wanted[]
   readonly projects: readonly Project[]
@@ -16,10 +19,10 @@ export type Listing = {
 
 export type Project = Pick<Coordinates, 'groupId' | 'version'>
 
-/** `detail` is a clause. */
+/** A parse error. `detail` is a clause for use in a longer message. */
 export type ListRefusal = { readonly kind: 'no-coordinates'; readonly detail: string }
 
-/** The file of a dependency of this type, which tools write where an extension would be. */
+/** Applies a dependency type, which tools print in place of the extension. */
 export function ofType(wanted: Wanted, type: string): Wanted {
   return { ...wanted, ...fileOf({ ...wanted, type }) }
 }

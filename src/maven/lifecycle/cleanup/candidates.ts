@@ -31,41 +31,55 @@ import { NeedsCache, type NeedsCacheParts } from './needs-cache.ts'
 export type CandidatesParts = ResolverParts &
   NeedsCacheParts & { readonly stageStore: StageStore; readonly pace: Pace }
 
-/** With its records, as they were just read. */
-type Staying = StoredVersion & { readonly entries: readonly Entry[] }
+/** A version that is kept, with its freshly read records. */
+type KeptVersion = StoredVersion & { readonly entries: readonly Entry[] }
 
-/** With `build`, that one build of a SNAPSHOT instead of its newest. */
-type User = StoredVersion & { readonly build?: string }
+/**
+ * A version whose needs are checked. `build` selects a specific SNAPSHOT build instead of the
+ * newest.
+ */
+type Dependent = StoredVersion & { readonly build?: string }
 
-/** Versions that one run takes, whose names are in memory: some 60 MB. The next takes the rest. */
+/**
+ * Versions removed per run. Their names take about 60 MB of memory. The next run removes the rest.
+ */
 const VERSIONS_MAX = 500_000
 
-/** Needs that are remembered as followed. Beyond it some are followed again. */
-const FOLLOWED_MAX = 100_000
+/**
+ * Size limit of the sets of visited needs. A set that exceeds it is cleared, so some needs are
+ * visited again.
+ */
+const VISITED_NEEDS_MAX = 100_000
 
 const NONE: Result<readonly StoredVersion[], never> = ok([])
 
-/** The versions that a clean-up takes from a repository: those that nothing needs that stays. */
+/**
+ * The versions that a cleanup will remove from a repository. A version that a kept version needs is
+ * dropped from the candidates.
+ */
 export class Candidates {
   readonly #parts: CandidatesParts
   readonly #repository: string
   readonly #onNeeded: (needed: Needed) => void
   readonly #stored: StoredNeeds
   readonly #byArtifact = new Map<string, Map<string, Amount>>()
-  /** The SNAPSHOT versions that may lose old builds, by `g:a:v`. */
+  /** The SNAPSHOT versions that may have surplus builds, by `g:a:v`. */
   readonly #withSurplus = new Map<string, StoredVersion>()
-  /** Why builds of these versions stay, by their timestamped `g:a:v`. */
+  /** The reason to keep each needed build, by its timestamped `g:a:v`. */
   readonly #neededBuilds = new Map<string, string>()
-  /** Needs that have kept their versions. Candidates only get fewer, so they would keep no more. */
-  readonly #met = new Set<string>()
-  /** Needs that were looked for among the copies of upstreams. */
-  readonly #followed = new Set<string>()
+  /**
+   * Needs that have already been applied. The candidates only shrink, so applying a need again
+   * would keep nothing more.
+   */
+  readonly #appliedNeeds = new Set<string>()
+  /** Needs that have already been looked up in the proxy caches. */
+  readonly #followedNeeds = new Set<string>()
   #siteByVersion: ReadonlyMap<string, string> = new Map()
-  /** Present during `keepNeeded`. */
+  /** Set while `keepNeeded` runs. */
   #cache: NeedsCache | undefined
   #count = 0
   #isFull = false
-  /** The first POM that could not be read completely. */
+  /** The error for the first POM that could not be read completely. */
   #fault: string | undefined
 
   constructor(parts: CandidatesParts, repository: string, onNeeded: (needed: Needed) => void) {
@@ -75,7 +89,7 @@ export class Candidates {
     this.#stored = new StoredNeeds(parts)
   }
 
-  /** These versions stay, since closed sites need them. Call it before `add`. */
+  /** Protects the versions that air-gapped sites need. Must be called before `add`. */
   spare(siteByVersion: ReadonlyMap<string, string>): void {
     this.#siteByVersion = siteByVersion
   }
@@ -95,7 +109,7 @@ export class Candidates {
     this.#count += 1
   }
 
-  /** Adds a SNAPSHOT version that may have more builds than the repository keeps. */
+  /** Adds a SNAPSHOT version that may have more builds than the repository's limit. */
   addSurplus(artifactDirectory: string, version: string): void {
     this.#isFull ||= this.#withSurplus.size >= VERSIONS_MAX
     if (this.#withSurplus.size >= VERSIONS_MAX) return
@@ -103,7 +117,7 @@ export class Candidates {
     this.#withSurplus.set(versionName(artifactDirectory, version), stored)
   }
 
-  /** The versions of `addSurplus` that are not taken as a whole. */
+  /** The versions from `addSurplus` that are not being removed entirely. */
   get withSurplus(): readonly StoredVersion[] {
     return [...this.#withSurplus.values()].filter(
       (it) => !this.has(it.artifactDirectory, it.version),
@@ -124,7 +138,7 @@ export class Candidates {
     return this.#byArtifact.get(artifactDirectory)?.has(version) === true
   }
 
-  /** By the directory of the artifact, and then by version. */
+  /** The candidates by artifact directory, and then by version. */
   get byArtifact(): ReadonlyMap<string, ReadonlyMap<string, Amount>> {
     return this.#byArtifact
   }
@@ -141,8 +155,8 @@ export class Candidates {
   }
 
   /**
-   * Leaves out what the versions need that stay in any hosted repository or stage. Gives a value
-   * after each of them, for as long as anything is left to take.
+   * Drops the candidates that a kept version in any hosted repository or stage needs. Yields after
+   * each kept version, and stops early when no candidates remain.
    */
   async *keepNeeded(): Stream<void> {
     if (this.#isEmpty) return
@@ -151,148 +165,163 @@ export class Candidates {
     const cache = new NeedsCache(this.#parts, this.#stored, filter.value)
     this.#cache = cache
     try {
-      yield* this.#keepNeedsOfStaying()
+      yield* this.#scanKeptVersions()
     } finally {
       this.#cache = undefined
       await cache.flush()
     }
   }
 
-  async *#keepNeedsOfStaying(): Stream<void> {
-    const read = async (user: Staying) => {
-      const needs = await this.#needsOf(user, user.entries)
-      return needs.ok ? ok({ user, needs: needs.value }) : needs
+  async *#scanKeptVersions(): Stream<void> {
+    const read = async (dependent: KeptVersion) => {
+      const needs = await this.#needsOf(dependent, dependent.entries)
+      return needs.ok ? ok({ dependent, needs: needs.value }) : needs
     }
     const stages = await stagesUnderWay(this.#parts)
     if (!stages.ok) return yield stages
     this.#stored.addStages(stages.value)
-    // Stages come first: one that is published meanwhile is then found in its destination.
+    // Scan stages first, so that a stage published during the scan is found in its destination.
     for (const { name } of [...stages.value, ...this.#parts.repositories.hosted()]) {
       if (this.#isEmpty) return
       const directories = allDirectoriesIn(this.#parts.tree, name)
-      const staying = flatMapAhead(directories, (each) => this.#stayingIn(each))
-      for await (const found of mapAhead(staying, read)) {
+      const keptVersions = flatMapAhead(directories, (each) => this.#keptVersionsIn(each))
+      for await (const found of mapAhead(keptVersions, read)) {
         if (this.#isEmpty) return
-        const kept = found.ok ? await this.#keepAll(found.value.user, found.value.needs) : found
+        const kept = found.ok
+          ? await this.#keepTransitively(found.value.dependent, found.value.needs)
+          : found
         if (!kept.ok) return yield kept
         yield kept
       }
     }
   }
 
-  /** Leaves out a version after all, and what it needs, directly or through others. */
+  /** Drops a version from the candidates, together with its direct and transitive needs. */
   async keep(artifactDirectory: string, version: string): Promise<Result<void, Refusal>> {
     if (this.#byArtifact.get(artifactDirectory)?.delete(version)) this.#count -= 1
-    const user = { repository: this.#repository, artifactDirectory, version }
-    const needs = await this.#stored.of(user)
-    return needs.ok ? this.#keepAll(user, needs.value) : needs
+    const dependent = { repository: this.#repository, artifactDirectory, version }
+    const needs = await this.#stored.of(dependent)
+    return needs.ok ? this.#keepTransitively(dependent, needs.value) : needs
   }
 
-  async #needsOf(user: User, entries?: readonly Entry[]): Promise<Result<Needs, Refusal>> {
+  async #needsOf(
+    dependent: Dependent,
+    entries?: readonly Entry[],
+  ): Promise<Result<Needs, Refusal>> {
     await this.#parts.pace.pause()
-    const { repository, artifactDirectory, version, build } = user
-    if (build !== undefined) return this.#needsOfBuild(user, build)
-    // The search index deletes cache entries with their versions, and it does not cover stages.
+    const { repository, artifactDirectory, version, build } = dependent
+    if (build !== undefined) return this.#needsOfBuild(dependent, build)
+    // Cache only indexed versions: the search index deletes a version's cache entry with the
+    // version, and it does not cover stages.
     const isIndexed = repository !== UNINDEXED && this.#parts.repositories.find(repository).ok
-    if (this.#cache === undefined || !isIndexed) return this.#stored.of(user, entries)
+    if (this.#cache === undefined || !isIndexed) return this.#stored.of(dependent, entries)
     const key = { repository, artifactDirectory }
     const records = entries ? ok(entries) : await readWholeVersion(this.#parts, key, version)
-    return records.ok ? this.#cache.of(user, records.value) : records
+    return records.ok ? this.#cache.of(dependent, records.value) : records
   }
 
-  async #needsOfBuild(user: StoredVersion, build: string): Promise<Result<Needs, Refusal>> {
-    const { repository, artifactDirectory, version } = user
+  async #needsOfBuild(dependent: StoredVersion, build: string): Promise<Result<Needs, Refusal>> {
+    const { repository, artifactDirectory, version } = dependent
     const stem = `${artifactDirectory}/${version}/${idsOf(artifactDirectory).artifactId}-${build}.`
     const partitionKey = partitionKeyOf(repository, artifactDirectory)
-    const own = await this.#parts.store.scan(partitionKey, stem, (entry) => entry)
-    return own.ok ? this.#stored.of(user, own.value.entries) : own
+    const buildFiles = await this.#parts.store.scan(partitionKey, stem, (entry) => entry)
+    return buildFiles.ok ? this.#stored.of(dependent, buildFiles.value.entries) : buildFiles
   }
 
-  async *#stayingIn(directory: ListedDirectory): Stream<Staying> {
+  async *#keptVersionsIn(directory: ListedDirectory): Stream<KeptVersion> {
     const { repository, artifactDirectory } = directory
     for await (const found of wholeVersionsIn(this.#parts, directory)) {
       if (!found.ok) return yield found
       const { version, files: entries } = found.value
-      const goes = repository === this.#repository && this.has(artifactDirectory, version)
-      if (!goes) yield ok({ repository, artifactDirectory, version, entries })
+      const isCandidate = repository === this.#repository && this.has(artifactDirectory, version)
+      if (!isCandidate) yield ok({ repository, artifactDirectory, version, entries })
     }
   }
 
-  async #keepAll(first: StoredVersion, itsNeeds: Needs): Promise<Result<void, Refusal>> {
-    for (const names of [this.#met, this.#followed]) if (names.size > FOLLOWED_MAX) names.clear()
+  async #keepTransitively(first: StoredVersion, firstNeeds: Needs): Promise<Result<void, Refusal>> {
+    for (const names of [this.#appliedNeeds, this.#followedNeeds]) {
+      if (names.size > VISITED_NEEDS_MAX) names.clear()
+    }
     const proxies = this.#parts.repositories.proxies().map(({ name }) => name)
-    const left: User[] = [first]
-    for (let user = left.pop(); user !== undefined; user = left.pop()) {
-      const found = user === first ? ok(itsNeeds) : await this.#needsOf(user)
+    const pending: Dependent[] = [first]
+    for (let dependent = pending.pop(); dependent !== undefined; dependent = pending.pop()) {
+      const found = dependent === first ? ok(firstNeeds) : await this.#needsOf(dependent)
       if (!found.ok) return found
       const { needs, fault } = found.value
-      const isHosted = !proxies.includes(user.repository)
-      if (fault && isHosted)
-        this.#fault ??= `For ${versionName(user.artifactDirectory, user.version)}, ${fault}`
-      for (const need of isHosted ? needs : needs.filter(({ isTransitive }) => isTransitive)) {
-        // Most needs of a POM with a large BOM concern nothing here, and are not waited for.
+      const isHosted = !proxies.includes(dependent.repository)
+      if (fault && isHosted) {
+        this.#fault ??= `For ${versionName(dependent.artifactDirectory, dependent.version)}, ${fault}`
+      }
+      const relevantNeeds = isHosted ? needs : needs.filter(({ isTransitive }) => isTransitive)
+      for (const need of relevantNeeds) {
+        // Avoid awaiting needs that match no candidate, as is true for most needs from a large BOM.
         const kept = this.#byArtifact.get(artifactDirectoryOf(need))?.size
-          ? await this.#keepMeant(need, user, fault !== undefined)
+          ? await this.#keepMatching(need, dependent, fault !== undefined)
           : NONE
         if (!kept.ok) return kept
         const copy = isFollowed(need) ? await this.#copyOf(need, proxies) : NONE
         if (!copy.ok) return copy
-        for (const each of kept.value) left.push(each)
-        left.push(...copy.value, ...this.#keepBuild(need, user))
+        for (const each of kept.value) pending.push(each)
+        pending.push(...copy.value, ...this.#keepBuild(need, dependent))
       }
     }
     return ok(undefined)
   }
 
-  /** Keeps the one build that a need names, and returns it the first time. */
-  #keepBuild(need: Need, user: StoredVersion): readonly User[] {
+  /**
+   * Keeps the SNAPSHOT build that a need refers to. Returns the build if it was not already kept.
+   */
+  #keepBuild(need: Need, dependent: StoredVersion): readonly Dependent[] {
     const build = need.build ?? need.version
     if (this.#withSurplus.size === 0 || baseVersionOf(build) === build) return []
     const artifactDirectory = artifactDirectoryOf(need)
     const stored = this.#withSurplus.get(versionName(artifactDirectory, baseVersionOf(build)))
     const artifact = versionName(artifactDirectory, build)
     if (stored === undefined || this.#neededBuilds.has(artifact)) return []
-    this.#neededBuilds.set(artifact, `${reasonOf(need, user)} in ${user.repository}`)
+    this.#neededBuilds.set(artifact, `${reasonOf(need, dependent)} in ${dependent.repository}`)
     return [{ ...stored, build }]
   }
 
-  /** Leaves out the versions that meet a need, and resolves with them. */
-  async #keepMeant(
+  /** Drops the candidates that satisfy a need, and returns them. */
+  async #keepMatching(
     need: Need,
-    user: StoredVersion,
+    dependent: StoredVersion,
     hasFault: boolean,
   ): Promise<Result<readonly StoredVersion[], Refusal>> {
     const artifactDirectory = artifactDirectoryOf(need)
     const versions = this.#byArtifact.get(artifactDirectory)
     if (versions === undefined) return NONE
-    // The POM that could not be read may name any version.
-    const isAny = hasFault && isUnknown(need.version)
-    const name = `${user.repository}:${isAny}:${artifactDirectory}:${need.version}`
-    if (this.#met.has(name)) return NONE
-    this.#met.add(name)
-    const meant = isAny
+    // The unreadable POM could define the version as anything, so keep all versions.
+    const isAnyVersion = hasFault && isUnknown(need.version)
+    const name = `${dependent.repository}:${isAnyVersion}:${artifactDirectory}:${need.version}`
+    if (this.#appliedNeeds.has(name)) return NONE
+    this.#appliedNeeds.add(name)
+    const matching = isAnyVersion
       ? ok([...versions.keys()])
-      : await this.#versionsMeant(artifactDirectory, need.version)
-    if (!meant.ok) return meant
+      : await this.#matchingVersions(artifactDirectory, need.version)
+    if (!matching.ok) return matching
     const kept: StoredVersion[] = []
-    for (const version of meant.value.filter((each) => versions.has(each))) {
-      // A release that was promoted with its parent does not hold the parent's copy in staging.
-      const isElsewhere = user.repository !== this.#repository
-      const own = isElsewhere
-        ? await this.#stored.has({ ...user, artifactDirectory, version })
+    for (const version of matching.value.filter((each) => versions.has(each))) {
+      // Prefer the dependent's own repository. For example, a release promoted with its parent does
+      // not keep the parent's copy in staging.
+      const isElsewhere = dependent.repository !== this.#repository
+      const hasOwnCopy = isElsewhere
+        ? await this.#stored.has({ ...dependent, artifactDirectory, version })
         : ok(false)
-      if (!own.ok) return own
-      if (own.value || !versions.delete(version)) continue
+      if (!hasOwnCopy.ok) return hasOwnCopy
+      if (hasOwnCopy.value) continue
+      const wasCandidate = versions.delete(version)
+      if (!wasCandidate) continue
       this.#count -= 1
-      const whose = `${reasonOf(need, user)} in ${user.repository}`
-      const reason = isAny ? `${whose}, in an unknown version` : whose
+      const neededAs = `${reasonOf(need, dependent)} in ${dependent.repository}`
+      const reason = isAnyVersion ? `${neededAs}, in an unknown version` : neededAs
       this.#onNeeded({ artifact: versionName(artifactDirectory, version), reason })
       kept.push({ repository: this.#repository, artifactDirectory, version })
     }
     return ok(kept)
   }
 
-  async #versionsMeant(
+  async #matchingVersions(
     artifactDirectory: string,
     version: string,
   ): Promise<Result<readonly string[], Refusal>> {
@@ -301,20 +330,23 @@ export class Candidates {
     return usable.ok ? ok(usable.value.chosenFor(version)) : usable
   }
 
-  /** A dependency from an upstream may need hosted versions too. Each is given once. */
+  /**
+   * Returns the cached upstream copy of a need, which may in turn need hosted versions. Each copy
+   * is returned only once.
+   */
   async #copyOf(
     need: Need,
     proxies: readonly string[],
   ): Promise<Result<readonly StoredVersion[], Refusal>> {
     const artifactDirectory = artifactDirectoryOf(need)
     const name = `${artifactDirectory}:${need.version}`
-    if (this.#followed.has(name)) return NONE
-    this.#followed.add(name)
+    if (this.#followedNeeds.has(name)) return NONE
+    this.#followedNeeds.add(name)
     for (const repository of proxies) {
       const copy = { repository, artifactDirectory, version: need.version }
-      const isThere = await this.#stored.has(copy)
-      if (!isThere.ok) return isThere
-      if (isThere.value) return ok([copy])
+      const isCached = await this.#stored.has(copy)
+      if (!isCached.ok) return isCached
+      if (isCached.value) return ok([copy])
     }
     return NONE
   }

@@ -28,11 +28,11 @@ export function cleanupMethod(
     const repository = await registry().preview(name, settings ?? {})
     if (!repository.ok) return repository
     if (!hasRules(repository.value) && !hasBuildLimit(repository.value)) {
-      const next = `aether repo set ${shellWord(name)} --keep-versions 5 --keep-used 90d --dry-run`
+      const exampleCommand = `aether repo set ${shellWord(name)} --keep-versions 5 --keep-used 90d --dry-run`
       return err(
         refusal(
           'invalid',
-          `'${name}' has no cleanup rules. To preview example rules, run: ${next}`,
+          `'${name}' has no cleanup rules. To preview example rules, run: ${exampleCommand}`,
         ),
       )
     }
@@ -45,11 +45,12 @@ export function cleanupMethod(
       isCancelled: () => signal.aborted,
       onProgress: progress,
     })
-    const done = await cleanup.run()
-    if (!done.ok) return done
-    const { versions, surplus } = done.value
-    const id = versions + (surplus?.builds ?? 0) > 0 ? cause?.deletion?.id : undefined
-    return ok({ repository: name, dryRun, ...done.value, deletion: id })
+    const report = await cleanup.run()
+    if (!report.ok) return report
+    const { versions, surplus } = report.value
+    const hasRemovals = versions + (surplus?.builds ?? 0) > 0
+    const id = hasRemovals ? cause?.deletion?.id : undefined
+    return ok({ repository: name, dryRun, ...report.value, deletion: id })
   })
 }
 

@@ -14,10 +14,12 @@ type Parts = Omit<CleanupParts, 'artifactsInUse'> & {
   readonly jobs: Jobs
 }
 
-/** New rules can be corrected for about this long before they take anything. */
+/**
+ * Poll interval. It also leaves about this long to correct new rules before they remove anything.
+ */
 const INTERVAL_MS = 10 * 60_000
 
-/** Applies the clean-up rules on their schedule. */
+/** Creates the job that applies the cleanup rules on their schedule. */
 export function cleanupFeature(core: Parts) {
   const { store, repositories, hosting, jobs } = core
   const parts: CleanupParts = { ...core, artifactsInUse: () => artifactsInUse(hosting) }

@@ -9,7 +9,7 @@ import type { ArtifactStore } from '../../store/store.ts'
 type CleanupScheduleParts = {
   readonly store: ArtifactStore
   readonly repositories: Repositories
-  /** Applies the repository's rules, until `isCancelled`. */
+  /** Applies the repository's rules. Stops early if `isCancelled` returns true. */
   readonly run: (
     repository: HostedRepository,
     isCancelled: () => boolean,
@@ -21,20 +21,26 @@ type LastRun = { readonly startedMs: number; readonly isFinished: boolean }
 
 const INTERVAL_MS = 24 * 60 * 60_000
 
-/** After this a run that has not finished counts as dead. Two at a time would only waste work. */
+/**
+ * Time after which an unfinished run is assumed dead and retried. If it is still running, the
+ * overlap only wastes work.
+ */
 const RETRY_MS = 60 * 60_000
 
-/** Runs each repository's clean-up once a day, on the node that first finds it due. */
+/** Runs each repository's cleanup once a day, on the first node that finds it due. */
 export class CleanupSchedule {
   readonly #parts: CleanupScheduleParts
-  /** By repository, this node's last run if it has failed. */
+  /** This node's last failed run, by repository. */
   readonly #failed = new Map<string, { readonly startedMs: number; readonly detail: string }>()
 
   constructor(parts: CleanupScheduleParts) {
     this.#parts = parts
   }
 
-  /** Call it every few minutes. Reads nothing while no repository has rules. */
+  /**
+   * Runs the cleanups that are due. Call it every few minutes. Reads nothing if no repository has
+   * rules.
+   */
   async poll(isStopping: () => boolean): Promise<Result<void, { readonly reason: string }>> {
     const { store, repositories } = this.#parts
     const failures: string[] = []
@@ -46,17 +52,17 @@ export class CleanupSchedule {
         partitionKeyOf(name, ''),
         'clean-up:',
       )
-      const mine = { startedMs: store.nowMs(), isFinished: false }
+      const newRun = { startedMs: store.nowMs(), isFinished: false }
       if (isStopping()) break
       const claimed = await lastRun.update((last) =>
-        isDue(last, mine.startedMs) ? mine : undefined,
+        isDue(last, newRun.startedMs) ? newRun : undefined,
       )
       if (!claimed.ok) {
         failures.push(`${name}: ${claimed.error.detail}`)
         continue
       }
-      if (claimed.value === mine) await this.#run(repository, lastRun, mine, isStopping)
-      // A failure counts until some node has begun the next run.
+      if (claimed.value === newRun) await this.#run(repository, lastRun, newRun, isStopping)
+      // Keep reporting a failure until any node starts the next run.
       const failed = this.#failed.get(name)
       if (failed && failed.startedMs === claimed.value?.startedMs)
         failures.push(`${name}: ${failed.detail}`)

@@ -34,41 +34,41 @@ import {
 export type CleanupParts = SiteStoreParts & RuleCheckParts & CandidatesParts & SurplusBuildsParts
 
 export type CleanupOptions = RuleCheckOptions & {
-  /** Under which versions go to the trash. Without one nothing is changed. */
+  /** The cause recorded for the versions moved to the trash. Undefined for a dry run. */
   readonly cause: RemovalCause | undefined
   readonly isCancelled: () => boolean
-  /** `done` counts the versions of each step anew. */
+  /** Reports progress. `done` counts versions, and restarts with each step. */
   readonly onProgress?: ((progress: { message: string; done: number }) => void) | undefined
 }
 
 export type CleanupReport = Amount & {
-  /** Versions that were taken, or would be. `files` and `bytes` are theirs. */
+  /** Number of versions that were removed, or would be. `files` and `bytes` are their totals. */
   readonly versions: number
   readonly keptVersions: number
-  /** The first `LISTED_MAX` of them. */
+  /** The first `LISTED_MAX` removed versions. */
   readonly listed: readonly { readonly artifact: string; readonly bytes: number }[]
   /** Present if `snapshot_builds_max` was applied to the kept versions. */
   readonly surplus: BuildsReport | undefined
-  /** The versions and builds that stay only because others need them. */
+  /** Number of versions and builds that are kept only because something needs them. */
   readonly neededVersions: number
-  /** The first `LISTED_MAX` of these. */
+  /** The first `LISTED_MAX` needed versions and builds. */
   readonly needed: readonly Needed[]
   readonly warnings: readonly string[]
 }
 
 /**
- * Artifacts are taken together while they have no more versions to take than this. Their writes
- * then share syncs, and deploys wait behind no more than for one large artifact.
+ * Artifacts are removed concurrently in batches of up to this many versions. Their writes then
+ * share disk syncs, and delay deploys no more than one large artifact would.
  */
-const TAKEN_AT_ONCE = 32
+const BATCH_VERSIONS_MAX = 32
 
-/** About a millisecond of work, after which requests get their turn. */
+/** Versions checked between pauses that let requests run, about a millisecond of work. */
 const VERSIONS_PER_STEP = 32
 
 const INTERRUPTED = refusal('unavailable', 'The cleanup was interrupted.')
 
-/** An artifact with the number of its versions, and those that no rule keeps. */
-type Examined = {
+/** An artifact with its version count, and the versions that no rule keeps. */
+type ExaminedArtifact = {
   readonly artifactDirectory: string
   readonly versions: number
   readonly removable: readonly VersionSummary[]
@@ -76,9 +76,9 @@ type Examined = {
 }
 
 /**
- * One run of a repository's rules. It finds the versions that no rule keeps, leaves out those that
- * other versions need, and takes the rest. An interrupted run leaves each version in the
- * repository or in the trash, and the next one goes on.
+ * One run of a repository's cleanup rules. It finds the versions that no rule keeps, excludes the
+ * versions that kept versions need, and removes the rest. An interrupted run leaves each version
+ * either in the repository or in the trash, and the next run continues.
  */
 export class Cleanup {
   readonly #parts: CleanupParts
@@ -88,8 +88,8 @@ export class Cleanup {
   readonly #candidates: Candidates
   readonly #listed: { artifact: string; bytes: number }[] = []
   readonly #needed: Needed[] = []
-  #taken = NOTHING
-  #versions = 0
+  #removedAmount = NOTHING
+  #removedVersions = 0
   #allVersions = 0
   #neededVersions = 0
 
@@ -103,7 +103,10 @@ export class Cleanup {
     )
   }
 
-  /** Scheduled runs leave builds to the next deploy, which applies the limit to its own version. */
+  /**
+   * The build limit for this run. Scheduled runs have none, because each deploy applies the limit
+   * to its own version.
+   */
   get #buildsMax(): number | undefined {
     const { repository, isScheduled } = this.#options
     return isScheduled ? undefined : repository.snapshotBuildsMax
@@ -120,14 +123,15 @@ export class Cleanup {
     if (!found.ok) return found
     const kept = await this.#keepNeeded()
     if (!kept.ok) return kept
-    const taken = cause === undefined ? this.#countCandidates() : await this.#takeCandidates(cause)
-    if (!taken.ok) return taken
+    const removed =
+      cause === undefined ? this.#countCandidates() : await this.#removeCandidates(cause)
+    if (!removed.ok) return removed
     const surplus = await this.#trimBuilds()
     if (!surplus.ok) return surplus
     return ok({
-      ...this.#taken,
-      versions: this.#versions,
-      keptVersions: this.#allVersions - this.#versions,
+      ...this.#removedAmount,
+      versions: this.#removedVersions,
+      keptVersions: this.#allVersions - this.#removedVersions,
       listed: this.#listed,
       surplus: surplus.value,
       neededVersions: this.#neededVersions,
@@ -160,7 +164,7 @@ export class Cleanup {
     return ok(undefined)
   }
 
-  async #examine(directory: ListedDirectory): Promise<Result<Examined, Refusal>> {
+  async #examine(directory: ListedDirectory): Promise<Result<ExaminedArtifact, Refusal>> {
     const { artifactDirectory } = directory
     const summaries = await this.#summarizeAll(directory)
     if (!summaries.ok) return summaries
@@ -170,9 +174,9 @@ export class Cleanup {
     for (const [at, summary] of covered.entries()) {
       if ((at + 1) % VERSIONS_PER_STEP === 0) await this.#parts.pace.pause()
       if (this.#options.isCancelled()) return err(INTERRUPTED)
-      const goes = await this.#rules.isRemovable(artifactDirectory, summary, ranking)
-      if (!goes.ok) return goes
-      if (goes.value) removable.push(summary)
+      const shouldRemove = await this.#rules.isRemovable(artifactDirectory, summary, ranking)
+      if (!shouldRemove.ok) return shouldRemove
+      if (shouldRemove.value) removable.push(summary)
     }
     const withSurplus = covered.filter(({ builds }) => builds > (this.#buildsMax ?? Infinity))
     return ok({ artifactDirectory, versions: summaries.value.length, removable, withSurplus })
@@ -197,12 +201,12 @@ export class Cleanup {
     return ok(undefined)
   }
 
-  async #takeCandidates(cause: RemovalCause): Promise<Result<void, Refusal>> {
+  async #removeCandidates(cause: RemovalCause): Promise<Result<void, Refusal>> {
     const { repository } = this.#options
     for (const batch of batchesOf(this.#candidates.byArtifact)) {
       const ranked = await allOf(batch.map((each) => this.#rankAgain(each)))
       if (!ranked.ok) return ranked
-      const taken = await allOf(
+      const removed = await allOf(
         ranked.value.map(({ artifactDirectory, ranking }) => {
           const versions = this.#stillRemovable(artifactDirectory, ranking)
           return this.#parts.remover.removeVersions(repository, artifactDirectory, versions, {
@@ -210,7 +214,7 @@ export class Cleanup {
           })
         }),
       )
-      if (!taken.ok) return taken
+      if (!removed.ok) return removed
     }
     return ok(undefined)
   }
@@ -237,10 +241,14 @@ export class Cleanup {
   }
 
   #noteNeeded(needed: Needed): void {
-    if (++this.#neededVersions <= LISTED_MAX) this.#needed.push(needed)
+    this.#neededVersions += 1
+    if (this.#neededVersions <= LISTED_MAX) this.#needed.push(needed)
   }
 
-  /** Also keeps the needs of versions that have come into use, before any of its batch goes. */
+  /**
+   * Ranks an artifact's versions again. Before anything in the batch is removed, also keeps the
+   * candidates that have come into use, and their needs.
+   */
   async #rankAgain(
     artifactDirectory: string,
   ): Promise<Result<{ artifactDirectory: string; ranking: Ranking }, Refusal>> {
@@ -255,7 +263,10 @@ export class Cleanup {
     return ok({ artifactDirectory, ranking })
   }
 
-  /** Judges the very records that are removed. */
+  /**
+   * Yields the candidates that are still removable, checking the exact records that will be
+   * removed.
+   */
   async *#stillRemovable(artifactDirectory: string, ranking: Ranking): Stream<VersionFiles> {
     for await (const found of this.#versionsIn(this.#keyOf(artifactDirectory))) {
       if (!found.ok) return yield found
@@ -263,30 +274,33 @@ export class Cleanup {
       if (!this.#candidates.has(artifactDirectory, version)) continue
       const summary = await this.#rules.summarize(artifactDirectory, version, files)
       if (!summary.ok) return yield summary
-      const goes = await this.#checkAgain(artifactDirectory, summary.value, ranking)
-      if (!goes.ok) return yield goes
-      if (!goes.value) continue
+      const shouldRemove = await this.#checkAgain(artifactDirectory, summary.value, ranking)
+      if (!shouldRemove.ok) return yield shouldRemove
+      if (!shouldRemove.value) continue
       this.#count(artifactDirectory, version, summary.value.amount)
-      this.#options.onProgress?.({ message: 'removing versions', done: this.#versions })
+      this.#options.onProgress?.({ message: 'removing versions', done: this.#removedVersions })
       yield found
     }
   }
 
-  /** Whether a candidate still goes. If it has come into use during a long run, its needs stay. */
+  /**
+   * Reports whether a candidate is still removable. If it has come into use during a long run,
+   * keeps it and its needs.
+   */
   async #checkAgain(
     artifactDirectory: string,
     summary: VersionSummary,
     ranking: Ranking,
   ): Promise<Result<boolean, Refusal>> {
-    const goes = await this.#rules.isRemovable(artifactDirectory, summary, ranking)
-    if (!goes.ok || goes.value) return goes
+    const shouldRemove = await this.#rules.isRemovable(artifactDirectory, summary, ranking)
+    if (!shouldRemove.ok || shouldRemove.value) return shouldRemove
     const kept = await this.#candidates.keep(artifactDirectory, summary.version)
-    return kept.ok ? goes : kept
+    return kept.ok ? ok(false) : kept
   }
 
   #count(artifactDirectory: string, version: string, amount: Amount): void {
-    this.#versions += 1
-    this.#taken = addAmounts(this.#taken, amount)
+    this.#removedVersions += 1
+    this.#removedAmount = addAmounts(this.#removedAmount, amount)
     if (this.#listed.length >= LISTED_MAX) return
     this.#listed.push({ artifact: versionName(artifactDirectory, version), bytes: amount.bytes })
   }
@@ -310,25 +324,29 @@ export class Cleanup {
     return ok(summaries)
   }
 
-  /** Leaves out versions that only have Ivy's layout, since nothing tells which are needed. */
+  /**
+   * Yields an artifact's versions. Skips versions stored only in Ivy's layout, because there is no
+   * way to tell which are needed.
+   */
   async *#versionsIn(key: ArtifactKey | ListedDirectory): Stream<WholeVersion> {
     const { isCancelled } = this.#options
     for await (const found of wholeVersionsIn(this.#parts, key)) {
       if (!found.ok) return yield found
       if (isCancelled()) return yield err(INTERRUPTED)
-      if (found.value.files.some(({ sortKey }) => withCoordinates(parseLayout(sortKey))))
-        yield found
+      const { files } = found.value
+      const hasMavenLayout = files.some(({ sortKey }) => withCoordinates(parseLayout(sortKey)))
+      if (hasMavenLayout) yield found
     }
   }
 }
 
-/** The directories of the artifacts that are taken together. */
+/** Groups the artifact directories into batches that are removed concurrently. */
 function* batchesOf(byArtifact: Candidates['byArtifact']): Generator<readonly string[]> {
   let batch: string[] = []
   let count = 0
   for (const [artifactDirectory, { size }] of byArtifact) {
     if (size === 0) continue
-    if (count > 0 && count + size > TAKEN_AT_ONCE) {
+    if (count > 0 && count + size > BATCH_VERSIONS_MAX) {
       yield batch
       batch = []
       count = 0
@@ -339,7 +357,10 @@ function* batchesOf(byArtifact: Candidates['byArtifact']): Generator<readonly st
   yield batch
 }
 
-/** Waits for all, so that no write follows the report of a failure. */
+/**
+ * Collects the results of all tasks. Waits for every task even after a failure, so that no write
+ * happens after the failure is reported.
+ */
 async function allOf<T>(
   tasks: readonly Promise<Result<T, Refusal>>[],
 ): Promise<Result<T[], Refusal>> {
@@ -352,7 +373,10 @@ async function allOf<T>(
   return ok(values)
 }
 
-/** The `aether` command of 0.6.0 prints warnings, but nothing else about `surplus`. */
+/**
+ * Describes the removed builds in a warning, because the 0.6.0 CLI prints warnings but ignores
+ * `surplus`.
+ */
 function warningsOnBuilds(surplus: BuildsReport | undefined): readonly string[] {
   if (!surplus?.builds) return []
   const builds = `${showCount(surplus.builds, 'old build')} (${showBytes(surplus.bytes)})`

@@ -1,4 +1,4 @@
-/** Which needs can keep a hosted version. A large BOM manages thousands that cannot. */
+/** Selects the needs that can keep a hosted version. A large BOM manages thousands that cannot. */
 import { sha256Hex } from '../../../base/hash.ts'
 import { ok, type Result } from '../../../base/result.ts'
 import type { Need } from '../../dependencies/needs.ts'
@@ -10,14 +10,14 @@ import type { Tree } from '../../store/tree.ts'
 /** Filters with the same digest accept the same needs. */
 export type NeedFilter = { readonly digest: string; readonly accepts: (need: Need) => boolean }
 
-/** Tells whether builds read the POM of this need, which may need hosted versions in turn. */
+/** Reports whether builds read the POM of this need, which may in turn need hosted versions. */
 export function isFollowed({ role }: Need): boolean {
   return role === 'dependency' || role === 'relocation' || role === 'variant'
 }
 
 /**
- * Accepts the needs that are followed, or that belong to an organisation with hosted files, such as
- * `com/acme`. It covers all versions that were stored before this call.
+ * Builds a filter that accepts followed needs, and needs of an organisation with hosted files, such
+ * as `com/acme`. The filter is valid for all versions stored before this call.
  */
 export async function readNeedFilter(parts: {
   readonly tree: Tree

@@ -1,11 +1,11 @@
 /**
- * Stores what each kept version needs, so that the next cleanup does not parse its POM again.
+ * Stores the needs of each kept version, so that the next cleanup does not parse its POM again.
  *
- * Invariant: a cleanup has the same result whatever earlier runs have stored. Each entry has a
- * digest of its inputs: the version's POM and module files, all parents and BOMs, and the service
- * jar that has parsed them. It is used only if the current records give the same digest. No writer
- * has to invalidate an entry, so older releases, restores and lost writes are harmless. Incomplete
- * results are never stored.
+ * Invariant: the result of a cleanup does not depend on what earlier runs have stored. Each entry
+ * has a digest of its inputs: the version's POM and module files, all parents and BOMs, and the
+ * service jar that parsed them. An entry is used only if the current records give the same digest.
+ * Writers never have to invalidate entries, so older releases, restores and lost writes are
+ * harmless. Incomplete results are never stored.
  */
 import { gunzipSync, gzipSync } from 'node:zlib'
 import { bytesToFree } from '../../../base/disk-shortage.ts'
@@ -36,32 +36,32 @@ export type NeedsCacheParts = {
 
 type Row = readonly [string, string, string, Role, boolean]
 
-/** `poms` are the coordinates of the parents and BOMs. */
+/** A stored entry. `poms` holds the coordinates of the parents and BOMs. */
 type Cached = {
   readonly digest: string
   readonly poms: readonly string[]
   readonly rows: readonly Row[]
 }
 
-/** Shorter entries are not worth compressing. */
+/** Entries up to this size are not worth compressing. */
 const PLAIN_BYTES_MAX = 1_000
 const GZIP_FIRST_BYTE = 0x1f
 
-/** Room for about 2,000 needs. A version with more is parsed on every run. */
+/** Entry size limit, enough for about 2,000 needs. A version with more is parsed on every run. */
 const ENTRY_BYTES_MAX = 16 * 1_024
 
-/** Lists of coordinates do not compress better than this. */
+/** Decompressed size limit. Lists of coordinates do not compress by a higher ratio. */
 const UNPACKED_BYTES_MAX = 64 * ENTRY_BYTES_MAX
 
-/** Serves one cleanup run. */
+/** The cache as used by one cleanup run. */
 export class NeedsCache {
   readonly #parts: NeedsCacheParts
   readonly #space: MapSpace
   readonly #stored: StoredNeeds
   readonly #filter: NeedFilter
-  /** Keyed by bucket, and then by sort key. */
+  /** Entries waiting to be written, by bucket and then by sort key. */
   readonly #unwritten = new Map<string, Map<string, Uint8Array>>()
-  /** Resolves after the last write, with whether more entries may be written. */
+  /** Resolves after the last queued write: true if more entries may be written. */
   #writing: Promise<boolean> | undefined
 
   constructor(parts: NeedsCacheParts, stored: StoredNeeds, filter: NeedFilter) {
@@ -72,15 +72,15 @@ export class NeedsCache {
   }
 
   /** Returns at least the needs that pass the filter. `entries` are the version's records. */
-  async of(user: StoredVersion, entries: readonly Entry[]): Promise<Result<Needs, Refusal>> {
-    const cached = await this.#readIfCurrent(user, entries)
+  async of(dependent: StoredVersion, entries: readonly Entry[]): Promise<Result<Needs, Refusal>> {
+    const cached = await this.#readIfCurrent(dependent, entries)
     if (cached !== undefined) return ok({ needs: cached, fault: undefined })
-    const parsed = await this.#stored.of(user, entries)
+    const parsed = await this.#stored.of(dependent, entries)
     if (!parsed.ok || parsed.value.inputs === undefined) return parsed
     const { inputs } = parsed.value
     const needs = parsed.value.needs.filter(this.#filter.accepts)
     const digest = this.#digestOf(entries, [...inputs.values()])
-    await this.#add(user, pack({ digest, poms: [...inputs.keys()], rows: rowsOf(needs) }))
+    await this.#add(dependent, pack({ digest, poms: [...inputs.keys()], rows: rowsOf(needs) }))
     return ok({ needs, fault: undefined })
   }
 
@@ -91,15 +91,15 @@ export class NeedsCache {
   }
 
   async #readIfCurrent(
-    user: StoredVersion,
+    dependent: StoredVersion,
     entries: readonly Entry[],
   ): Promise<readonly Need[] | undefined> {
     try {
-      const bucket = bucketOf(user.artifactDirectory)
-      const found = await this.#space.get(bucket, cleanupNeedsKey(user, user.version))
+      const bucket = bucketOf(dependent.artifactDirectory)
+      const found = await this.#space.get(bucket, cleanupNeedsKey(dependent, dependent.version))
       if (!found.ok || found.value === undefined) return undefined
       const { digest, poms, rows } = unpack(found.value.value)
-      const current = await this.#stored.pomDigests(user.repository, poms)
+      const current = await this.#stored.pomDigests(dependent.repository, poms)
       if (!current.ok || this.#digestOf(entries, current.value) !== digest) return undefined
       return rows.map(needOf)
     } catch {
@@ -117,11 +117,11 @@ export class NeedsCache {
     return sha256Hex(JSON.stringify([program, this.#filter.digest, files, pomDigests]))
   }
 
-  async #add(user: StoredVersion, value: Uint8Array): Promise<void> {
+  async #add(dependent: StoredVersion, value: Uint8Array): Promise<void> {
     if (value.length > ENTRY_BYTES_MAX) return
-    const bucket = bucketOf(user.artifactDirectory)
+    const bucket = bucketOf(dependent.artifactDirectory)
     const batch = this.#unwritten.get(bucket) ?? new Map<string, Uint8Array>()
-    this.#unwritten.set(bucket, batch.set(cleanupNeedsKey(user, user.version), value))
+    this.#unwritten.set(bucket, batch.set(cleanupNeedsKey(dependent, dependent.version), value))
     if (batch.size >= OPERATIONS_MAX) await this.#write(bucket)
   }
 
@@ -138,7 +138,10 @@ export class NeedsCache {
     await previous
   }
 
-  /** Leaves the last free space to the removals. */
+  /**
+   * Reports whether the disk has room for cache entries. When space is low, it is left to the
+   * removals.
+   */
   async #hasDiskSpace(): Promise<boolean> {
     const space = await this.#parts.hosting?.freeSpace()
     return space === undefined || bytesToFree(space) === 0

@@ -17,8 +17,9 @@ type Parts = {
 }
 
 /**
- * Whether builds that get a SNAPSHOT can get its release instead. A blocked release does not count,
- * nor one in a staging repository, which shares no group with the SNAPSHOT.
+ * Reports whether builds that resolve a SNAPSHOT can resolve its release instead. A release does
+ * not count if it is blocked, or is in a repository that shares no group with the SNAPSHOT, such as
+ * a staging repository.
  */
 export async function isReleasedSnapshot(
   { store, tree, repositories, policy }: Parts,
@@ -26,7 +27,7 @@ export async function isReleasedSnapshot(
 ): Promise<Result<boolean, Refusal>> {
   if (!version.endsWith('-SNAPSHOT')) return ok(false)
   const release = version.slice(0, -'-SNAPSHOT'.length)
-  for (const name of hostedBeside(repositories, repository)) {
+  for (const name of siblingRepositories(repositories, repository)) {
     const found = await readWholeVersion(
       { store, tree },
       { repository: name, artifactDirectory },
@@ -40,14 +41,16 @@ export async function isReleasedSnapshot(
   return ok(false)
 }
 
-/** All hosted repositories if this one is in no group, since builds then name several. */
-function hostedBeside(repositories: Repositories, repository: string): ReadonlySet<string> {
+/**
+ * Returns the hosted repositories that share a group with `repository`. If it is in no group,
+ * returns all hosted repositories, because builds then configure several.
+ */
+function siblingRepositories(repositories: Repositories, repository: string): ReadonlySet<string> {
   const groups = repositories
     .all()
     .filter(({ type }) => type === 'group')
     .map(hostedOf)
   const shared = groups.filter((members) => members.some(({ name }) => name === repository))
-  return new Set(
-    (shared.length > 0 ? shared.flat() : repositories.hosted()).map(({ name }) => name),
-  )
+  const siblings = shared.length > 0 ? shared.flat() : repositories.hosted()
+  return new Set(siblings.map(({ name }) => name))
 }

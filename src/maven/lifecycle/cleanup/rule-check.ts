@@ -38,9 +38,9 @@ export type RuleCheckParts = {
   readonly policy: DownloadPolicy
   readonly downloads: DownloadStore
   readonly gaps: CountGaps
-  /** Resolves with whether all counts of this node are written. */
+  /** Writes this node's download counts, and reports whether all were written. */
   readonly flushDownloads: () => Promise<boolean>
-  /** The coordinates of the jars that blueprints and services run. */
+  /** Returns the coordinates of the jars that blueprints and services run. */
   readonly artifactsInUse: () => Promise<Result<readonly string[], Refusal>>
 }
 
@@ -48,18 +48,26 @@ export type RuleCheckOptions = {
   /** The repository, with the rules to apply. */
   readonly repository: HostedRepository
   /**
-   * Nobody has asked for this run, so a version that no client has named gets an hour to finish.
+   * True for an automatic run. It gives a deploy an hour to finish, unless the client's metadata
+   * upload has marked the version as complete.
    */
   readonly isScheduled: boolean
 }
 
-/** What the rules need of a version's records. Those of a whole artifact fit into memory. */
+/**
+ * The facts about a version that the rules need. The summaries of a whole artifact fit into memory.
+ */
 export type VersionSummary = {
   readonly version: string
   readonly amount: Amount
-  /** The number of versions in its files' names: those of a SNAPSHOT are its builds. */
+  /**
+   * Number of distinct versions in the file names. For a SNAPSHOT, this is the number of builds.
+   */
   readonly builds: number
-  /** Builds can resolve it: it is complete or was named, and is not blocked. */
+  /**
+   * True if builds can resolve the version: it is complete or marked as complete, and is not
+   * blocked.
+   */
   readonly isUsable: boolean
   readonly deploy: DeployState
   readonly deployedMs: number
@@ -68,15 +76,18 @@ export type VersionSummary = {
 }
 
 /**
- * Whether more files may follow a version's last one. With `lacks-files` they may, unless no
- * version of the artifact is complete: it is then published without POMs.
+ * The progress of a version's deploy. `lacks-files` counts as in progress, unless the artifact has
+ * no complete version, which means that it is published without POMs.
  */
 type DeployState = 'finished' | 'under-way' | 'lacks-files'
 
-/** A blueprint that is applied during a long run is protected after this time. */
+/**
+ * Maximum age of the cached list of running jars. A blueprint applied during a long run is
+ * protected after this delay.
+ */
 const IN_USE_AGE_MS_MAX = 1_000
 
-/** Their ids take some megabytes. */
+/** Number of cached publication ids, which take a few megabytes. */
 const PUBLICATIONS_MAX = 50_000
 
 const UNWRITTEN_COUNTS = refusal(
@@ -84,15 +95,19 @@ const UNWRITTEN_COUNTS = refusal(
   'Nothing was cleaned up: the latest download counts could not be written, so versions in use could be mistaken for unused versions. See aether cluster status.',
 )
 
-/** Applies a repository's rules to single versions, whatever other versions need. */
+/**
+ * Applies a repository's rules to individual versions, ignoring the dependencies between versions.
+ */
 export class RuleCheck {
   readonly #parts: RuleCheckParts
   readonly #options: RuleCheckOptions
   #countedSinceMs = 0
   #otherFilesCountedSinceMs = 0
-  /** The modules of a release share one look-up. */
+  /** Publications known to be finished, so that the modules of a release share one lookup. */
   readonly #finishedPublications = boundedMap<string, true>(PUBLICATIONS_MAX)
-  /** Any version may have been downloaded at this time, without a count. */
+  /**
+   * The last time at which download counts were lost. Any version may have been downloaded then.
+   */
   #uncountedMs = 0
   #inUse: { readonly names: Promise<Result<InUse, Refusal>>; readonly readMs: number } | undefined
 
@@ -101,7 +116,7 @@ export class RuleCheck {
     this.#options = options
   }
 
-  /** Call it first. */
+  /** Reads the periods that the download counts cover. Must be called before the other methods. */
   async readCountedTimes(): Promise<Result<void, Refusal>> {
     const { store, downloads, gaps, flushDownloads } = this.#parts
     if (this.#options.repository.keepUsed === undefined) return ok(undefined)
@@ -124,9 +139,9 @@ export class RuleCheck {
     const untilMs =
       this.#uncountedMs + (parseDuration(this.#options.repository.keepUsed ?? '') ?? 0)
     if (this.#uncountedMs === 0 || untilMs <= this.#parts.store.nowMs()) return []
-    const what = `On ${dayOf(this.#uncountedMs)}, a node could not save its download counts.`
+    const cause = `On ${dayOf(this.#uncountedMs)}, a node could not save its download counts.`
     return [
-      `${what} Until those counts are saved, the keep-used rule assumes that every version was downloaded on ${dayOf(this.#uncountedMs)}.`,
+      `${cause} Until those counts are saved, the keep-used rule assumes that every version was downloaded on ${dayOf(this.#uncountedMs)}.`,
     ]
   }
 
@@ -146,7 +161,7 @@ export class RuleCheck {
     const readable = facts.filter(({ quarantined }) => !quarantined)
     const isListed = isComplete(readable)
       ? ok(true)
-      : await this.#isNamed(artifactDirectory, version, readable)
+      : await this.#isMarkedComplete(artifactDirectory, version, readable)
     if (!isListed.ok) return isListed
     const deploy = await this.#deployState(artifactDirectory, version, facts, records)
     if (!deploy.ok) return deploy
@@ -166,7 +181,7 @@ export class RuleCheck {
     })
   }
 
-  /** `summaries` are those of all versions of an artifact. */
+  /** Ranks an artifact's versions. `summaries` must include all of them. */
   rank(summaries: readonly VersionSummary[]): Ranking {
     const ranking = new Ranking(this.#options.repository.keepVersions ?? 1)
     for (const { version, isUsable } of summaries) ranking.add(version, isUsable)
@@ -195,7 +210,7 @@ export class RuleCheck {
       isReleased: true,
     }
     const nowMs = this.#parts.store.reachedMs()
-    // The look-ups below can only keep a version.
+    // Skip the lookups below if the version is kept anyway. They can only add reasons to keep it.
     if (!isRemovable(repository, recorded, nowMs)) return ok(false)
     const key = { repository: name, artifactDirectory, version }
     const downloads = keepUsed === undefined ? ok(undefined) : await this.#parts.downloads.of(key)
@@ -210,7 +225,9 @@ export class RuleCheck {
     return ok(isRemovable(repository, candidate, nowMs))
   }
 
-  /** Tells whether a blueprint or a service runs exactly `g:a:v`, and not just a build of it. */
+  /**
+   * Reports whether a blueprint or a service runs exactly `g:a:v`, as opposed to one of its builds.
+   */
   async isInUse(artifact: string): Promise<Result<boolean, Refusal>> {
     const inUse = await this.#namesInUse()
     return inUse.ok ? ok(inUse.value.exact.has(artifact)) : inUse
@@ -231,7 +248,7 @@ export class RuleCheck {
       if (publication.value?.isFinished === false) return ok('under-way')
       this.#finishedPublications.set(id, true)
     }
-    // An import that is under way may have yet to bring the versions that need this one.
+    // A running import may still add versions that need this version.
     const importMs = isScheduled ? lastImportMs(records) : 0
     if (importMs > 0 && isRecent({ timeMs: importMs }, [], nowMs)) return ok('under-way')
     const timeMs = newestTimeMs(facts)
@@ -239,13 +256,13 @@ export class RuleCheck {
     const build = facts.findLast((file) => file.timeMs === timeMs)?.fileVersion ?? version
     const files = facts.filter((file) => file.fileVersion === build || file.assigned)
     if (isComplete(files) && !isScheduled) return ok('finished')
-    const isNamed = await this.#isNamed(artifactDirectory, build, files)
-    if (!isNamed.ok) return isNamed
-    if (isNamed.value) return ok('finished')
+    const isMarked = await this.#isMarkedComplete(artifactDirectory, build, files)
+    if (!isMarked.ok) return isMarked
+    if (isMarked.value) return ok('finished')
     return ok(isScheduled ? 'under-way' : 'lacks-files')
   }
 
-  async #isNamed(
+  async #isMarkedComplete(
     artifactDirectory: string,
     version: string,
     files: readonly FileFact[],
@@ -270,16 +287,19 @@ export class RuleCheck {
   }
 }
 
-/** The `g:a:v` of running jars: as they are named, and with the versions that hold them. */
+/**
+ * The `g:a:v` of the running jars: `exact` as they are specified, and `versions` with SNAPSHOT
+ * builds mapped to their base version.
+ */
 type InUse = { readonly exact: ReadonlySet<string>; readonly versions: ReadonlySet<string> }
 
 function inUseOf(artifacts: readonly string[]): InUse {
-  const namesWith = (change: (version: string) => string) =>
+  const namesWith = (mapVersion: (version: string) => string) =>
     artifacts.map((artifact) => {
       const parsed = parseCoordinates(artifact)
       if (!parsed.ok) return artifact
       const { groupId, artifactId, version } = parsed.value
-      return `${groupId}:${artifactId}:${change(version)}`
+      return `${groupId}:${artifactId}:${mapVersion(version)}`
     })
   return { exact: new Set(namesWith((it) => it)), versions: new Set(namesWith(baseVersionOf)) }
 }

@@ -7,11 +7,14 @@ import type { Tree } from '../../store/tree.ts'
 import { directoriesIn, firstOf } from '../../store/walk.ts'
 import { wholeVersionsIn } from '../../store/whole-versions.ts'
 
-/** The artifacts to which a repository's rules apply, and the patterns that name none. */
+/**
+ * Decides which artifacts a repository's rules apply to, and tracks the include and exclude
+ * patterns that match no artifact.
+ */
 export class RuleLimits {
   readonly #include: readonly string[]
   readonly #exclude: readonly string[]
-  /** Each with the nearest name so far. */
+  /** Patterns without a match so far, each with the most similar name seen. */
   readonly #unmatched: Map<string, string | undefined>
 
   constructor({ cleanupInclude = [], cleanupExclude = [] }: CleanupRules) {
@@ -26,13 +29,16 @@ export class RuleLimits {
     return this.#include.length === 0 || this.#include.some(matches)
   }
 
-  /** Call it for each artifact of the repository. */
+  /**
+   * Matches an artifact against the unmatched patterns. Call it for each artifact in the
+   * repository.
+   */
   note(artifactDirectory: string): void {
     const { groupId, artifactId } = idsOf(artifactDirectory)
-    for (const [pattern, near] of this.#unmatched) {
+    for (const [pattern, suggestion] of this.#unmatched) {
       const name = pattern.includes(':') ? `${groupId}:${artifactId}` : groupId
       if (matchesArtifact(pattern, artifactDirectory)) this.#unmatched.delete(pattern)
-      else this.#unmatched.set(pattern, nearest(pattern, near ? [near, name] : [name]))
+      else this.#unmatched.set(pattern, nearest(pattern, suggestion ? [suggestion, name] : [name]))
     }
   }
 
@@ -41,15 +47,18 @@ export class RuleLimits {
   }
 
   get warnings(): readonly string[] {
-    return Array.from(this.#unmatched, ([pattern, near]) => {
+    return Array.from(this.#unmatched, ([pattern, suggestion]) => {
       const setting = this.#include.includes(pattern) ? 'cleanup-include' : 'cleanup-exclude'
-      const hint = near === undefined ? '' : ` Did you mean ${near}?`
+      const hint = suggestion === undefined ? '' : ` Did you mean ${suggestion}?`
       return `${setting} ${pattern} matches no artifact of this repository.${hint}`
     })
   }
 }
 
-/** Sentences on the patterns that match no artifact now. Reads nothing if there are none. */
+/**
+ * Returns a warning for each pattern that matches no artifact. Reads nothing if there are no
+ * patterns.
+ */
 export async function checkLimits(
   store: ArtifactStore,
   tree: Tree,
@@ -58,15 +67,10 @@ export async function checkLimits(
   const limits = new RuleLimits(repository)
   if (limits.areAllMatched) return []
   for await (const artifactDirectory of directoriesIn(tree, repository.name, '')) {
-    const first = artifactDirectory.ok
-      ? await firstOf(
-          wholeVersionsIn(
-            { store, tree },
-            { repository: repository.name, artifactDirectory: artifactDirectory.value },
-          ),
-        )
-      : artifactDirectory
-    if (!artifactDirectory.ok || !first.ok) return [UNCHECKED]
+    if (!artifactDirectory.ok) return [UNCHECKED]
+    const key = { repository: repository.name, artifactDirectory: artifactDirectory.value }
+    const first = await firstOf(wholeVersionsIn({ store, tree }, key))
+    if (!first.ok) return [UNCHECKED]
     if (first.value?.version !== undefined) limits.note(artifactDirectory.value)
     if (limits.areAllMatched) break
   }

@@ -30,11 +30,14 @@ export type SurplusBuildsParts = {
 type SurplusBuildsOptions = {
   readonly repository: HostedRepository
   readonly buildsMax: number
-  /** Without a cause nothing is changed. */
+  /** The cause recorded for removed builds. Undefined for a dry run. */
   readonly cause: RemovalCause | undefined
-  /** Tells whether an application runs `g:a:v`, where `v` is a build or an unknown build's version. */
+  /**
+   * Reports whether an application runs `g:a:v`. `v` is a timestamped build, or the base version if
+   * the running build is unknown.
+   */
   readonly isInUse: (artifact: string) => Promise<Result<boolean, Refusal>>
-  /** Returns why others need the build with this timestamped `g:a:v`. */
+  /** Returns the reason why the build with this timestamped `g:a:v` is needed, if it is. */
   readonly reasonToKeep: (artifact: string) => string | undefined
   readonly onNeeded: (needed: Needed) => void
 }
@@ -49,7 +52,7 @@ export type BuildsReport = Amount & {
   readonly listed: readonly TrimmedVersion[]
 }
 
-/** Enough to check the rules by. The trash lists all. */
+/** Entries listed in a report, enough to check the rules. The trash lists all removed versions. */
 export const LISTED_MAX = 1_000
 
 const IN_USE = 'needed to run or roll back an application'
@@ -59,7 +62,7 @@ export class SurplusBuilds {
   readonly #parts: SurplusBuildsParts
   readonly #options: SurplusBuildsOptions
   readonly #listed: TrimmedVersion[] = []
-  #taken = NOTHING
+  #removedAmount = NOTHING
   #builds = 0
   #versions = 0
 
@@ -69,10 +72,15 @@ export class SurplusBuilds {
   }
 
   get report(): BuildsReport {
-    return { ...this.#taken, builds: this.#builds, versions: this.#versions, listed: this.#listed }
+    return {
+      ...this.#removedAmount,
+      builds: this.#builds,
+      versions: this.#versions,
+      listed: this.#listed,
+    }
   }
 
-  /** Moves the surplus builds of one version to the trash, or only counts them. */
+  /** Moves the surplus builds of one version to the trash. A dry run only counts them. */
   async trim(artifactDirectory: string, version: string): Promise<Result<void, Refusal>> {
     const { store, facts, remover, pace } = this.#parts
     const { repository, cause } = this.#options
@@ -80,7 +88,8 @@ export class SurplusBuilds {
     const known = await facts.ofVersion(repository.name, artifactDirectory, version)
     if (!known.ok) return known
     const surplus = await this.#surplusOf(artifactDirectory, version, known.value)
-    if (!surplus.ok || surplus.value.length === 0) return surplus.ok ? ok(undefined) : surplus
+    if (!surplus.ok) return surplus
+    if (surplus.value.length === 0) return ok(undefined)
     const paths = new Set(surplus.value.map(({ path }) => path))
     const stored = await firstOf(versionsIn(store, repository.name, artifactDirectory, version))
     if (!stored.ok) return stored
@@ -109,15 +118,15 @@ export class SurplusBuilds {
     const surplus = all.surplus(buildsMax)
     if (surplus.length === 0) return ok(surplus)
     const kept = new Set<FileFact | undefined>()
-    // If the newest builds are blocked, builds resolve older ones.
+    // If the newest builds are blocked, clients resolve older builds, so keep those.
     const served = policy.listedBuilds(artifactDirectory, facts)
     if (served !== facts) {
       const unused = new Set(new SnapshotBuilds(served, directory).surplus(buildsMax))
       for (const file of served.files) if (!unused.has(file)) kept.add(file)
     }
-    const whole = await isInUse(versionName(artifactDirectory, baseVersion))
-    if (!whole.ok) return whole
-    if (whole.value) {
+    const isVersionInUse = await isInUse(versionName(artifactDirectory, baseVersion))
+    if (!isVersionInUse.ok) return isVersionInUse
+    if (isVersionInUse.value) {
       onNeeded({ artifact: versionName(artifactDirectory, baseVersion), reason: IN_USE })
       return ok([])
     }
@@ -136,7 +145,11 @@ export class SurplusBuilds {
     return ok(surplus.filter((file) => !kept.has(file)))
   }
 
-  /** A version without a POM is listed by its mark, which vouches only for files of its time. */
+  /**
+   * Keeps the version listed after the removal. A version without a POM is listed because of its
+   * completion mark, which applies only while some file is no newer than the mark. If the removal
+   * takes all such files, the mark is rewritten for the remaining files.
+   */
   async #keepListed(
     artifactDirectory: string,
     version: string,
@@ -144,11 +157,12 @@ export class SurplusBuilds {
     removed: ReadonlySet<string>,
   ): Promise<Result<unknown, Refusal>> {
     const { store } = this.#parts
-    const staying = files.filter(({ path, quarantined }) => !removed.has(path) && !quarantined)
+    const remaining = files.filter(({ path, quarantined }) => !removed.has(path) && !quarantined)
     const mark = marks.find((each) => each.version === version)
-    if (isComplete(staying) || isNamed(staying, mark) || !isNamed(files, mark)) return ok(undefined)
+    const staysListed = isComplete(remaining) || isNamed(remaining, mark)
+    if (staysListed || !isNamed(files, mark)) return ok(undefined)
     const sortKey = completeKey(artifactDirectory, version)
-    const value = encodeMark({ timeMs: newestTimeMs(staying) })
+    const value = encodeMark({ timeMs: newestTimeMs(remaining) })
     const partitionKey = partitionKeyOf(this.#options.repository.name, artifactDirectory)
     const written = await store.write(store.artifacts, partitionKey, [
       { kind: 'put', sortKey, value },
@@ -161,7 +175,7 @@ export class SurplusBuilds {
   #count(artifact: string, builds: number, amount: Amount): void {
     this.#versions += 1
     this.#builds += builds
-    this.#taken = addAmounts(this.#taken, amount)
+    this.#removedAmount = addAmounts(this.#removedAmount, amount)
     if (this.#listed.length < LISTED_MAX)
       this.#listed.push({ artifact, builds, bytes: amount.bytes })
   }
