@@ -26,43 +26,48 @@ export type ProxyStorageParts = {
   readonly jobs: Jobs
 }
 
-/** The files of one proxy repository, on all nodes together. */
+/** The number and total size of a proxy repository's cached files, across all nodes. */
 export type Usage = { readonly files: number; readonly bytes: number }
 
-/** `tidiedMs`: when the files were last counted, or began to be. */
-type KnownUsage = Usage & { readonly tidiedMs: number }
+/** The stored usage entry. `tidiedMs` is the time when the latest recount started or finished. */
+type StoredUsage = Usage & { readonly tidiedMs: number }
 
-/** When a file was last used is known to this precision, since each update is a write. */
+/** Precision of a file's last-use time. It is coarse because each update is a write. */
 export const USE_PERIOD_MS = 6 * 60 * 60_000
 
-/** What was added is written down together. */
-const NOTE_AFTER_MS = 1_000
+/** Delay before usage changes are written, so that they are batched. */
+const FLUSH_DELAY_MS = 1_000
 
-/** Counting corrects what crashes have left out. */
+/** Interval of the full recount, which corrects for usage changes that were lost in a crash. */
 const RECOUNT_INTERVAL_MS = 24 * 60 * 60_000
 const POLL_INTERVAL_MS = 10 * 60_000
 
-/** Room for the files of the next builds, so that not every one of them has to evict. */
-const KEPT_SHARE = 0.9
+/**
+ * Eviction stops at this share of the limit, so that the next builds do not each trigger it again.
+ */
+const EVICTION_TARGET_SHARE = 0.9
 
-/** Candidates for eviction in memory, each of some 200 bytes. */
+/** Maximum number of eviction candidates. Each takes about 200 bytes of memory. */
 const CANDIDATES_MAX = 50_000
 
-/** Uses to be written down. More mean that the store is slow; these files are seen again. */
-const USES_MAX = 10_000
+/**
+ * Maximum number of unwritten last-use updates, reached only if the store is slow. A dropped update
+ * is queued again at the file's next use.
+ */
+const PENDING_USES_MAX = 10_000
 
-/** Among the directories of the repository's root. */
+/** Sort key of the usage entry, which is stored with the entries of the repository's root. */
 const USAGE_KEY = 'usage:'
 
 /**
- * What the files of proxy repositories take up. Beyond `storageBytesMax` those that were not used
- * for the longest time are evicted. Their checksums stay, so that a file which has changed at its
- * server is noticed when it is fetched again.
+ * Tracks the storage that proxy repositories use, and evicts the least recently used files above
+ * `storageBytesMax`. The checksums of evicted files are kept, so that a file that has changed
+ * upstream is detected when it is fetched again.
  */
 export class ProxyStorage {
   readonly #parts: ProxyStorageParts
-  readonly #added = new Map<string, Usage>()
-  readonly #used = new Map<string, RecordKey>()
+  readonly #pendingChanges = new Map<string, Usage>()
+  readonly #pendingUses = new Map<string, RecordKey>()
   readonly #job: Job
   #checkedMs: number
   #isClosed = false
@@ -79,28 +84,28 @@ export class ProxyStorage {
     })
   }
 
-  /** When this resolves nothing more is written. */
+  /** Stops the background job. Nothing is written after the promise resolves. */
   close(): Promise<void> {
     this.#isClosed = true
     return this.#job.close()
   }
 
-  /** Files came, or went if the numbers are negative. */
+  /** Queues a change of the proxy's usage. The numbers are negative for removed files. */
   add({ name }: ProxyRepository, { files, bytes }: Usage): void {
-    const known = this.#added.get(name) ?? NOTHING
-    this.#added.set(name, { files: known.files + files, bytes: known.bytes + bytes })
-    this.#job.wake(NOTE_AFTER_MS)
+    const known = this.#pendingChanges.get(name) ?? NO_USAGE
+    this.#pendingChanges.set(name, { files: known.files + files, bytes: known.bytes + bytes })
+    this.#job.wake(FLUSH_DELAY_MS)
   }
 
-  /** A client got the file. Cheap; it is written down at most once in `USE_PERIOD_MS`. */
+  /** Records that a client downloaded the file. Causes at most one write per `USE_PERIOD_MS`. */
   use(place: RecordKey, { record }: StoredFile): void {
-    if (this.#parts.store.nowMs() - usedMs(record) < USE_PERIOD_MS) return
-    if (this.#used.size >= USES_MAX) return
-    this.#used.set(`${place.partitionKey} ${place.path}`, place)
-    this.#job.wake(NOTE_AFTER_MS)
+    if (this.#parts.store.nowMs() - lastUseMs(record) < USE_PERIOD_MS) return
+    if (this.#pendingUses.size >= PENDING_USES_MAX) return
+    this.#pendingUses.set(`${place.partitionKey} ${place.path}`, place)
+    this.#job.wake(FLUSH_DELAY_MS)
   }
 
-  /** The checksums that a file had when it was evicted; empty if it never was. */
+  /** Returns the checksums that a file had when it was evicted, or none if it never was. */
   async evicted({ partitionKey, path }: RecordKey): Promise<Result<ExpectedSums, Refusal>> {
     const found = await this.#parts.store.artifacts.get(partitionKey, evictedKey(path))
     if (!found.ok) return err(storeRefusal(found.error))
@@ -109,8 +114,8 @@ export class ProxyStorage {
   }
 
   async usage({ name }: ProxyRepository): Promise<Result<Usage, Refusal>> {
-    const known = await this.#entry(name).read()
-    return known.ok ? ok(known.value ?? UNKNOWN) : known
+    const known = await this.#usageEntry(name).read()
+    return known.ok ? ok(known.value ?? NEVER_COUNTED) : known
   }
 
   #proxies(): readonly ProxyRepository[] {
@@ -120,7 +125,8 @@ export class ProxyStorage {
   async #run(): Promise<JobResult> {
     let failure = await this.note()
     const nowMs = this.#parts.store.nowMs()
-    if (this.#isClosed || Math.abs(nowMs - this.#checkedMs) < POLL_INTERVAL_MS / 2) return failure
+    const wasCheckedRecently = Math.abs(nowMs - this.#checkedMs) < POLL_INTERVAL_MS / 2
+    if (this.#isClosed || wasCheckedRecently) return failure
     this.#checkedMs = nowMs
     for (const proxy of this.#proxies()) {
       const counted = await this.#recountIfDue(proxy, RECOUNT_INTERVAL_MS)
@@ -129,80 +135,86 @@ export class ProxyStorage {
     return failure
   }
 
-  /** Writes down what was added and used, and evicts files if there are too many now. */
+  /** Writes the queued last-use times and usage changes, and evicts files if over the limit. */
   async note(): Promise<JobResult> {
     const { store } = this.#parts
     let failure: JobResult
-    for (const [key, place] of this.#used) {
+    for (const [key, place] of this.#pendingUses) {
       if (this.#isClosed) break
-      this.#used.delete(key)
+      this.#pendingUses.delete(key)
       const nowMs = store.nowMs()
       await store.changeFile(place, (record) => ({ ...record, usedMs: nowMs }))
     }
-    for (const [name, added] of this.#added) {
+    for (const [name, added] of this.#pendingChanges) {
       if (this.#isClosed) break
-      this.#added.delete(name)
-      const noted = await this.#entry(name).update((usage = UNKNOWN) => ({
+      this.#pendingChanges.delete(name)
+      const updated = await this.#usageEntry(name).update((usage = NEVER_COUNTED) => ({
         ...usage,
         files: Math.max(0, usage.files + added.files),
         bytes: Math.max(0, usage.bytes + added.bytes),
       }))
       const proxy = this.#proxies().find((each) => each.name === name)
-      const isFull = noted.ok && isAbove(noted.value ?? UNKNOWN, proxy)
-      const done = isFull && proxy ? await this.#recountIfDue(proxy, POLL_INTERVAL_MS) : noted
+      const isFull = updated.ok && needsEviction(updated.value ?? NEVER_COUNTED, proxy)
+      const done = isFull && proxy ? await this.#recountIfDue(proxy, POLL_INTERVAL_MS) : updated
       if (!done.ok) failure = done
     }
     return failure
   }
 
-  /** Only one node does this at a time. */
+  /** Recounts if the latest recount is `periodMs` old. A conditional write picks a single node. */
   async #recountIfDue(proxy: ProxyRepository, periodMs: number): Promise<Result<unknown, Refusal>> {
     const nowMs = this.#parts.store.nowMs()
-    let claim: KnownUsage | undefined
-    const begun = await this.#entry(proxy.name).update((usage = UNKNOWN) => {
+    let claim: StoredUsage | undefined
+    const claimed = await this.#usageEntry(proxy.name).update((usage = NEVER_COUNTED) => {
       const isDue = Math.abs(nowMs - usage.tidiedMs) >= periodMs
       claim = isDue ? { ...usage, tidiedMs: nowMs } : undefined
       return claim
     })
-    return begun.ok && claim !== undefined ? this.recount(proxy) : begun
+    return claimed.ok && claim !== undefined ? this.recount(proxy) : claimed
   }
 
-  /** Counts the files, and evicts some if they take up too much. */
+  /** Counts the files, and evicts the least recently used files if the proxy is over its limit. */
   async recount(proxy: ProxyRepository): Promise<Result<void, Refusal>> {
     const before = await this.usage(proxy)
     if (!before.ok) return before
     const counted = await this.#count(proxy)
     if (!counted.ok) return counted
     const { files, bytes, oldest } = counted.value
-    let left = { files, bytes }
-    if (isAbove(left, proxy)) {
+    let remaining = { files, bytes }
+    if (needsEviction(remaining, proxy)) {
       for (const { place, stored } of oldest) {
-        if (left.bytes <= proxy.storageBytesMax * KEPT_SHARE) break
+        if (remaining.bytes <= proxy.storageBytesMax * EVICTION_TARGET_SHARE) break
         const { sizeBytes } = stored.record
         if (await this.#evict(proxy, place, stored)) {
-          left = { files: left.files - 1, bytes: left.bytes - sizeBytes }
+          remaining = { files: remaining.files - 1, bytes: remaining.bytes - sizeBytes }
         }
       }
     }
-    if (left.files < files) {
-      const amount = describeAmount({ files: files - left.files, bytes: bytes - left.bytes })
+    if (remaining.files < files) {
+      const amount = describeAmount({
+        files: files - remaining.files,
+        bytes: bytes - remaining.bytes,
+      })
       const subject = `copies in ${proxy.name}`
       this.#parts.audit.enqueue({ by: 'aether', action: 'evict', subject, detail: amount })
     }
-    // With what came while this counted. The evictions are subtracted like any removal.
+    // Include the growth during the count. Evictions are subtracted later, like any removal.
     const usage = before.value
-    const noted = await this.#entry(proxy.name).update((now = UNKNOWN) => ({
-      files: files + Math.max(0, now.files - usage.files),
-      bytes: bytes + Math.max(0, now.bytes - usage.bytes),
+    const updated = await this.#usageEntry(proxy.name).update((current = NEVER_COUNTED) => ({
+      files: files + Math.max(0, current.files - usage.files),
+      bytes: bytes + Math.max(0, current.bytes - usage.bytes),
       tidiedMs: this.#parts.store.nowMs(),
     }))
-    return noted.ok ? ok(undefined) : noted
+    return updated.ok ? ok(undefined) : updated
   }
 
-  async #count({ name }: ProxyRepository): Promise<Result<Usage & { oldest: Cached[] }, Refusal>> {
+  async #count({
+    name,
+  }: ProxyRepository): Promise<Result<Usage & { oldest: CachedFile[] }, Refusal>> {
     const { store, tree } = this.#parts
-    let [files, bytes] = [0, 0]
-    let found: Cached[] = []
+    let files = 0
+    let bytes = 0
+    let found: CachedFile[] = []
     for await (const directory of directoriesIn(tree, name, '')) {
       if (!directory.ok) return directory
       if (this.#isClosed) return err(refusal('unavailable', 'The node is stopping.'))
@@ -216,9 +228,9 @@ export class ProxyStorage {
         found.push({ place: { partitionKey, path: entry.sortKey }, stored })
       })
       if (!scanned.ok) return scanned
-      if (found.length > 2 * CANDIDATES_MAX) found = oldestOf(found)
+      if (found.length > 2 * CANDIDATES_MAX) found = leastRecentlyUsed(found)
     }
-    return ok({ files, bytes, oldest: oldestOf(found) })
+    return ok({ files, bytes, oldest: leastRecentlyUsed(found) })
   }
 
   async #evict(
@@ -242,29 +254,31 @@ export class ProxyStorage {
     return removed.ok && removed.value.files > 0
   }
 
-  #entry(name: string): JsonEntry<KnownUsage> {
+  #usageEntry(name: string): JsonEntry<StoredUsage> {
     const { store } = this.#parts
     return new JsonEntry(store, store.tree, partitionKeyOf(name, ''), USAGE_KEY)
   }
 }
 
-type Cached = { readonly place: RecordKey; readonly stored: StoredFile }
+type CachedFile = { readonly place: RecordKey; readonly stored: StoredFile }
 
-const NOTHING: Usage = { files: 0, bytes: 0 }
-const UNKNOWN: KnownUsage = { ...NOTHING, tidiedMs: 0 }
+const NO_USAGE: Usage = { files: 0, bytes: 0 }
+const NEVER_COUNTED: StoredUsage = { ...NO_USAGE, tidiedMs: 0 }
 
-function usedMs({ usedMs, timeMs }: FileRecord): number {
+function lastUseMs({ usedMs, timeMs }: FileRecord): number {
   return usedMs ?? timeMs
 }
 
-function oldestOf(files: Cached[]): Cached[] {
+function leastRecentlyUsed(files: CachedFile[]): CachedFile[] {
   return files
-    .sort((a, b) => usedMs(a.stored.record) - usedMs(b.stored.record))
+    .sort((a, b) => lastUseMs(a.stored.record) - lastUseMs(b.stored.record))
     .slice(0, CANDIDATES_MAX)
 }
 
-/** What an offline repository has cannot be fetched again. */
-function isAbove({ bytes }: Usage, proxy: ProxyRepository | undefined): boolean {
+/**
+ * Reports whether files must be evicted. An offline proxy never evicts, since it cannot refetch.
+ */
+function needsEviction({ bytes }: Usage, proxy: ProxyRepository | undefined): boolean {
   const { storageBytesMax = 0, offline = true } = proxy ?? {}
   return storageBytesMax > 0 && !offline && bytes > storageBytesMax
 }

@@ -1,19 +1,19 @@
 import type { Result } from '../../base/result.ts'
 import type { RemoteAnswer } from '../../slice/index.ts'
 
-/** A connection that breaks this often is the fault of more than a moment. */
+/** Maximum number of resumptions. A connection that breaks more often has a persistent problem. */
 const RESUMES_MAX = 5
 
 /**
- * The body of an answer. If the connection breaks in the middle, `get` asks for the rest, on the
- * condition that the file is still the same.
+ * Yields a response body. If the connection breaks midway, requests the rest through `get`, on the
+ * condition that the file is unchanged.
  */
 export async function* resumedBody(
-  answer: RemoteAnswer,
+  response: RemoteAnswer,
   get: (headers: Readonly<Record<string, string>>) => Promise<Result<RemoteAnswer, unknown>>,
 ): AsyncGenerator<Uint8Array> {
-  const validator = validatorOf(answer)
-  let { body } = answer
+  const validator = validatorOf(response)
+  let { body } = response
   let receivedBytes = 0
   for (let resumes = 0; ; resumes++) {
     try {
@@ -37,7 +37,10 @@ export async function* resumedBody(
   }
 }
 
-/** Weak ones do not prove that the bytes are the same (RFC 9110, 13.1.5). */
+/**
+ * Returns the value for `If-Range`. A weak ETag is skipped, because it does not prove that the
+ * bytes are the same (RFC 9110, 13.1.5).
+ */
 function validatorOf({ headers }: RemoteAnswer): string | undefined {
   const { etag, 'last-modified': lastModified } = headers
   return etag?.startsWith('"') ? etag : lastModified

@@ -1,22 +1,25 @@
-/** When a fetch tries again, waits or gives up. Gradle disables a repository that returns 503. */
+/**
+ * Decides when a fetch retries, waits or gives up. Retrying matters because Gradle disables a
+ * repository that returns 503.
+ */
 import { type Availability, SHORT_OUTAGE_MS } from './upstream-health.ts'
 
-/** The second attempt follows at once, since a single connection may have broken. */
+/** Number of attempts without a delay. The first may have failed on a single broken connection. */
 const IMMEDIATE_ATTEMPTS = 2
 
-/** Gradle disconnects after 30 s without a response. */
+/** Maximum total delay of one fetch. Gradle disconnects after 30 s without a response. */
 const WAIT_MS_MAX = 20_000
 
-/** The circuit breaker's first pause, and time for the trial request after it. */
+/** Maximum wait for a tripped circuit breaker: its first pause, plus time for the trial request. */
 const BLOCKED_MS_MAX = 2 * SHORT_OUTAGE_MS
 
-/** A waiting request checks this often whether the circuit breaker has closed. */
+/** Interval at which a waiting request checks whether the circuit breaker has closed. */
 const POLL_MS = 200
 
 type RetryOptions = {
-  /** An older copy is served if the fetch fails, so nobody should wait for an outage to end. */
+  /** Whether an older copy is served if the fetch fails. If so, no outage is waited out. */
   readonly hasCopy: boolean
-  /** A delayed attempt for this file has failed recently. */
+  /** Whether a delayed attempt for this file has failed recently. */
   readonly hasFailed: boolean
 }
 
@@ -30,17 +33,22 @@ export class Retries {
     this.#options = options
   }
 
-  /** Grants one delayed attempt if the immediate attempts may all have hit a short outage. */
+  /**
+   * Returns the delay after a failed attempt. Allows one delayed attempt if all immediate attempts
+   * may have hit the same short outage.
+   */
   afterFailure(isOutage: boolean, durationMs: number): number | undefined {
     const { hasCopy, hasFailed } = this.#options
     this.#failures += 1
     if (this.#failures < IMMEDIATE_ATTEMPTS) return 0
-    if (this.#failures > IMMEDIATE_ATTEMPTS || !isOutage || hasCopy || hasFailed) return undefined
+    if (this.#failures > IMMEDIATE_ATTEMPTS) return undefined
+    const isWorthWaiting = isOutage && !hasCopy && !hasFailed
+    if (!isWorthWaiting) return undefined
     const isTimeout = durationMs >= SHORT_OUTAGE_MS
     return isTimeout ? undefined : this.#spend(SHORT_OUTAGE_MS, WAIT_MS_MAX)
   }
 
-  /** Decides for a request that was not sent. */
+  /** Returns the delay for a request that a circuit breaker or a rate limit has held back. */
   whilePaused(availability: Availability): number | undefined {
     switch (availability.kind) {
       case 'open':

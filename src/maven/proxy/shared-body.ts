@@ -7,24 +7,32 @@ import { pieces } from '../store/content.ts'
 import type { Sums } from '../store/record.ts'
 
 /**
- * The end of a file that no client gets before the whole file is verified. Without it no build uses
- * the file.
+ * Size of the tail that is withheld from clients until the whole file is verified. No build uses a
+ * file that is incomplete.
  */
 const HELD_BACK_BYTES = 16 * 1_024
 
-/** Kept in memory even when they are on the disk, for clients that keep up. */
+/** Size of the tail that stays in memory even if it is on disk, for clients that keep up. */
 const RECENT_BYTES = 512 * 1_024
 
-/** A client that has fallen behind reads this much at a time. */
+/** Size of each disk read for a client that has fallen behind. */
 const READ_BYTES = 128 * 1_024
 
-/** `users` are the readers whose clients are receiving it. */
-type Piece = { readonly start: number; readonly bytes: Uint8Array; users: number; isOut: boolean }
+/**
+ * A part of the body in memory. `refCount` is the number of readers that are sending it to their
+ * clients. `isEvicted` is true once it has left the window.
+ */
+type Piece = {
+  readonly start: number
+  readonly bytes: Uint8Array
+  refCount: number
+  isEvicted: boolean
+}
 type Reader = { at: number }
 /**
- * A body that is stored while several clients read it, each at its own pace. The latest bytes are
- * in memory; a client that falls behind, or comes later, reads the earlier ones from the disk. No
- * client delays another or the storing.
+ * A response body that several clients read while it is being stored, each at its own pace. The
+ * latest bytes are in memory (the window). A client that falls behind or joins late reads earlier
+ * bytes from disk. No client delays another client or the write to disk.
  */
 export class SharedBody {
   readonly sizeBytes: number
@@ -37,14 +45,14 @@ export class SharedBody {
   #bytes: Uint8Array | undefined
   #isPassedOn = false
   #arrivedBytes = 0
-  #verified: Sums | undefined
+  #verifiedSums: Sums | undefined
   #isRecorded = false
-  /** The blob, once it is stored. */
+  /** The blob's digest, once the blob is stored. */
   #digest: Digest | undefined
-  #fault: string | undefined
+  #failureReason: string | undefined
   #change = Promise.withResolvers<void>()
 
-  /** `windowBytesMax` is how much of the body may be in memory now. */
+  /** `windowBytesMax` returns the current limit on the bytes that are kept in memory. */
   constructor(
     source: AsyncIterable<Uint8Array>,
     sizeBytes: number,
@@ -57,19 +65,21 @@ export class SharedBody {
   }
 
   /**
-   * For the one that stores the body. It may stop before the end; `close` ends the source. `began`
-   * gets the first bytes.
+   * Returns the byte stream for the caller that stores the body. That caller may stop early, which
+   * leaves the source open until `close`. `onFirstBytes` is called with the first piece.
    */
-  taken(began: (first: Uint8Array) => void): AsyncIterable<Uint8Array> {
+  taken(onFirstBytes: (first: Uint8Array) => void): AsyncIterable<Uint8Array> {
     const next = async (): Promise<IteratorResult<Uint8Array>> => {
       const step = await this.#source.next()
-      if (!step.done && this.#add(step.value).start === 0) began(step.value)
+      if (step.done) return step
+      const piece = this.#add(step.value)
+      if (piece.start === 0) onFirstBytes(step.value)
       return step
     }
     return { [Symbol.asyncIterator]: () => ({ next }) }
   }
 
-  /** A body that is not stored. */
+  /** Creates a verified body that exists only in memory. */
   static of(bytes: Uint8Array, sums: Sums, blobs: BlobStore): SharedBody {
     const body = new SharedBody(streamOf([]), bytes.length, {
       blobs,
@@ -81,50 +91,48 @@ export class SharedBody {
     return body
   }
 
-  /** Where the bytes are being stored. */
+  /** Sets the partial blob to which the bytes are being written. */
   readonly storedIn = (stored: PartialBlob): void => {
     this.#stored = stored
   }
 
-  /** False when the beginning is no longer available: only for a body that is not stored. */
+  /** Whether the body can be read from its start. Always true unless it could not be stored. */
   get isWhole(): boolean {
-    return this.#has(0)
+    return this.#isAvailableFrom(0)
   }
 
-  /** All bytes of a small file, which was verified before anyone could read it. */
+  /** The whole content of a small file that was verified before any client could read it. */
   get bytes(): Uint8Array | undefined {
     return this.#bytes
   }
 
   /** The checksums of the file, once it is verified. */
   get sums(): Sums | undefined {
-    return this.#verified
+    return this.#verifiedSums
   }
 
-  /** The file is what it should be, so readers get the rest of it too. */
+  /** Marks the file as verified, which releases the withheld tail to the readers. */
   verify(sums: Sums): void {
-    this.#verified = sums
-    this.#changed()
+    this.#verifiedSums = sums
+    this.#notifyChange()
   }
 
-  /** Verified too; from now on readers get from this blob what is no longer in memory. */
+  /** Marks the file as verified and stored. Readers then get evicted bytes from its blob. */
   store(sums: Sums): void {
     this.#digest = sums.sha256
     this.verify(sums)
   }
 
-  /** The blob stays, so the memory is given back as soon as nobody reads. */
+  /** Marks the blob as permanent, so that the memory is freed as soon as there are no readers. */
   recorded(): void {
     this.#isRecorded = true
     this.#freeIfUnread()
   }
 
-  /**
-   * Readers fail, and so do their clients' downloads, unless the file is verified and in memory.
-   */
+  /** Fails all readers and their clients' downloads, unless the file is verified and in memory. */
   fail(reason: string): void {
-    this.#fault = reason
-    this.#changed()
+    this.#failureReason = reason
+    this.#notifyChange()
   }
 
   async close(): Promise<void> {
@@ -132,8 +140,8 @@ export class SharedBody {
   }
 
   /**
-   * Takes the rest of a body that could not be stored, as fast as its readers, and returns its
-   * sums. Undefined when the beginning is gone already, or nobody reads any more.
+   * Streams the rest of a body that could not be stored, at the pace of its slowest reader, and
+   * returns its checksums. Returns undefined if the start has left memory, or no reader is left.
    */
   async passOn(): Promise<Sums | undefined> {
     if (this.#window[0]?.start !== 0) return undefined
@@ -143,7 +151,7 @@ export class SharedBody {
     this.#window.forEach(update)
     while (this.#readers.size > 0) {
       const change = this.#change.promise
-      if (this.#arrivedBytes - this.#slowest() >= this.#windowBytesMax()) {
+      if (this.#arrivedBytes - this.#slowestPosition() >= this.#windowBytesMax()) {
         await change
         continue
       }
@@ -158,19 +166,21 @@ export class SharedBody {
   }
 
   /**
-   * The bytes of the range as they arrive. A piece is valid until the next one is asked for. Throws
-   * when the body fails.
+   * Yields the bytes of the range as they arrive. A piece is valid until the next piece is
+   * requested. Throws if the body fails.
    */
   async *read({ start, end }: ByteRange): AsyncGenerator<Uint8Array> {
     const reader: Reader = { at: start }
     this.#readers.add(reader)
-    let memory: Uint8Array | undefined
+    let buffer: Uint8Array | undefined
     try {
       while (reader.at < end) {
         const change = this.#change.promise
-        if (!this.#verified && this.#fault !== undefined) throw new Error(this.#fault)
+        if (!this.#verifiedSums && this.#failureReason !== undefined) {
+          throw new Error(this.#failureReason)
+        }
         const limit = Math.min(end, this.#readableBytes())
-        const recent = this.#recent(reader.at, limit)
+        const recent = this.#pieceInMemory(reader.at, limit)
         let piece = recent?.bytes.subarray(reader.at - recent.start, limit - recent.start)
         if (piece === undefined && this.#digest !== undefined) {
           const source = { kind: 'blob', digest: this.#digest } as const
@@ -178,38 +188,39 @@ export class SharedBody {
           return
         }
         if (piece === undefined && reader.at < limit) {
-          memory ??= new Uint8Array(READ_BYTES)
-          const wanted = memory.subarray(0, limit - reader.at)
+          buffer ??= new Uint8Array(READ_BYTES)
+          const wanted = buffer.subarray(0, limit - reader.at)
           const count = (await this.#stored?.read(reader.at, wanted)) ?? 0
           if (count > 0) piece = wanted.subarray(0, count)
         }
         if (piece === undefined) {
-          if (this.#fault !== undefined) throw new Error(this.#fault)
-          if (!this.#has(reader.at))
+          if (this.#failureReason !== undefined) throw new Error(this.#failureReason)
+          if (!this.#isAvailableFrom(reader.at)) {
             throw new Error(
               'cannot read the file from a shared upstream download: the start of the file is no longer in memory',
             )
+          }
           await change
           continue
         }
-        // The piece has no length any more when its memory was given back.
+        // Read the length before yielding: it becomes 0 when the piece's memory is freed.
         const next = reader.at + piece.length
-        if (recent !== undefined) recent.users += 1
+        if (recent !== undefined) recent.refCount += 1
         try {
           yield piece
         } finally {
           if (recent !== undefined) {
-            recent.users -= 1
-            free(recent)
+            recent.refCount -= 1
+            freeIfUnused(recent)
           }
         }
         reader.at = next
-        if (this.#isPassedOn) this.#changed()
+        if (this.#isPassedOn) this.#notifyChange()
       }
     } finally {
       this.#readers.delete(reader)
       this.#freeIfUnread()
-      this.#changed()
+      this.#notifyChange()
     }
   }
 
@@ -218,55 +229,58 @@ export class SharedBody {
     for (const { bytes } of this.#window.splice(0)) giveBack(bytes)
   }
 
-  #has(at: number): boolean {
+  #isAvailableFrom(at: number): boolean {
     return !this.#isPassedOn || at >= (this.#window[0]?.start ?? 0)
   }
 
   #readableBytes(): number {
-    if (this.#verified) return this.sizeBytes
+    if (this.#verifiedSums) return this.sizeBytes
     return Math.min(this.#arrivedBytes, this.sizeBytes - HELD_BACK_BYTES)
   }
 
-  /** The piece in memory that has the byte at `at`, if that is before `limit`. */
-  #recent(at: number, limit: number): Piece | undefined {
+  /** Returns the piece in memory that contains the byte at `at`, provided that `at < limit`. */
+  #pieceInMemory(at: number, limit: number): Piece | undefined {
     if (at >= limit || at < (this.#window[0]?.start ?? limit)) return undefined
     return this.#window.findLast(({ start }) => start <= at)
   }
 
   #add(bytes: Uint8Array): Piece {
-    const piece = { start: this.#arrivedBytes, bytes, users: 0, isOut: false }
+    const piece = { start: this.#arrivedBytes, bytes, refCount: 0, isEvicted: false }
     this.#window.push(piece)
     this.#arrivedBytes += bytes.length
-    const dispensable = this.#isPassedOn
-      ? this.#slowest()
-      : Math.min(
-          Math.max(this.#stored?.sizeBytes ?? 0, this.#arrivedBytes - this.#windowBytesMax()),
-          this.#arrivedBytes - RECENT_BYTES,
-        )
-    while ((this.#window[1]?.start ?? Number.POSITIVE_INFINITY) <= dispensable) {
-      const out = this.#window.shift()
-      if (out === undefined) break
-      out.isOut = true
-      free(out)
+    const evictableBytes = this.#evictableBytes()
+    while ((this.#window[1]?.start ?? Number.POSITIVE_INFINITY) <= evictableBytes) {
+      const evicted = this.#window.shift()
+      if (evicted === undefined) break
+      evicted.isEvicted = true
+      freeIfUnused(evicted)
     }
-    this.#changed()
+    this.#notifyChange()
     return piece
   }
 
-  #slowest(): number {
+  /** Returns how many bytes at the start of the body may leave memory. */
+  #evictableBytes(): number {
+    if (this.#isPassedOn) return this.#slowestPosition()
+    const storedBytes = this.#stored?.sizeBytes ?? 0
+    const excessBytes = this.#arrivedBytes - this.#windowBytesMax()
+    return Math.min(Math.max(storedBytes, excessBytes), this.#arrivedBytes - RECENT_BYTES)
+  }
+
+  #slowestPosition(): number {
     return Math.min(...Array.from(this.#readers, ({ at }) => at))
   }
 
-  #changed(): void {
+  #notifyChange(): void {
     this.#change.resolve()
     this.#change = Promise.withResolvers()
   }
 }
 
 /**
- * Gives the memory back at once. The collector would let much of it pile up, since it is outside of
- * its heap.
+ * Frees an evicted piece as soon as no reader uses it. The memory is off-heap, so the garbage
+ * collector would let a lot of it accumulate.
  */
-function free({ bytes, users, isOut }: Piece): void {
-  if (isOut && users === 0) giveBack(bytes)
+function freeIfUnused({ bytes, refCount, isEvicted }: Piece): void {
+  if (isEvicted && refCount === 0) giveBack(bytes)
 }

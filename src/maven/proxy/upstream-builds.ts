@@ -1,4 +1,4 @@
-/** What proxy repositories list, in the terms of our own records, so that both can be joined. */
+/** Converts an upstream's SNAPSHOT metadata to `ArtifactFacts`, to merge it with local records. */
 
 import { artifactPath, type FileKind } from '../model/coordinates.ts'
 import type { ArtifactFacts, FileFact } from '../model/file-fact.ts'
@@ -7,8 +7,8 @@ import { type Metadata, parseTime } from '../model/metadata/metadata.ts'
 import { type SnapshotDirectory, timestampedVersion } from '../model/metadata/snapshot-builds.ts'
 
 /**
- * The files of a `-SNAPSHOT` version that an upstream's metadata name. All its builds count as
- * complete.
+ * Returns the files of a `-SNAPSHOT` version that an upstream's metadata lists. All listed builds
+ * count as complete.
  */
 export function buildsIn(metadata: Metadata, version: SnapshotDirectory): ArtifactFacts {
   const files = listedFiles(metadata, version).flatMap((listed) => factOf(listed, version))
@@ -20,7 +20,10 @@ export function buildsIn(metadata: Metadata, version: SnapshotDirectory): Artifa
 
 type ListedFile = FileKind & { readonly value: string; readonly updated: string }
 
-/** Servers for Maven 2 name only the newest build, which then has at least these files. */
+/**
+ * Returns the files that the metadata lists. Maven 2 metadata names only the newest build, which is
+ * assumed to have a POM and a jar.
+ */
 function listedFiles(
   { snapshot, snapshotVersions }: Metadata,
   { baseVersion }: SnapshotDirectory,

@@ -17,10 +17,10 @@ import { type Ticket, UpstreamHealth } from './upstream-health.ts'
 /** The transport's connection limit. Requests wait here instead, where a pause can stop them. */
 const REQUESTS_MAX = 32
 
-/** More than the parallel downloads of a thousand builds. */
+/** Maximum queue length, which exceeds the parallel downloads of a thousand builds. */
 const QUEUED_MAX = 10_000
 
-/** Long, because large files of a healthy upstream may occupy all connections. */
+/** Maximum wait in the queue. It is long because large downloads may occupy all connections. */
 const QUEUE_MS_MAX = 2 * 60_000
 
 export type UpstreamClientParts = {
@@ -36,7 +36,7 @@ export type Redirect = RedirectTarget & { readonly url: string }
 
 type Routed = { readonly redirect?: Redirect | undefined }
 
-/** The caller must read or discard the body, which occupies a connection until then. */
+/** A successful response. It occupies a connection until the caller reads or discards the body. */
 export type Found = Routed & { readonly kind: 'found'; readonly response: RemoteAnswer }
 
 export type Rejected = Routed & {
@@ -44,23 +44,25 @@ export type Rejected = Routed & {
   readonly response: ResponseHead
 }
 
-/** `excluded`: stopped by another proxy's rule. */
-type Unanswered = Routed & {
+/**
+ * A request that got no response. `excluded` means that another proxy's rule stopped a redirect.
+ */
+type NoResponse = Routed & {
   readonly kind: 'no-response' | 'excluded' | 'busy'
   readonly reason: string
   readonly cause?: RemoteFailure['cause']
 }
 
-/** Stopped by a circuit breaker or a rate limit. */
+/** A request that a circuit breaker or a rate limit has stopped. */
 type Paused = Routed & {
   readonly kind: 'paused'
   readonly reason: string
   readonly by: UpstreamHealth
 }
 
-export type Exchange = Found | Rejected | Unanswered | Paused
+export type Exchange = Found | Rejected | NoResponse | Paused
 
-/** What has happened at the redirects of one request. */
+/** The state of one request's redirects. `stop` is the result if a redirect was not followed. */
 type Route = {
   readonly redirect?: Redirect
   readonly stop?: Exchange
@@ -76,7 +78,10 @@ export class UpstreamClient {
   readonly #parts: UpstreamClientParts
   readonly #proxy: ProxyRepository
   readonly #queue = new Semaphore(REQUESTS_MAX, QUEUED_MAX)
-  /** By target. They are not the targets' own breakers, since CAs and HTTP proxies may differ. */
+  /**
+   * A circuit breaker for each redirect target, by URL. The target proxy's own breaker is not used,
+   * because that proxy may have different CAs and HTTP proxies.
+   */
   readonly #redirectBreakers = new Map<string, UpstreamHealth>()
   #pending = 0
 
@@ -91,14 +96,17 @@ export class UpstreamClient {
     return this.#enqueue(async () => {
       const health = healthOf(this.#proxy)
       const ticket = health.admit(clock.nowMs())
-      if (ticket === undefined)
+      if (ticket === undefined) {
         return { kind: 'paused', reason: 'requests to the upstream are paused', by: health }
+      }
       const exchange = await this.#send(path, headers)
-      // An upstream that redirects works, whatever the other proxy's upstream does.
+      // A redirect shows that this upstream works, even if the redirect's target fails.
       if (showsOutage(exchange) && !exchange.redirect) {
         const isDenied = exchange.kind === 'no-response' && exchange.cause === 'denied'
         health.fail(ticket, clock.nowMs(), { isDenied })
-      } else health.respond()
+      } else {
+        health.respond()
+      }
       return exchange
     })
   }
@@ -112,14 +120,17 @@ export class UpstreamClient {
     this.#redirectBreakers.clear()
   }
 
-  /** Resolves with the response head, but keeps the queue slot until the body has ended. */
+  /**
+   * Runs `send` in a queue slot. Resolves with the response head, but holds the slot until the body
+   * has been read or discarded.
+   */
   #enqueue(send: () => Promise<Exchange>): Promise<Exchange> {
     const { promise, resolve, reject } = Promise.withResolvers<Exchange>()
     const occupySlot = async () => {
       const exchange = await send()
       if (exchange.kind !== 'found') return resolve(exchange)
       await new Promise<void>((release) => {
-        resolve({ ...exchange, response: notifyingAtEnd(exchange.response, release) })
+        resolve({ ...exchange, response: withEndCallback(exchange.response, release) })
       })
     }
     this.#pending += 1
@@ -143,14 +154,14 @@ export class UpstreamClient {
       route = this.#checkRedirect({ ...target, url: origin + pathname }, route)
       return route.stop === undefined
     }
-    const answered = await remotes.get({ ...this.#proxy, mayRedirect }, path, headers)
-    if (!answered.ok) {
-      const { reason, cause } = answered.error
+    const sent = await remotes.get({ ...this.#proxy, mayRedirect }, path, headers)
+    if (!sent.ok) {
+      const { reason, cause } = sent.error
       const isDenied = cause === 'denied'
       route.admission?.breaker.fail(route.admission.ticket, clock.nowMs(), { isDenied })
       return route.stop ?? { kind: 'no-response', reason, cause, redirect: route.redirect }
     }
-    const answer = answered.value
+    const answer = sent.value
     // Nodes before 0.6.0 follow redirects without calling `mayRedirect`.
     if (answer.redirectedTo && !route.redirect) mayRedirect(answer.redirectedTo)
     route.admission?.breaker.respond()
@@ -211,7 +222,7 @@ export function showsOutage(exchange: Exchange): boolean {
   return exchange.kind === 'failed' && isOutage(exchange.response)
 }
 
-function notifyingAtEnd(answer: RemoteAnswer, onEnd: () => void): RemoteAnswer {
+function withEndCallback(answer: RemoteAnswer, onEnd: () => void): RemoteAnswer {
   let hasEnded = false
   const end = () => {
     hasEnded = true

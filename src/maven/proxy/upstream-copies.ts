@@ -27,30 +27,30 @@ export type UpstreamCopiesParts = Omit<UpstreamParts, 'clock' | 'healthOf'> & {
   readonly admission: Admission
   readonly decompress: Decompress
   readonly uploadBytesMax: number
-  /** Names this server to others; see `via.ts`. */
+  /** The id that identifies this server to other servers. See `via.ts`. */
   readonly serverId: string
 }
 
-/** What can be fetched; checksums are computed. */
+/** A path that can be fetched from an upstream. Checksums are computed, not fetched. */
 export type UpstreamPath = ArtifactPath | MetadataPath | OtherPath
 
-/** When there is a copy, requests wait no longer than this for a newer one. */
+/** Maximum time that a request waits for a refresh if an older copy exists. */
 export const REFRESH_MS_MAX = 5_000
 
-/** The files of a large build. */
+/** Maximum number of unstored files whose checksums are kept: enough for a large build. */
 const PASSED_ON_MAX = 10_000
 
 type SharedFetch = Fetch<Result<boolean, Refusal>>
 
 /**
- * The copies of upstream files, each in the repository of its upstream. What never changes is
- * fetched once; metadata and others are refreshed when they are old, and served as they are while
- * that fails.
+ * Fetches upstream files and caches them in their proxy repository. Immutable files are fetched
+ * once. Other files, such as metadata, are refreshed when they are old, and the old copy is served
+ * while the refresh fails.
  */
 export class UpstreamCopies {
   readonly #parts: UpstreamCopiesParts
   readonly #clock: Clock
-  /** Keyed by the settings of their repositories. */
+  /** The upstreams, keyed by the serialized settings of their proxy repositories. */
   readonly #upstreams = new Map<string, Upstream>()
   readonly #receiver: DownloadReceiver
   readonly #leases: FetchLeases
@@ -58,7 +58,7 @@ export class UpstreamCopies {
   #isClosed = false
   readonly #negativeCache = new NegativeCache()
   /** Fetches in progress, shared by all requests for the same file. */
-  readonly #underWay = new Map<string, SharedFetch>()
+  readonly #inFlight = new Map<string, SharedFetch>()
   /** Checksums of files that reached clients while the disk was full. */
   readonly #passedOn = boundedMap<string, Sums>(PASSED_ON_MAX)
 
@@ -70,26 +70,26 @@ export class UpstreamCopies {
   }
 
   /**
-   * Resolves with true when there is a copy to read, and with false when the upstream has no such
-   * file.
+   * Fetches a file unless a current copy exists. Resolves with true if there is a copy to read, and
+   * with false if the upstream has no such file.
    */
   async fetch(proxy: ProxyRepository, path: UpstreamPath): Promise<Result<boolean, Refusal>> {
-    const copy = await this.#changing(proxy, path)
-    return copy ?? this.#once(proxy, path).ended
+    const copy = await this.#refreshMutable(proxy, path)
+    return copy ?? this.#sharedFetch(proxy, path).ended
   }
 
   /**
-   * The same, but the file can be read as soon as it begins to arrive, if it is large or cannot be
-   * stored.
+   * Fetches a file like `fetch`, but returns a file that is large or cannot be stored as soon as it
+   * begins to arrive.
    */
   async open(
     proxy: ProxyRepository,
     path: UpstreamPath,
   ): Promise<Result<FetchOutcome | ArrivingFile, Refusal>> {
-    const copy = await this.#changing(proxy, path)
+    const copy = await this.#refreshMutable(proxy, path)
     if (copy !== undefined) return fetchOutcomeOf(copy)
     for (;;) {
-      const fetch = this.#once(proxy, path)
+      const fetch = this.#sharedFetch(proxy, path)
       const begun = await fetch.begun()
       if (begun.kind === 'ended') return fetchOutcomeOf(await fetch.ended)
       if (begun.body.isWhole) return ok(begun)
@@ -97,39 +97,40 @@ export class UpstreamCopies {
     }
   }
 
-  /** Gives up what is being fetched. When this resolves nothing more is stored. */
+  /** Aborts all fetches in progress. Nothing is stored after the promise resolves. */
   async close(): Promise<void> {
     this.#isClosed = true
     for (const body of this.#bodies) body.interrupt(STOPPING)
     while (this.#bodies.size > 0) {
-      await Promise.all(Array.from(this.#underWay.values(), ({ ended }) => ended))
+      await Promise.all(Array.from(this.#inFlight.values(), ({ ended }) => ended))
     }
   }
 
-  /** Whether this node is fetching or recording the file. */
+  /** Reports whether this node is fetching or recording the file. */
   isUnderWay(proxy: ProxyRepository, path: UpstreamPath): boolean {
-    return this.#underWay.size > 0 && this.#underWay.has(fetchKeyOf(proxy, path))
+    return this.#inFlight.size > 0 && this.#inFlight.has(fetchKeyOf(proxy, path))
   }
 
-  /** Whether a request for the file would wait for an upstream that a group may skip instead. */
+  /** Reports whether a request for the file would wait for an upstream that a group may skip. */
   isPaused(proxy: ProxyRepository, path: UpstreamPath): boolean {
     const nowMs = this.#clock.nowMs()
-    if (!isSkippable(proxy) || !this.upstreamOf(proxy).health.isPausedByFailure(nowMs)) return false
+    if (!isSkippable(proxy)) return false
+    if (!this.upstreamOf(proxy).health.isPausedByFailure(nowMs)) return false
     const isKnownMiss = this.#negativeCache.countMiss(keyOf(proxy, path), nowMs) > 0
     return !isKnownMiss && !this.isUnderWay(proxy, path)
   }
 
-  /** Whether a group would skip the upstream, judging by its latest response on this node. */
+  /** Reports whether a group would skip the upstream, based on its latest response to this node. */
   isDown(proxy: ProxyRepository): boolean {
     return isSkippable(proxy) && this.upstreamOf(proxy).isDown
   }
 
   /** Returns the file if this node has verified it and is still writing its record. */
   verified(proxy: ProxyRepository, path: UpstreamPath): ArrivingFile | undefined {
-    return this.#underWay.get(fetchKeyOf(proxy, path))?.verified
+    return this.#inFlight.get(fetchKeyOf(proxy, path))?.verified
   }
 
-  /** The checksums of a file that was fetched and could not be stored. */
+  /** Returns the checksums of a file that was fetched but could not be stored. */
   passedOn(proxy: ProxyRepository, path: UpstreamPath): Sums | undefined {
     return this.#passedOn.get(keyOf(proxy, path))
   }
@@ -148,25 +149,25 @@ export class UpstreamCopies {
   }
 
   /**
-   * These versions exist, so their files are requested again, although they were missing a moment
-   * ago.
+   * Removes the files of these versions from the negative cache, because the upstream's metadata
+   * shows that the versions exist.
    */
   expect(proxy: ProxyRepository, artifactDirectory: string, versions: readonly string[]): void {
     this.#negativeCache.forgetBelow(
-      new Set(versions.map((version) => `${serverOf(proxy)}/${artifactDirectory}/${version}`)),
+      new Set(versions.map((version) => `${upstreamKeyOf(proxy)}/${artifactDirectory}/${version}`)),
     )
   }
 
-  /** Requests the files of an artifact again that were missing. */
+  /** Removes all files of an artifact from the negative cache. */
   forget(artifactDirectory: string): void {
     this.#negativeCache.forgetArtifact(artifactDirectory)
   }
 
   /**
-   * An existing copy of a file that can change, refreshed if that is soon done. Undefined when
-   * there is none.
+   * Refreshes the existing copy of a mutable file if it is old, and waits at most `REFRESH_MS_MAX`
+   * for that. Returns undefined if the file is immutable or has no copy.
    */
-  async #changing(
+  async #refreshMutable(
     proxy: ProxyRepository,
     path: UpstreamPath,
   ): Promise<Result<boolean, Refusal> | undefined> {
@@ -175,19 +176,19 @@ export class UpstreamCopies {
     if (!found.ok) return found
     if (found.value === undefined) return undefined
     if (this.isCurrent(proxy, path, found.value)) return ok(true)
-    const late = this.#parts.sleep(REFRESH_MS_MAX).then(() => ok(true))
-    return Promise.race([this.#once(proxy, path).ended, late])
+    const timeout = this.#parts.sleep(REFRESH_MS_MAX).then(() => ok(true))
+    return Promise.race([this.#sharedFetch(proxy, path).ended, timeout])
   }
 
-  /** One fetch for all concurrent requests for a file. It continues when the clients disconnect. */
-  #once(proxy: ProxyRepository, path: UpstreamPath): SharedFetch {
+  /** Starts or joins the shared fetch of a file. The fetch continues if its clients disconnect. */
+  #sharedFetch(proxy: ProxyRepository, path: UpstreamPath): SharedFetch {
     const key = fetchKeyOf(proxy, path)
-    const underWay = this.#underWay.get(key)
-    if (underWay !== undefined) return underWay
+    const inFlight = this.#inFlight.get(key)
+    if (inFlight !== undefined) return inFlight
     const started: SharedFetch = new Fetch((fetch) =>
-      this.#update(proxy, path, fetch).finally(() => this.#underWay.delete(key)),
+      this.#update(proxy, path, fetch).finally(() => this.#inFlight.delete(key)),
     )
-    this.#underWay.set(key, started)
+    this.#inFlight.set(key, started)
     return started
   }
 
@@ -197,22 +198,24 @@ export class UpstreamCopies {
     fetch: SharedFetch,
     hasWaited = false,
   ): Promise<Result<boolean, Refusal>> {
-    // Another request may have fetched it since the caller's look-up.
+    // Another request may have fetched the file since the caller looked it up.
     const found = await this.#parts.store.file(placeOf(proxy, path))
     if (!found.ok) return found
     const copy = found.value
     if (copy !== undefined && this.isCurrent(proxy, path, copy)) return ok(true)
     const key = keyOf(proxy, path)
-    const own = copy && isFromUpstreamOf(proxy, copy) ? copy : undefined
-    // When this upstream had the file before, one missing answer is not enough.
-    const isGone = (misses: number) => misses >= (own === undefined ? 1 : 2)
+    const ownCopy = copy && isFromUpstreamOf(proxy, copy) ? copy : undefined
+    // If the copy came from this upstream, the file counts as gone only after a second miss.
+    const isGone = (misses: number) => misses >= (ownCopy === undefined ? 1 : 2)
     const isRuleLifted = this.#negativeCache.excludedUrl(key) && !this.excludedBy(proxy, path)
     if (isRuleLifted) this.#negativeCache.forget(key)
-    const known = this.#negativeCache.countMiss(key, this.#clock.nowMs())
-    if (known > 0) return ok(!isGone(known))
-    const ask = () => this.#ask(proxy, path, copy, fetch)
-    const isShared = copy === undefined && proxy.via === undefined && !hasWaited
-    const fetched = await (isShared ? this.#leases.share(placeOf(proxy, path), ask) : ask())
+    const missCount = this.#negativeCache.countMiss(key, this.#clock.nowMs())
+    if (missCount > 0) return ok(!isGone(missCount))
+    const download = () => this.#download(proxy, path, copy, fetch)
+    const usesLease = copy === undefined && proxy.via === undefined && !hasWaited
+    const fetched = await (usesLease
+      ? this.#leases.share(placeOf(proxy, path), download)
+      : download())
     if (fetched === 'may-be-here') return this.#update(proxy, path, fetch, true)
     if (!fetched.ok) {
       if (copy === undefined) return fetched
@@ -221,30 +224,34 @@ export class UpstreamCopies {
     }
     const { outcome, redirect } = fetched.value
     if (outcome === 'looped') {
-      return proxy.via === undefined || copy !== undefined ? ok(copy !== undefined) : err(LOOPED)
+      if (copy !== undefined) return ok(true)
+      return proxy.via === undefined ? ok(false) : err(LOOPED)
     }
     if (outcome === 'absent') {
       const excludedUrl = redirect?.exclusion === undefined ? undefined : redirect.url
-      return ok(!isGone(this.#negativeCache.add(key, this.#clock.nowMs(), excludedUrl)))
+      const newMissCount = this.#negativeCache.add(key, this.#clock.nowMs(), excludedUrl)
+      return ok(!isGone(newMissCount))
     }
     this.#negativeCache.forget(key)
-    return outcome === 'unchanged' ? this.#confirm(placeOf(proxy, path), redirect?.url) : ok(true)
+    return outcome === 'unchanged'
+      ? this.#markChecked(placeOf(proxy, path), redirect?.url)
+      : ok(true)
   }
 
-  async #confirm(
+  async #markChecked(
     place: RecordKey,
     redirectedTo: string | undefined,
   ): Promise<Result<boolean, Refusal>> {
     const checkedMs = this.#clock.nowMs()
-    const noted = await this.#parts.store.changeFile(place, (record) =>
+    const updated = await this.#parts.store.changeFile(place, (record) =>
       record.origin === undefined
         ? undefined
         : { ...record, origin: { ...record.origin, checkedMs, redirectedTo } },
     )
-    return noted.ok ? ok(true) : noted
+    return updated.ok ? ok(true) : updated
   }
 
-  /** Whether the copy is served without asking its upstream. */
+  /** Reports whether the copy can be served without a request to its upstream. */
   isCurrent(proxy: ProxyRepository, path: UpstreamPath, copy: StoredFile): boolean {
     if (isImmutable(path) || proxy.offline) return true
     if (!isFromUpstreamOf(proxy, copy)) return false
@@ -252,8 +259,8 @@ export class UpstreamCopies {
     return ageMs >= 0 && ageMs < proxy.metadataAgeMsMax
   }
 
-  /** Asks the upstream, with conditions when there is a copy. */
-  async #ask(
+  /** Requests and stores the file. The request is conditional if a copy exists. */
+  async #download(
     proxy: ProxyRepository,
     layout: UpstreamPath,
     existing: StoredFile | undefined,
@@ -292,7 +299,7 @@ export class UpstreamCopies {
     })
   }
 
-  /** Returns the state of a proxy's upstream on this node. New settings start a new state. */
+  /** Returns the state of a proxy's upstream on this node. Changed settings get a fresh state. */
   upstreamOf(proxy: ProxyRepository): Upstream {
     const key = settingsKeyOf(proxy)
     let known = this.#upstreams.get(key)
@@ -321,10 +328,10 @@ function settingsKeyOf(proxy: ProxyRepository): string {
 
 const STOPPING = new Error('the node is stopping')
 
-/** For the server that asked: it may have the file itself. */
+/** The error for a request that has looped. The requesting server may have the file itself. */
 const LOOPED = refusal('looped', 'Proxy loop: the request came from an upstream of this server.')
 
-/** Where the copy of an upstream file is. */
+/** Returns the record key of an upstream file's copy. */
 export function placeOf(
   { name }: ProxyRepository,
   { artifactDirectory, path }: UpstreamPath,
@@ -333,23 +340,29 @@ export function placeOf(
 }
 
 /**
- * Includes the URL, since an upstream may get the same name later, and how it is logged in to:
- * GitLab answers 404 until it gets a token.
+ * Returns the key prefix that identifies an upstream. It includes the URL, because a later upstream
+ * may reuse the name, and the login, because GitLab returns 404 until it gets a token.
  */
-function serverOf({ name, url, username, header, bearer }: ProxyRepository): string {
+function upstreamKeyOf({ name, url, username, header, bearer }: ProxyRepository): string {
   return `${name} ${username ?? header ?? bearer} ${url}`
 }
 
 function keyOf(proxy: ProxyRepository, { path }: UpstreamPath): string {
-  return `${serverOf(proxy)}/${path}`
+  return `${upstreamKeyOf(proxy)}/${path}`
 }
 
-/** A request that came through another server never waits for one that may wait for that server. */
+/**
+ * Returns the key under which a fetch is shared. It includes `via`, so that a request from another
+ * server never joins a fetch that may be waiting for that server.
+ */
 function fetchKeyOf(proxy: ProxyRepository, path: UpstreamPath): string {
   return `${proxy.via ?? ''} ${keyOf(proxy, path)}`
 }
 
-/** The age, date and ETag of a copy from another URL say nothing about this upstream's file. */
+/**
+ * Reports whether the copy came from the proxy's current URL. If it did not, its age, date and ETag
+ * say nothing about this upstream's file.
+ */
 function isFromUpstreamOf({ url }: ProxyRepository, { record }: StoredFile): boolean {
   return record.origin?.url === url
 }

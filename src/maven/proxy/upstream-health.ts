@@ -1,53 +1,59 @@
 import { backOffMs } from '../../base/back-off.ts'
 
-/** After this many incidents in a row the upstream is blocked. */
+/** Number of consecutive incidents after which the upstream is blocked. */
 const INCIDENTS_MAX = 3
 
 /** Requests wait out an outage that is shorter than this. */
 export const SHORT_OUTAGE_MS = 4_000
 
 /** The pause between trial requests, which bounds the recovery time. */
-const BLOCKED = { firstMs: SHORT_OUTAGE_MS, maxMs: 10_000 }
-
-/** After this many failed trials, about 90 seconds, fewer builds are made to wait for a trial. */
-const FREQUENT_TRIALS = 10
-const LONG_BLOCKED = { firstMs: 20_000, maxMs: 60_000 }
+const BLOCK_BACKOFF = { firstMs: SHORT_OUTAGE_MS, maxMs: 10_000 }
 
 /**
- * For an upstream that asks for fewer requests without saying how long. The pause doubles, since
- * public repositories lengthen the ban of those who keep asking.
+ * Number of failed trials, about 90 seconds, after which `LONG_BLOCK_BACKOFF` applies. With its
+ * longer pauses, fewer builds have to wait for a trial.
  */
-const REST = { firstMs: 10_000, maxMs: 10 * 60_000 }
+const FREQUENT_TRIALS = 10
+const LONG_BLOCK_BACKOFF = { firstMs: 20_000, maxMs: 60_000 }
 
-/** The least pause once the one that the upstream has named has proved too short. */
-const REPEATED_REST = { firstMs: 1_000, maxMs: REST.maxMs }
+/**
+ * The pause for a rate limit without `Retry-After`. It doubles each time, because public
+ * repositories extend the ban of clients that keep sending requests.
+ */
+const RATE_LIMIT_BACKOFF = { firstMs: 10_000, maxMs: 10 * 60_000 }
 
-/** A mistaken `Retry-After` must not switch an upstream off for days. */
-const REST_MS_MAX = 60 * 60_000
+/** The minimum pause for a repeated rate limit, which shows that `Retry-After` was too short. */
+const REPEATED_RATE_LIMIT_BACKOFF = { firstMs: 1_000, maxMs: RATE_LIMIT_BACKOFF.maxMs }
 
-/** Whether an upstream accepts requests now. `rests`: it asked for a pause. */
+/** Maximum rate-limit pause, so that a wrong `Retry-After` cannot disable an upstream for days. */
+const RATE_LIMIT_MS_MAX = 60 * 60_000
+
+/**
+ * The state of an upstream. `open`: it accepts requests. `rests`: it is rate limiting. `blocked`:
+ * the circuit breaker has tripped.
+ */
 export type Availability =
   | { readonly kind: 'open' }
   | { readonly kind: 'rests'; readonly waitMs: number }
-  /** `mayEndSoon`: this is the first pause, or a trial request has just been sent. */
+  /** `mayEndSoon` is true during the first pause, and just after a trial request was sent. */
   | { readonly kind: 'blocked'; readonly waitMs: number; readonly mayEndSoon: boolean }
 
-/** Requests that are in flight together have the same ticket, and fail as one incident. */
+/** The permit for a request. Concurrent requests have equal tickets, and fail as one incident. */
 export type Ticket = { readonly round: number }
 
 /**
- * A circuit breaker: decides from an upstream's responses when it gets requests. All times are
- * those of one clock, which may jump.
+ * A circuit breaker, which decides from an upstream's responses when to send it requests. All times
+ * come from one clock, which may jump.
  */
 export class UpstreamHealth {
   #round = 0
   #incidents = 0
   #blocked: Pause | undefined
-  /** How long other requests wait for the trial that is in flight. */
+  /** The period during which other requests wait for the trial that is in flight. */
   #trial: Pause | undefined
-  #rest: Pause | undefined
-  /** The rests without a success between them. */
-  #rests = 0
+  #rateLimit: Pause | undefined
+  /** Number of rate-limit pauses since the last success. */
+  #rateLimitCount = 0
   #isDenied = false
 
   /** Whether the latest pause or incident came from a denial, such as a ban with status 403. */
@@ -55,7 +61,7 @@ export class UpstreamHealth {
     return this.#isDenied
   }
 
-  /** Changes with each incident and each response. */
+  /** A counter that grows with each incident and each response. */
   get round(): number {
     return this.#round
   }
@@ -65,7 +71,9 @@ export class UpstreamHealth {
    * pause. The next pause starts with the trial, so a trial that hangs does not delay recovery.
    */
   admit(nowMs: number): Ticket | undefined {
-    if (leftOf(this.#rest, nowMs) > 0 || leftOf(this.#blocked, nowMs) > 0) return undefined
+    if (remainingMsOf(this.#rateLimit, nowMs) > 0 || remainingMsOf(this.#blocked, nowMs) > 0) {
+      return undefined
+    }
     if (this.#blocked !== undefined) {
       this.#blocked = { ...this.#blocked, sinceMs: nowMs }
       this.#trial = { sinceMs: nowMs, ms: SHORT_OUTAGE_MS }
@@ -73,19 +81,19 @@ export class UpstreamHealth {
     return { round: this.#round }
   }
 
-  /** Returns `blocked` until a trial succeeds. */
+  /** Returns the upstream's availability. It stays `blocked` until a trial succeeds. */
   state(nowMs: number): Availability {
-    const restMs = leftOf(this.#rest, nowMs)
-    if (restMs > 0) return { kind: 'rests', waitMs: restMs }
+    const rateLimitMs = remainingMsOf(this.#rateLimit, nowMs)
+    if (rateLimitMs > 0) return { kind: 'rests', waitMs: rateLimitMs }
     if (this.#blocked === undefined) return { kind: 'open' }
-    const mayEndSoon = this.#incidents === INCIDENTS_MAX || leftOf(this.#trial, nowMs) > 0
-    return { kind: 'blocked', waitMs: leftOf(this.#blocked, nowMs), mayEndSoon }
+    const mayEndSoon = this.#incidents === INCIDENTS_MAX || remainingMsOf(this.#trial, nowMs) > 0
+    return { kind: 'blocked', waitMs: remainingMsOf(this.#blocked, nowMs), mayEndSoon }
   }
 
-  /** Checks whether requests are paused by a 429, or by an outage that has outlasted a trial. */
+  /** Reports whether requests are paused by a 429, or by an outage that has outlasted a trial. */
   isPausedByFailure(nowMs: number): boolean {
-    const isBlocked = this.#incidents > INCIDENTS_MAX && leftOf(this.#blocked, nowMs) > 0
-    return !this.#isDenied && (isBlocked || leftOf(this.#rest, nowMs) > 0)
+    const isBlocked = this.#incidents > INCIDENTS_MAX && remainingMsOf(this.#blocked, nowMs) > 0
+    return !this.#isDenied && (isBlocked || remainingMsOf(this.#rateLimit, nowMs) > 0)
   }
 
   /** Records that the server works, even if it rejects a request. */
@@ -95,10 +103,10 @@ export class UpstreamHealth {
     this.#blocked = undefined
   }
 
-  /** Records that the server has handled a request, so that the next rest is short again. */
+  /** Records that the server has handled a request, which resets the rate-limit backoff. */
   succeed(nowMs: number): void {
-    // A request that was sent before the rest does not show that the limit has ended.
-    if (leftOf(this.#rest, nowMs) === 0) this.#rests = 0
+    // A request that was sent before the pause does not show that the rate limit has expired.
+    if (remainingMsOf(this.#rateLimit, nowMs) === 0) this.#rateLimitCount = 0
   }
 
   fail({ round }: Ticket, nowMs: number, { isDenied = false } = {}): void {
@@ -114,37 +122,37 @@ export class UpstreamHealth {
 
   reset(): void {
     this.respond()
-    this.#rest = undefined
-    this.#rests = 0
+    this.#rateLimit = undefined
+    this.#rateLimitCount = 0
   }
 
-  /** The upstream asked for a pause. Returns how long it gets no requests. */
-  rest(nowMs: number, wantedMs?: number, { isDenied = false } = {}): number {
+  /** Pauses requests because the upstream is rate limiting. Returns the pause in milliseconds. */
+  rest(nowMs: number, retryAfterMs?: number, { isDenied = false } = {}): number {
     this.#isDenied = isDenied
-    const leftMs = leftOf(this.#rest, nowMs)
-    // The requests that were under way together count once.
-    if (leftMs === 0) this.#rests += 1
-    const ms = Math.max(leftMs, restMsOf(this.#rests, wantedMs))
-    this.#rest = { sinceMs: nowMs, ms }
+    const remainingMs = remainingMsOf(this.#rateLimit, nowMs)
+    // Concurrent requests that hit the same rate limit count once.
+    if (remainingMs === 0) this.#rateLimitCount += 1
+    const ms = Math.max(remainingMs, rateLimitMsOf(this.#rateLimitCount, retryAfterMs))
+    this.#rateLimit = { sinceMs: nowMs, ms }
     return ms
   }
 }
 
 function blockMsOf(failedTrials: number): number {
-  if (failedTrials <= FREQUENT_TRIALS) return backOffMs(BLOCKED, failedTrials + 1)
-  return backOffMs(LONG_BLOCKED, failedTrials - FREQUENT_TRIALS)
+  if (failedTrials <= FREQUENT_TRIALS) return backOffMs(BLOCK_BACKOFF, failedTrials + 1)
+  return backOffMs(LONG_BLOCK_BACKOFF, failedTrials - FREQUENT_TRIALS)
 }
 
-function restMsOf(rests: number, wantedMs: number | undefined): number {
-  if (wantedMs === undefined) return backOffMs(REST, rests)
-  const leastMs = rests > 1 ? backOffMs(REPEATED_REST, rests - 1) : 0
-  return Math.min(Math.max(wantedMs, leastMs), REST_MS_MAX)
+function rateLimitMsOf(rateLimitCount: number, retryAfterMs: number | undefined): number {
+  if (retryAfterMs === undefined) return backOffMs(RATE_LIMIT_BACKOFF, rateLimitCount)
+  const minMs = rateLimitCount > 1 ? backOffMs(REPEATED_RATE_LIMIT_BACKOFF, rateLimitCount - 1) : 0
+  return Math.min(Math.max(retryAfterMs, minMs), RATE_LIMIT_MS_MAX)
 }
 
 type Pause = { readonly sinceMs: number; readonly ms: number }
 
-/** 0 when the clock was set back, or the pause might never end. */
-function leftOf(pause: Pause | undefined, nowMs: number): number {
+/** Returns the rest of a pause. Returns 0 if the clock was set back, so that the pause ends. */
+function remainingMsOf(pause: Pause | undefined, nowMs: number): number {
   if (pause === undefined || nowMs < pause.sinceMs) return 0
   return Math.max(0, pause.sinceMs + pause.ms - nowMs)
 }

@@ -5,12 +5,12 @@ import { hasCredentials } from './classification.ts'
 import type { Failure } from './upstream-refusal.ts'
 
 /**
- * `unchanged` only answers conditional requests. `looped`: the upstream has asked us for the same
- * file.
+ * The outcome of a completed fetch. `taken`: the file was received. `unchanged`: a conditional
+ * request got 304. `looped`: the upstream has requested the same file from this server.
  */
 export type Fetched = 'taken' | 'absent' | 'unchanged' | 'looped'
 
-/** `outdated`: the client got an old copy instead. */
+/** The label under which a request is counted. `outdated`: the client got an old copy instead. */
 type Outcome = Fetched | 'failed' | 'refused' | 'outdated'
 
 export type UpstreamHistoryParts = {
@@ -18,7 +18,7 @@ export type UpstreamHistoryParts = {
   readonly count: (labels: { readonly repository: string; readonly outcome: Outcome }) => void
 }
 
-/** Enough to see whether one file or the whole server is at fault. */
+/** Number of errors that are kept: enough to see whether one file or the whole server fails. */
 const ERRORS_MAX = 10
 
 /** The request counts and the latest errors of an upstream on this node. */
@@ -26,7 +26,7 @@ export class UpstreamHistory {
   readonly #parts: UpstreamHistoryParts
   readonly #proxy: ProxyRepository
   readonly #requests: Record<string, number> = {}
-  /** The latest first. */
+  /** The latest errors, newest first. */
   #errors: UpstreamStatus['errors'] = []
   #isFailing = false
   #lastRemedy: string | undefined

@@ -27,14 +27,14 @@ type UpstreamMetadataParts = {
 export type Listing = {
   readonly proxy: ProxyRepository
   readonly metadata: Metadata
-  /** As in the `Origin` of its record. */
+  /** The URL to which the upstream redirected, as in the record's `Origin`. */
   readonly redirectedTo?: string | undefined
 }
 
-/** Undefined when the upstream has no such file. */
+/** The result of reading a listing. The value is undefined if the upstream has no such file. */
 export type ListingResult = Result<Listing | undefined, Refusal>
 
-/** Parsed metadata that are kept, most of a few kilobytes. */
+/** Maximum number of parsed metadata files in memory. Most take a few kilobytes. */
 const PARSED_MAX = 1_000
 
 type Parsed = { readonly sha256: Digest; readonly metadata: Metadata }
@@ -62,19 +62,21 @@ export class UpstreamMetadata {
     return target?.proxy.offline ? this.#readOffline(proxy, layout) : copy
   }
 
-  /** Lists the versions that have copies here. */
+  /** Lists the versions of which the proxy has cached files. */
   async ofCopies(proxy: ProxyRepository, layout: MetadataPath): Promise<ListingResult> {
     if (proxy.offline) return this.#readOffline(proxy, layout)
     const known = await this.#parts.facts.of(proxy.name, layout.artifactDirectory)
     return known.ok ? ok({ proxy, metadata: storedMetadata(known.value.files) }) : known
   }
 
-  /** Lists what is here, so that builds resolve ranges to versions that they can get. */
+  /**
+   * Lists the locally available versions, so that ranges resolve to versions that can be served.
+   */
   async #readOffline(proxy: ProxyRepository, layout: MetadataPath): Promise<ListingResult> {
     const copy = await this.readCopy(proxy, layout)
     if (!copy.ok) return copy
-    const here = await this.#parts.offline.metadata(proxy, layout, copy.value?.metadata)
-    return here.ok ? ok(here.value && { proxy, metadata: here.value }) : here
+    const local = await this.#parts.offline.metadata(proxy, layout, copy.value?.metadata)
+    return local.ok ? ok(local.value && { proxy, metadata: local.value }) : local
   }
 
   /** Reads the stored copy, however old it is. */
@@ -82,7 +84,8 @@ export class UpstreamMetadata {
     const { store, copies } = this.#parts
     const place = placeOf(proxy, layout)
     const found = await store.file(place)
-    if (!found.ok || found.value === undefined) return found.ok ? ok(undefined) : found
+    if (!found.ok) return found
+    if (found.value === undefined) return ok(undefined)
     const { sums, origin } = found.value.record
     const redirectedTo = origin?.redirectedTo
     const key = `${place.partitionKey} ${place.path}`
@@ -93,15 +96,15 @@ export class UpstreamMetadata {
     const parsed = bytes.ok ? parse(bytes.value) : bytes
     if (!parsed.ok) return parsed
     const metadata = parsed.value
-    const before = new Set(known?.metadata.versions)
-    const fresh = metadata.versions.filter((version) => !before.has(version))
-    copies.expect(proxy, layout.artifactDirectory, fresh)
+    const previousVersions = new Set(known?.metadata.versions)
+    const newVersions = metadata.versions.filter((version) => !previousVersions.has(version))
+    copies.expect(proxy, layout.artifactDirectory, newVersions)
     this.#parsed.set(key, { sha256: sums.sha256, metadata })
     return ok({ proxy, metadata, redirectedTo })
   }
 }
 
-/** Reads metadata for which the disk had no room. */
+/** Reads metadata that could not be stored because the disk is full. */
 async function readPassedOn(
   proxy: ProxyRepository,
   { body, redirectedTo }: ArrivingFile,

@@ -6,26 +6,30 @@ import { isErrorPage, START_BYTES } from './error-page.ts'
 import { startOf } from './explanation.ts'
 import type { Exchange, RequestHeaders } from './upstream-client.ts'
 
-/** Sends a GET to the upstream, with further headers. */
+/** Sends a GET to the upstream, with additional headers. */
 export type Get = (path: string, headers?: RequestHeaders) => Promise<Exchange>
 
-/** Nobody can own a group below the reserved domain `invalid`, and it reveals no internal name. */
+/**
+ * A path that no upstream has. Nobody can own a groupId below the reserved domain `invalid`, and
+ * the path reveals no internal name.
+ */
 export const IMPOSSIBLE_PATH = 'invalid/aether/missing/0/missing-0.pom'
 
-/** "Range not satisfiable". */
-const EMPTY_FILE = 416
+/** Status 416, "Range Not Satisfiable", which a range request gets for an empty file. */
+const RANGE_NOT_SATISFIABLE = 416
 
 /**
- * Requests the beginning of files that the upstream is known to have, until it serves one. To
- * explain a `denial`, a file must come from the same server: the upstream may redirect to others.
+ * Requests the first bytes of files that the upstream is known to have, until it serves a file. If
+ * `denial` is given, only a file from the denying server counts, since the upstream may redirect to
+ * other servers.
  */
 export async function probe(
   get: Get,
-  known: readonly string[],
+  knownPaths: readonly string[],
   denial?: ResponseHead,
 ): Promise<ProbeOutcome> {
   let outcome: ProbeOutcome = 'unknown'
-  for (const path of known) {
+  for (const path of knownPaths) {
     const exchange = await get(path, { range: `bytes=0-${START_BYTES - 1}` })
     switch (exchange.kind) {
       case 'found': {
@@ -41,22 +45,25 @@ export async function probe(
       case 'not-found':
       case 'excluded':
         break
-      default:
-        if (exchange.kind !== 'failed' || exchange.response.status !== EMPTY_FILE) return 'fails'
+      default: {
+        const isEmptyFile =
+          exchange.kind === 'failed' && exchange.response.status === RANGE_NOT_SATISFIABLE
+        if (!isEmptyFile) return 'fails'
+      }
     }
   }
   return outcome
 }
 
-/** The status changes only when an upstream is reconfigured. */
-const REMEMBERED_MS = 60 * 60_000
+/** Lifetime of an observed status. The status changes only when an upstream is reconfigured. */
+const OBSERVATION_TTL_MS = 60 * 60_000
 
-/** An upstream redirects to a few servers at most. */
+/** Maximum number of tracked servers. An upstream redirects to only a few. */
 const OBSERVATIONS_MAX = 16
 
 type Observation = { readonly status: number; readonly timeMs: number }
 
-/** Learns which status an upstream, and each server that it redirects to, uses for missing files. */
+/** Learns the status that an upstream, or a server it redirects to, returns for missing files. */
 export class MissingStatus {
   readonly #clock: Clock
   readonly #probed = boundedMap<string, Observation>(OBSERVATIONS_MAX)
@@ -67,9 +74,9 @@ export class MissingStatus {
     this.#clock = clock
   }
 
-  /** The upstream's own status, for operators. */
+  /** The status that the upstream itself uses for missing files. It is shown to operators. */
   get current(): number | undefined {
-    return this.#recent(this.#observed.get('')) ?? this.#recent(this.#probed.get(''))
+    return this.#statusIfFresh(this.#observed.get('')) ?? this.#statusIfFresh(this.#probed.get(''))
   }
 
   /** Records a response that was classified as "not found". */
@@ -84,8 +91,9 @@ export class MissingStatus {
    */
   knownFor(denial: ResponseHead): number | undefined {
     const server = serverOf(denial)
-    const observed = denial.status === 403 ? this.#recent(this.#observed.get(server)) : undefined
-    return observed ?? this.#recent(this.#probed.get(server))
+    const observed =
+      denial.status === 403 ? this.#statusIfFresh(this.#observed.get(server)) : undefined
+    return observed ?? this.#statusIfFresh(this.#probed.get(server))
   }
 
   /** Requests the impossible path if necessary. Resolves with false if that request fails. */
@@ -106,14 +114,14 @@ export class MissingStatus {
     return true
   }
 
-  #recent(observation: Observation | undefined): number | undefined {
+  #statusIfFresh(observation: Observation | undefined): number | undefined {
     if (observation === undefined) return undefined
     const ageMs = this.#clock.nowMs() - observation.timeMs
-    return ageMs >= 0 && ageMs < REMEMBERED_MS ? observation.status : undefined
+    return ageMs >= 0 && ageMs < OBSERVATION_TTL_MS ? observation.status : undefined
   }
 }
 
-/** Empty for the upstream itself. */
+/** Returns the origin to which the request was redirected, or '' for the upstream itself. */
 function serverOf({ redirectedTo }: ResponseHead): string {
   return redirectedTo === undefined ? '' : new URL(redirectedTo).origin
 }

@@ -1,4 +1,4 @@
-/** The refusals for a failing upstream, with the command that fixes it. */
+/** Builds the errors for a failing upstream, including the command that fixes the cause. */
 
 import { shellWord } from '../../base/shell-word.ts'
 import type { RemoteFailure } from '../../slice/index.ts'
@@ -13,20 +13,23 @@ import {
   SIGN_IN_PAGE,
 } from './classification.ts'
 
-/** The `Retry-After` for clients. With a long one they would fail at once. */
+/** Bounds of the `Retry-After` for clients. A longer value would make them fail immediately. */
 const RETRY_AFTER_S = 5
 const RETRY_AFTER_S_MAX = 60
 
-/** A failed attempt. `reason` is our clause, `remedy` our sentence, `explanation` the upstream's. */
+/**
+ * A failed attempt. `reason` is a clause and `remedy` a full sentence, both written by this server.
+ * `explanation` is the upstream's own message.
+ */
 export type Failure = {
   readonly reason: string
   readonly explanation?: string | undefined
   readonly remedy?: string | undefined
-  /** True for a connection error, a timeout, a 5xx and a 429. */
+  /** Whether a group may skip the upstream: true for a connection error, timeout, 5xx or 429. */
   readonly maySkip?: boolean | undefined
 }
 
-/** `isSilent`: the response did not come, or not to its end. */
+/** A failure caused by the upstream. `isSilent`: the response was missing or incomplete. */
 export type UpstreamFault = Failure & { readonly by: 'upstream'; readonly isSilent: boolean }
 
 export function failureOf(response: ResponseHead): Failure {
@@ -49,21 +52,21 @@ export function failureWithoutResponse(
   return { reason, maySkip: cause !== 'denied', ...(cause === 'slow' && { remedy }) }
 }
 
-/** Builds the refusal after the last attempt. The upstream gets no requests for `pauseMs`. */
+/** Builds the error after the last attempt. The upstream gets no requests for `pauseMs`. */
 export function unavailable(proxy: ProxyRepository, failure: Failure, pauseMs = 0): Refusal {
   const { reason, explanation, remedy = 'Try again.' } = failure
   const problem = `'${proxy.name}' cannot fetch this file from ${proxy.url} (${reason}).`
   const retryAfterS = Math.max(RETRY_AFTER_S, Math.ceil(pauseMs / 1_000))
   return {
-    ...explained(refusal('unavailable', problem), proxy, explanation, [remedy]),
+    ...withExplanation(refusal('unavailable', problem), proxy, explanation, [remedy]),
     retryAfterS: Math.min(retryAfterS, RETRY_AFTER_S_MAX),
     ...(failure.maySkip && isSkippable(proxy) && { maySkip: true }),
   }
 }
 
 /**
- * Builds the refusal for a denial, which another attempt would not change. `missingStatus` is the
- * upstream's status for missing files, if it is known.
+ * Builds the error for a denial, which a retry would not change. `missingStatus` is the upstream's
+ * status for missing files, if it is known.
  */
 export function withheld(
   proxy: ProxyRepository,
@@ -72,11 +75,14 @@ export function withheld(
 ): Refusal {
   const problem = `${proxy.url} denied access to this file when the proxy '${proxy.name}' requested it (${response.status}).`
   const advice = adviceOn(proxy, response, missingStatus)
-  return explained(refusal('withheld', problem), proxy, response.explanation, advice)
+  return withExplanation(refusal('withheld', problem), proxy, response.explanation, advice)
 }
 
-/** A response to credentials may name the account or repeat them, so no build log gets it. */
-function explained(
+/**
+ * Adds the upstream's message and the advice to an error. The message is left out if the proxy has
+ * credentials, because it may contain them or the account name, and would reach build logs.
+ */
+function withExplanation(
   { kind, detail }: Refusal,
   proxy: ProxyRepository,
   explanation: string | undefined,
@@ -94,7 +100,10 @@ function explained(
   }
 }
 
-/** Names the setting for a version policy whose wording `classify` does not know. */
+/**
+ * Suggests the `versions` setting after a 400 or 409, which may come from a version policy whose
+ * message `classify` does not recognize.
+ */
 export function versionsRemedy(proxy: ProxyRepository, status: number): string | undefined {
   if (proxy.versions !== 'any' || (status !== 400 && status !== 409)) return undefined
   const command = `aether repo set ${shellWord(proxy.name)} --versions <release or snapshot>`
@@ -117,13 +126,14 @@ function adviceOn(
   if (isFromHttpProxy(response)) return ['The HTTP proxy rejected the request.']
   if (status === 451) return []
   const { name, username, notFoundStatuses = [] } = proxy
+  const credential = username === undefined ? 'its token' : `the password of ${username}`
   const advice = hasCredentials(proxy)
-    ? `Check ${username === undefined ? 'its token' : `the password of ${username}`}.`
+    ? `Check ${credential}.`
     : `If the upstream requires a password: aether repo set ${shellWord(name)} --username <name> --password.`
   if (status === SIGN_IN_PAGE || notFoundStatuses.includes(status)) return [advice]
-  const block =
+  const blockHint =
     status === 403 ? ['If other downloads work, the upstream may be blocking this file.'] : []
-  // The setting would turn a blocked file into a 404.
-  if (missingStatus !== undefined && missingStatus !== status) return [advice, ...block]
-  return [advice, ...block, notFoundRemedy(proxy, status)]
+  // Do not suggest `--not-found-statuses` here: it would turn a blocked file into a 404.
+  if (missingStatus !== undefined && missingStatus !== status) return [advice, ...blockHint]
+  return [advice, ...blockHint, notFoundRemedy(proxy, status)]
 }

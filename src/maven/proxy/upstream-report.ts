@@ -6,7 +6,7 @@ import type { FoundFile } from '../store/found-file.ts'
 import type { ProxyStorage } from './proxy-storage.ts'
 import type { UpstreamCopies } from './upstream-copies.ts'
 
-/** Counts how often the copies of upstream files are of use. */
+/** Counts the cache hits and misses of proxy repositories, and reports their status. */
 export class UpstreamReport {
   readonly #copies: UpstreamCopies
   readonly #storage: ProxyStorage
@@ -17,16 +17,16 @@ export class UpstreamReport {
     this.#storage = storage
   }
 
-  /** A client gets a file. */
+  /** Records that a file was served to a client. */
   served({ repository: name, place, stored, isFetched }: FoundFile): void {
     if (stored.record.origin === undefined) return
     if (isFetched) this.missed(name)
-    else this.#of(name).hits += 1
+    else this.#countsOf(name).hits += 1
     this.#storage.use(place, stored)
   }
 
   missed(name: string): void {
-    this.#of(name).misses += 1
+    this.#countsOf(name).misses += 1
   }
 
   async status(proxy: ProxyRepository): Promise<Result<UpstreamStatus, Refusal>> {
@@ -43,13 +43,13 @@ export class UpstreamReport {
       state,
       ...waitMs,
       ...history.report,
-      ...this.#of(name),
+      ...this.#countsOf(name),
       stored: { files, bytes },
       ...(missingStatus !== undefined && { missingStatus }),
     })
   }
 
-  #of(name: string): { hits: number; misses: number } {
+  #countsOf(name: string): { hits: number; misses: number } {
     let counts = this.#counts.get(name)
     if (counts === undefined) {
       counts = { hits: 0, misses: 0 }

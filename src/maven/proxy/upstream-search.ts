@@ -30,18 +30,21 @@ type SearchRequest<Found> = {
   readonly fetch: (proxy: ProxyRepository) => Promise<Searched<Found>>
 }
 
-/** Why an upstream has not supplied the file. */
+/** The reason why an upstream has not supplied the file. */
 type Miss =
   | { readonly kind: 'absent' }
-  /** Not requested yet, because the request would have to wait. */
+  /** The file was not requested yet, because the request would have to wait. */
   | { readonly kind: 'paused' }
-  /** `failed` stops the search unless its refusal has `maySkip`. `unknown`: offline, or a loop. */
+  /**
+   * `failed` stops the search unless its error has `maySkip`. `unknown`: the proxy is offline, or
+   * the request has looped. `excluded`: another proxy's rule stopped a redirect.
+   */
   | { readonly kind: 'failed' | 'unknown' | 'excluded'; readonly refusal: Refusal }
 
-/** The most important cause first. */
-const REPORTED = ['failed', 'unknown', 'excluded'] as const
+/** The kinds of miss that are reported as errors, most important first. */
+const REPORTED_MISS_KINDS = ['failed', 'unknown', 'excluded'] as const
 
-/** One search. The file is `absent` only if every upstream that decides has said so. */
+/** The search for one file. It returns `absent` only if all deciding upstreams report that. */
 export class UpstreamSearch<Found extends ArrivingFile> {
   readonly #parts: UpstreamSearchParts
   readonly #request: SearchRequest<Found>
@@ -65,11 +68,12 @@ export class UpstreamSearch<Found extends ArrivingFile> {
     return (await this.#findIn(deciding.value)) ?? this.#responseFor(deciding.value)
   }
 
-  /** Requests the file from those of the upstreams that have not responded yet. */
+  /** Requests the file from each of the upstreams that has not responded yet, until it is found. */
   async #findIn(upstreams: readonly ProxyRepository[]): Promise<Searched<Found> | undefined> {
     for (const proxy of upstreams) {
       const known = this.#misses.get(proxy)
-      const result = known && known.kind !== 'paused' ? err(known) : await this.#fetchFrom(proxy)
+      const hasResponded = known !== undefined && known.kind !== 'paused'
+      const result = hasResponded ? err(known) : await this.#fetchFrom(proxy)
       if (result.ok) return result
       const miss = result.error
       this.#misses.set(proxy, miss)
@@ -85,13 +89,16 @@ export class UpstreamSearch<Found extends ArrivingFile> {
     const found = proxy.offline
       ? fetchOutcomeOf(await this.#parts.offline.has(proxy, layout))
       : await fetch(standingInFor(proxy, skipped))
-    if (found.ok) return found.value.kind === 'absent' ? err(await this.#absence(proxy)) : found
+    if (found.ok) {
+      if (found.value.kind !== 'absent') return found
+      return err(await this.#classifyAbsence(proxy))
+    }
     const isUnknown = found.error.kind === (proxy.offline ? 'withheld' : 'looped')
     return err({ kind: isUnknown ? 'unknown' : 'failed', refusal: found.error })
   }
 
   /** Distinguishes a missing file from a redirect that another proxy's rules have stopped. */
-  async #absence(proxy: ProxyRepository): Promise<Miss> {
+  async #classifyAbsence(proxy: ProxyRepository): Promise<Miss> {
     const { repository, layout } = this.#request
     const target = proxy.offline ? undefined : this.#parts.copies.excludedBy(proxy, layout)
     if (target === undefined) return { kind: 'absent' }
@@ -101,8 +108,9 @@ export class UpstreamSearch<Found extends ArrivingFile> {
   }
 
   /**
-   * Returns all upstreams, except for an optional file of a version that some have supplied.
-   * Otherwise any failing member would fail the builds that merely look for such a file.
+   * Returns the upstreams whose responses decide the result. For an optional file, such as a
+   * sources jar, these are the upstreams that have supplied its version, if any. Otherwise a single
+   * failing member would fail every build that merely looks for such a file.
    */
   async #decidingUpstreams(): Promise<Result<readonly ProxyRepository[], Refusal>> {
     const { upstreams, layout } = this.#request
@@ -114,7 +122,7 @@ export class UpstreamSearch<Found extends ArrivingFile> {
     const pom = parseLayout(`${directory}/${coordinates.artifactId}-${fileVersion}.pom`)
     const suppliers: ProxyRepository[] = []
     for (const proxy of upstreams) {
-      // A client gets a POM before its record is written.
+      // A client receives a POM before its record is written.
       const isArriving = pom.kind === 'artifact' && copies.verified(proxy, pom) !== undefined
       const known = await facts.of(proxy.name, layout.artifactDirectory)
       if (!known.ok) return known
@@ -126,8 +134,10 @@ export class UpstreamSearch<Found extends ArrivingFile> {
 
   #responseFor(upstreams: readonly ProxyRepository[]): Searched<never> {
     const misses = upstreams.map((proxy) => this.#misses.get(proxy))
-    for (const kind of REPORTED) {
-      for (const miss of misses) if (miss?.kind === kind) return err(miss.refusal)
+    for (const kind of REPORTED_MISS_KINDS) {
+      for (const miss of misses) {
+        if (miss?.kind === kind) return err(miss.refusal)
+      }
     }
     return ABSENT
   }
@@ -146,9 +156,10 @@ function excludedRefusal(
   from: ProxyRepository,
   { proxy, exclusion }: RedirectTarget,
 ): Refusal {
-  // The reader may have no permission to see the other proxy.
+  // The caller may not have permission to see the other proxy.
   const isVisible = proxiesOf(repository).some(({ name }) => name === proxy.name)
   const target = isVisible ? `'${proxy.name}'` : 'another proxy'
-  const detail = `'${from.name}' redirects to the upstream of ${target}. The redirect is not followed. ${isVisible ? target : 'The other proxy'} is not queried because ${exclusion}.`
+  const subject = isVisible ? target : 'The other proxy'
+  const detail = `'${from.name}' redirects to the upstream of ${target}. The redirect is not followed. ${subject} is not queried because ${exclusion}.`
   return refusal(repository.type === 'proxy' ? 'withheld' : 'not-found', detail)
 }

@@ -38,37 +38,39 @@ import {
   withheld,
 } from './upstream-refusal.ts'
 
-/** A file that keeps failing delays a build only once in this time. */
+/** Limits of the list of failed files. A failing file delays a build once per `rememberedMs`. */
 const FAILED_FILES = { rememberedMs: 10 * 60_000, max: 1_000 }
 
-/** A working upstream responds to a probe sooner. A slower probe continues in the background. */
+/**
+ * Maximum wait for a probe. A healthy upstream is faster. A slow probe runs on in the background.
+ */
 const DIAGNOSIS_MS_MAX = 1_500
 
 export type UpstreamParts = KnownFilesParts &
   UpstreamClientParts &
   UpstreamHistoryParts & { readonly log: Log }
 
-/** The outcome of a body: stored, or a fault. Those of the upstream and of the file are retried. */
+/** The result of storing a body. Errors caused by the upstream or by the file are retried. */
 export type Taken = Result<void, Fault>
 export type Fault =
   | UpstreamFault
-  /** The server works, but what it sends is not the file. `remedy` is a sentence. */
+  /** The server works, but it sent something other than the file. `remedy` is a full sentence. */
   | { readonly by: 'file'; readonly reason: string; readonly remedy?: string }
   | { readonly by: 'us'; readonly refusal: Refusal }
 
 export type UpstreamRequest = {
-  /** Percent-encoded. */
+  /** The percent-encoded path. */
   readonly path: string
   readonly headers: Readonly<Record<string, string>>
-  /** Further headers, which allow the answer 304. */
+  /** The headers of a conditional request, which allow a 304 response. */
   readonly conditions: Readonly<Record<string, string>>
-  /** It is in Maven's layout, where a `.sha1` lies beside each file. */
+  /** Whether the file is in Maven's layout, where each file has a `.sha1` next to it. */
   readonly isArtifact?: boolean
-  /** An older copy is served if this fails. */
+  /** Whether an older copy is served if the request fails. */
   readonly hasCopy: boolean
 }
 
-type Take = (found: Found, earlySha1: Promise<ChecksumFile> | undefined) => Promise<Taken>
+type ReceiveBody = (found: Found, earlySha1: Promise<ChecksumFile> | undefined) => Promise<Taken>
 
 export type FetchResult = { readonly outcome: Fetched; readonly redirect?: Redirect | undefined }
 
@@ -78,8 +80,8 @@ type Attempt =
   | { readonly kind: 'paused'; readonly failure: Failure; readonly by: UpstreamHealth }
 
 /**
- * The server behind a `proxy` repository. Only its definite "not found" becomes `absent`. Every
- * other failure is refused with a status that clients do not cache.
+ * The remote server behind a proxy repository. Only a definite "not found" becomes `absent`. Every
+ * other failure is reported with a status that clients do not cache.
  */
 export class Upstream {
   readonly health = new UpstreamHealth()
@@ -88,15 +90,18 @@ export class Upstream {
   readonly #parts: UpstreamParts
   readonly #proxy: ProxyRepository
   readonly #client: UpstreamClient
-  readonly #known: KnownFiles
+  readonly #knownFiles: KnownFiles
   readonly #failedAtMs = boundedMap<string, number>(FAILED_FILES.max)
-  #missing: MissingStatus
-  /** The path of all failures since the last success; null if they were not for one file only. */
-  #onlyFailing: string | null | undefined
+  #missingStatus: MissingStatus
+  /**
+   * The single path that has failed since the last success. It is undefined if nothing has failed,
+   * and null if the failures were not limited to one file.
+   */
+  #onlyFailingPath: string | null | undefined
   #diagnosedRound: number | undefined
-  /** The latest attempt got no response, or only a part of it. */
-  #isSilent = false
-  /** The latest fetch failed in a way that lets a group skip the upstream. */
+  /** Whether the latest attempt got no response, or an incomplete response. */
+  #isUnresponsive = false
+  /** Whether the latest fetch failed in a way that lets a group skip the upstream. */
   #hasFailedSkippably = false
 
   constructor(parts: UpstreamParts, proxy: ProxyRepository) {
@@ -104,15 +109,18 @@ export class Upstream {
     this.#proxy = proxy
     this.history = new UpstreamHistory(parts, proxy)
     this.#client = new UpstreamClient(parts, proxy)
-    this.#known = new KnownFiles(parts, proxy)
-    this.#missing = new MissingStatus(parts.clock)
-    this.checksums = new ChecksumFiles(proxy, this.#client, () => this.#missing)
+    this.#knownFiles = new KnownFiles(parts, proxy)
+    this.#missingStatus = new MissingStatus(parts.clock)
+    this.checksums = new ChecksumFiles(proxy, this.#client, () => this.#missingStatus)
   }
 
-  /** A silent upstream is not shown as working, though it takes more failures to pause requests. */
+  /**
+   * The state to display. An unresponsive upstream shows as `blocked` even before it has failed
+   * often enough for requests to be paused.
+   */
   get availability(): Availability {
     const state = this.health.state(this.#nowMs())
-    if (state.kind !== 'open' || !this.#isSilent) return state
+    if (state.kind !== 'open' || !this.#isUnresponsive) return state
     return { kind: 'blocked', waitMs: 0, mayEndSoon: true }
   }
 
@@ -121,56 +129,68 @@ export class Upstream {
   }
 
   get missingStatus(): number | undefined {
-    return this.#missing.current
+    return this.#missingStatus.current
   }
 
-  /** Ends any pause, and forgets how the upstream reports missing files. */
+  /** Cancels any pause, and forgets how the upstream reports missing files. */
   reset(): void {
     this.health.reset()
     this.#client.reset()
-    this.#missing = new MissingStatus(this.#parts.clock)
-    this.#isSilent = false
+    this.#missingStatus = new MissingStatus(this.#parts.clock)
+    this.#isUnresponsive = false
     this.#hasFailedSkippably = false
   }
 
-  /** Fetches a file and passes its body to `take`. */
-  async fetch(request: UpstreamRequest, take: Take): Promise<Result<FetchResult, Refusal>> {
-    const fetched = await this.#fetchWithRetries(request, take)
+  /** Fetches a file and passes its body to `receive`. */
+  async fetch(
+    request: UpstreamRequest,
+    receive: ReceiveBody,
+  ): Promise<Result<FetchResult, Refusal>> {
+    const fetched = await this.#fetchWithRetries(request, receive)
     this.#hasFailedSkippably = !fetched.ok && fetched.error.maySkip === true
     return fetched
   }
 
   async #fetchWithRetries(
     request: UpstreamRequest,
-    take: Take,
+    receive: ReceiveBody,
   ): Promise<Result<FetchResult, Refusal>> {
     const failedAgoMs = this.#nowMs() - (this.#failedAtMs.get(request.path) ?? -Infinity)
     const hasFailed = failedAgoMs < FAILED_FILES.rememberedMs
     const retries = new Retries({ hasCopy: request.hasCopy, hasFailed })
-    let ownFailure: Failure | undefined
+    let failureToReport: Failure | undefined
     for (;;) {
       const startMs = this.#nowMs()
-      const attempt = await this.#attempt(request, take)
+      const attempt = await this.#attempt(request, receive)
       if (attempt.kind === 'final') return attempt.result
       const isPaused = attempt.kind === 'paused'
-      // An outage must not hide a wrong checksum of an earlier attempt.
-      const isHiding = attempt.failure.maySkip && ownFailure !== undefined && !ownFailure.maySkip
-      if (!isPaused && !isHiding) ownFailure = attempt.failure
-      const state = (isPaused ? attempt.by : this.health).state(this.#nowMs())
+      // An outage must not hide the checksum mismatch of an earlier attempt.
+      const keepsEarlierFailure =
+        attempt.failure.maySkip && failureToReport !== undefined && !failureToReport.maySkip
+      if (!isPaused && !keepsEarlierFailure) failureToReport = attempt.failure
+      const health = isPaused ? attempt.by : this.health
+      const state = health.state(this.#nowMs())
       const delayMs = isPaused
         ? retries.whilePaused(state)
         : retries.afterFailure(attempt.isOutage, this.#nowMs() - startMs)
       if (delayMs === undefined) {
         if (!hasFailed && !isPaused) this.#failedAtMs.set(request.path, this.#nowMs())
         const pauseMs = state.kind === 'rests' ? state.waitMs : 0
-        return err(unavailable(this.#proxy, ownFailure ?? attempt.failure, pauseMs))
+        return err(unavailable(this.#proxy, failureToReport ?? attempt.failure, pauseMs))
       }
       if (delayMs > 0) await this.#parts.sleep(delayMs)
     }
   }
 
-  /** `isRepeated`: the file was denied a moment ago, and a known file was served since. */
-  async #attempt(request: UpstreamRequest, take: Take, isRepeated = false): Promise<Attempt> {
+  /**
+   * Makes one attempt to fetch the file. `isRepeated` is true if the file was just denied, and a
+   * probe has since been served a known file.
+   */
+  async #attempt(
+    request: UpstreamRequest,
+    receive: ReceiveBody,
+    isRepeated = false,
+  ): Promise<Attempt> {
     const sent = this.#client.request(request.path, { ...request.headers, ...request.conditions })
     const earlySha1 = this.checksums.readEarly(request)
     const exchange = await sent
@@ -181,31 +201,35 @@ export class Upstream {
       const maySkip = !exchange.by.isDenied
       return { kind: 'paused', failure: { ...failure, maySkip }, by: exchange.by }
     }
-    this.#isSilent = exchange.kind === 'no-response' && !redirect
+    this.#isUnresponsive = exchange.kind === 'no-response' && !redirect
     switch (exchange.kind) {
       case 'found':
-        return this.#receive(request, exchange, (found) => take(found, earlySha1))
+        return this.#receive(request, exchange, (found) => receive(found, earlySha1))
       case 'not-found':
-        this.#missing.observe(exchange.response)
+        this.#missingStatus.observe(exchange.response)
         return this.#finish(request, 'absent', redirect)
       case 'excluded':
         return this.#finish(request, 'absent', redirect)
       case 'denied':
-        return this.#examineDenial(request, take, exchange, isRepeated)
+        return this.#examineDenial(request, receive, exchange, isRepeated)
       case 'rate-limited':
-        return this.#limited(request, exchange.response)
+        return this.#recordRateLimit(request, exchange.response)
       case 'busy':
         return this.#giveUp(
           this.history.fail(request.path, 'failed', failureWithoutResponse(this.#proxy, exchange)),
         )
       case 'no-response':
-        this.#onlyFailing = null
-        return this.#failed(request, failureWithoutResponse(this.#proxy, exchange), true)
+        this.#onlyFailingPath = null
+        return this.#recordFailure(request, failureWithoutResponse(this.#proxy, exchange), true)
       case 'failed': {
         const { response } = exchange
         if (response.status === LOOP_DETECTED) return this.#finish(request, 'looped', redirect)
         const remedy = versionsRemedy(this.#proxy, response.status)
-        return this.#failed(request, { ...failureOf(response), remedy }, showsOutage(exchange))
+        return this.#recordFailure(
+          request,
+          { ...failureOf(response), remedy },
+          showsOutage(exchange),
+        )
       }
     }
   }
@@ -213,7 +237,7 @@ export class Upstream {
   async #receive(
     request: UpstreamRequest,
     found: Found,
-    take: (found: Found) => Promise<Taken>,
+    receive: (found: Found) => Promise<Taken>,
   ): Promise<Attempt> {
     const { path } = request
     const { response, redirect } = found
@@ -222,7 +246,7 @@ export class Upstream {
       return this.#finish(request, 'unchanged', redirect)
     }
     // The client's next request may come before this file is stored.
-    this.#known.add(path)
+    this.#knownFiles.add(path)
     let current: RemoteAnswer = response
     const body = resumedBody(response, async (headers) => {
       const rest = await this.#getter(request)(path, headers)
@@ -230,20 +254,20 @@ export class Upstream {
       current = rest.response
       return ok(current)
     })
-    const taking = take({ ...found, response: { ...response, body } })
-    const taken = await taking.finally(() => current.discard())
-    if (taken.ok) return this.#finish(request, 'taken', redirect)
-    const fault = taken.error
+    const receiving = receive({ ...found, response: { ...response, body } })
+    const received = await receiving.finally(() => current.discard())
+    if (received.ok) return this.#finish(request, 'taken', redirect)
+    const fault = received.error
     if (fault.by === 'us') return { kind: 'final', result: err(fault.refusal) }
-    this.#known.remove(path)
-    this.#isSilent = fault.by === 'upstream' && fault.isSilent
-    return this.#failed(request, fault, fault.by === 'upstream')
+    this.#knownFiles.remove(path)
+    this.#isUnresponsive = fault.by === 'upstream' && fault.isSilent
+    return this.#recordFailure(request, fault, fault.by === 'upstream')
   }
 
-  /** Collects the evidence that `classify` needs to tell a missing file from a denied file. */
+  /** Collects the evidence that `classify` needs to distinguish a missing file from a denial. */
   async #examineDenial(
     request: UpstreamRequest,
-    take: Take,
+    receive: ReceiveBody,
     { response, redirect }: Rejected,
     isRepeated: boolean,
   ): Promise<Attempt> {
@@ -251,25 +275,26 @@ export class Upstream {
     const proxy = redirect?.proxy ?? this.#proxy
     const isAnonymous = !hasCredentials(proxy) && !hasCredentials(this.#proxy)
     const isConfigured = !redirect && proxy.notFoundStatuses?.includes(response.status)
-    if (!isAmbiguous(response) || !(isAnonymous || isConfigured)) return this.#deny(path, response)
+    const mayMeanMissing = isAmbiguous(response) && (isAnonymous || isConfigured)
+    if (!mayMeanMissing) return this.#deny(path, response)
     const denial = isAnonymous ? response : undefined
     let knownFile: ProbeOutcome = isRepeated ? 'serves' : await this.#probe(request, denial)
     if (knownFile === 'serves' && isAnonymous && !isRepeated) {
-      const isLearned = await this.#missing.learn(this.#getter(request), response)
+      const isLearned = await this.#missingStatus.learn(this.#getter(request), response)
       // A ban may have ended just before the probe, so the file is requested once more.
-      if (isLearned) return this.#attempt(request, take, true)
+      if (isLearned) return this.#attempt(request, receive, true)
       knownFile = 'fails'
     }
-    const missingStatus = this.#missing.knownFor(response)
+    const missingStatus = this.#missingStatus.knownFor(response)
     const remedy = notFoundRemedy(proxy, response.status)
     switch (classify(response, { proxy, path, knownFile, missingStatus })) {
       case 'not-found':
         return this.#finish(request, 'absent', redirect)
       case 'failed':
-        return this.#failed(request, failureOf(response), true)
+        return this.#recordFailure(request, failureOf(response), true)
       case 'rate-limited':
         this.#parts.healthOf(proxy).rest(this.#nowMs(), undefined, { isDenied: true })
-        return this.#limited(request, response, remedy)
+        return this.#recordRateLimit(request, response, remedy)
       default:
         if (knownFile !== 'unknown' || response.status !== 403) return this.#deny(path, response)
         return this.#giveUp(this.history.fail(path, 'refused', { ...failureOf(response), remedy }))
@@ -277,18 +302,18 @@ export class Upstream {
   }
 
   async #probe(request: UpstreamRequest, denial?: ResponseHead): Promise<ProbeOutcome> {
-    return probe(this.#getter(request), await this.#known.except(request.path), denial)
+    return probe(this.#getter(request), await this.#knownFiles.except(request.path), denial)
   }
 
   #getter({ headers }: UpstreamRequest): Get {
-    return (path, more) => this.#client.followUp(path, { ...headers, ...more })
+    return (path, extraHeaders) => this.#client.followUp(path, { ...headers, ...extraHeaders })
   }
 
   #finish({ path }: UpstreamRequest, outcome: Fetched, redirect: Redirect | undefined): Attempt {
     this.history.succeed(path, outcome)
     this.health.succeed(this.#nowMs())
     this.#failedAtMs.delete(path)
-    this.#onlyFailing = undefined
+    this.#onlyFailingPath = undefined
     return { kind: 'final', result: ok({ outcome, redirect }) }
   }
 
@@ -296,7 +321,7 @@ export class Upstream {
     this.history.fail(path, 'refused', failureOf(response))
     return {
       kind: 'final',
-      result: err(withheld(this.#proxy, response, this.#missing.knownFor(response))),
+      result: err(withheld(this.#proxy, response, this.#missingStatus.knownFor(response))),
     }
   }
 
@@ -304,7 +329,7 @@ export class Upstream {
     return { kind: 'final', result: err(unavailable(this.#proxy, failure)) }
   }
 
-  #limited({ path }: UpstreamRequest, response: ResponseHead, remedy?: string): Attempt {
+  #recordRateLimit({ path }: UpstreamRequest, response: ResponseHead, remedy?: string): Attempt {
     const { status, explanation } = response
     const reason = `it is rate limiting requests (${status})`
     const maySkip = allowsSkipping(response)
@@ -312,10 +337,15 @@ export class Upstream {
     return { kind: 'failed', failure, isOutage: false }
   }
 
-  async #failed(request: UpstreamRequest, failure: Failure, isOutage: boolean): Promise<Attempt> {
+  async #recordFailure(
+    request: UpstreamRequest,
+    failure: Failure,
+    isOutage: boolean,
+  ): Promise<Attempt> {
     const { path } = request
     const recorded = this.history.fail(path, 'failed', failure)
-    this.#onlyFailing = this.#onlyFailing === undefined || this.#onlyFailing === path ? path : null
+    const isOnlyFailingPath = this.#onlyFailingPath === undefined || this.#onlyFailingPath === path
+    this.#onlyFailingPath = isOnlyFailingPath ? path : null
     const state = this.health.state(this.#nowMs())
     if (state.kind === 'blocked' && this.#diagnosedRound !== this.health.round) {
       this.#diagnosedRound = this.health.round
@@ -325,12 +355,16 @@ export class Upstream {
     return { kind: 'failed', failure: recorded, isOutage }
   }
 
-  /** Lifts the block if only some files fail. Otherwise the reason of a new block is logged. */
+  /**
+   * Probes a blocked upstream, and unblocks it if only some files fail. Otherwise logs `reason`,
+   * which is set only for a new block.
+   */
   async #diagnose(request: UpstreamRequest, reason: string | undefined): Promise<void> {
     const outcome = await this.#probe(request).catch(() => 'fails')
-    if (outcome === 'serves' || (outcome === 'unknown' && this.#onlyFailing !== null)) {
+    const mayBeOneFile = outcome === 'unknown' && this.#onlyFailingPath !== null
+    if (outcome === 'serves' || mayBeOneFile) {
       this.health.respond()
-      if (outcome === 'serves') this.#isSilent = false
+      if (outcome === 'serves') this.#isUnresponsive = false
     } else if (reason !== undefined) {
       const { name, url } = this.#proxy
       const message = 'an upstream keeps failing, so requests to it are paused'

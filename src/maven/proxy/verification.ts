@@ -1,4 +1,4 @@
-/** Decides whether what an upstream has sent is the file that was requested. */
+/** Verifies that a response from an upstream is the file that was requested. */
 import type { BlobStore } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { shellWord } from '../../base/shell-word.ts'
@@ -29,18 +29,18 @@ export type Requested = {
   readonly upstream: Upstream
   readonly request: UpstreamRequest
   readonly layout: ArtifactPath | MetadataPath | OtherPath
-  /** Its `.sha1`, if that was requested together with it. */
+  /** The file's `.sha1`, if it was requested concurrently with the file. */
   readonly earlySha1?: Promise<ChecksumFile> | undefined
 }
 
-/** What is known of a file apart from its bytes. */
+/** The information against which a downloaded file is verified. */
 export type Expectation = {
   readonly sums: ExpectedSums
-  /** The beginning of what the upstream sent with status 200 in place of a checksum. */
+  /** The start of a page that the upstream sent with status 200 instead of a checksum file. */
   readonly pageForMissing?: Uint8Array
 }
 
-/** The checksum that `checksum_overrides` has for the file. It replaces all other checks. */
+/** Returns the file's checksum from `checksum_overrides`, which replaces all other checks. */
 export function overrideOf({ proxy, layout }: Requested): ExpectedSums | undefined {
   const prefix = `${layout.path}=`
   const sums = (proxy.checksumOverrides ?? []).flatMap((each) =>
@@ -53,18 +53,20 @@ export function overrideOf({ proxy, layout }: Requested): ExpectedSums | undefin
 
 const SHA1_LENGTH = 40
 
-/** The checksums that are known without another request. */
+/** Returns the checksums that are known without another request. */
 export function sumsAtOnce(requested: Requested, { headers }: RemoteAnswer): ExpectedSums {
   return overrideOf(requested) ?? announcedSums(headers)
 }
 
-/** Requests the checksum file, unless a checksum is known already. */
+/**
+ * Returns the expected checksums. Requests the checksum file unless a checksum is already known.
+ */
 export async function expectationOf(
   requested: Requested,
-  answer: RemoteAnswer,
+  response: RemoteAnswer,
 ): Promise<Result<Expectation, Fault>> {
   const { layout } = requested
-  const known = sumsAtOnce(requested, answer)
+  const known = sumsAtOnce(requested, response)
   // Metadata may change between the two requests.
   if (layout.kind === 'metadata' || algorithmsOf(known).length > 0) return ok({ sums: known })
   // Download sites, such as Gradle's, publish SHA-256 only.
@@ -86,36 +88,40 @@ async function checksumFileOf(
   algorithm: 'sha1' | 'sha256',
 ): Promise<ChecksumFile> {
   const early = algorithm === 'sha1' ? await earlySha1 : undefined
-  // An upstream that fetches files itself may have the checksum only after the file.
-  const isFinal = early !== undefined && (!early.ok || early.value !== undefined)
-  return isFinal ? early : upstream.checksums.read(request, algorithm)
+  // An upstream that is itself a proxy may have the checksum only after it has fetched the file.
+  const needsRequest = early === undefined || (early.ok && early.value === undefined)
+  return needsRequest ? upstream.checksums.read(request, algorithm) : early
 }
 
-/** A file that has arrived whole. */
+/** A file that was received completely. */
 type Received = {
   readonly content: Content
   readonly contentType: string | undefined
   readonly expectation: Expectation
 }
 
-/** A fault names the command with which an administrator accepts these bytes anyway. */
+/**
+ * Verifies a received file. Except for metadata, the error names the command with which an
+ * administrator can accept the file anyway.
+ */
 export async function verify(
   blobs: BlobStore,
   requested: Requested,
   received: Received,
 ): Promise<Taken> {
   const { proxy, layout } = requested
-  const invalid = await validate(blobs, requested, received)
-  if (!invalid.ok) return err({ by: 'us', refusal: invalid.error })
-  if (invalid.value === undefined) return ok(undefined)
-  if (layout.kind === 'metadata') return err({ by: 'file', reason: invalid.value })
+  const defect = await findDefect(blobs, requested, received)
+  if (!defect.ok) return err({ by: 'us', refusal: defect.error })
+  if (defect.value === undefined) return ok(undefined)
+  if (layout.kind === 'metadata') return err({ by: 'file', reason: defect.value })
   const override = `${layout.path}=${received.content.sums.sha256}`
   const command = `aether repo set ${shellWord(proxy.name)} --checksum-overrides ${shellWord(override)}`
   const remedy = `To accept the file after you have verified it: ${command}`
-  return err({ by: 'file', reason: invalid.value, remedy })
+  return err({ by: 'file', reason: defect.value, remedy })
 }
 
-async function validate(
+/** Returns the reason why the file is invalid, or undefined if it is valid. */
+async function findDefect(
   blobs: BlobStore,
   requested: Requested,
   received: Received,
@@ -134,7 +140,10 @@ async function validate(
   }
   if (mismatch !== undefined || overrideOf(requested) !== undefined) return ok(mismatch)
   const hasChecksum = algorithmsOf(expected).length > 0
-  if (hasChecksum && !(hasKnownFormat(path) && sizeBytes <= PAGE_BYTES_MAX)) return ok(undefined)
+  if (hasChecksum) {
+    const mayBeErrorPage = hasKnownFormat(path) && sizeBytes <= PAGE_BYTES_MAX
+    if (!mayBeErrorPage) return ok(undefined)
+  }
   const start = await bytesOf(blobs, source, { start: 0, end: Math.min(START_BYTES, sizeBytes) })
   if (!start.ok) return start
   // A cache that has stored an error page publishes the checksum of that page.
@@ -142,17 +151,20 @@ async function validate(
   const last = { start: Math.max(0, sizeBytes - END_BYTES), end: sizeBytes }
   const end = await bytesOf(blobs, source, last)
   if (!end.ok) return end
-  if (isAnsweredAsPage(path, start.value, received)) return ok(ERROR_PAGE)
+  if (isServedAsErrorPage(path, start.value, received)) return ok(ERROR_PAGE)
   return ok(formatError(path, start.value, end.value))
 }
 
-/** Larger files with the right checksum are not read again. */
+/** Maximum size of an error page. A larger file with a matching checksum is not read again. */
 const PAGE_BYTES_MAX = 512 * 1_024
 
 const ERROR_PAGE = 'it sent an error page instead of the file'
 
-/** Whether the upstream's answers show a text to be a page, whatever it says. */
-function isAnsweredAsPage(
+/**
+ * Reports whether a text is an error page, regardless of its wording: either its content type says
+ * so, or it equals the page that the upstream sent for the missing checksum file.
+ */
+function isServedAsErrorPage(
   path: string,
   start: Uint8Array,
   { contentType = '', expectation: { pageForMissing } }: Received,
@@ -161,11 +173,12 @@ function isAnsweredAsPage(
   if (text === undefined) return false
   const missing = pageForMissing && textOf(pageForMissing)
   // A page may contain the requested path, which ends in `.sha1` for the checksum.
-  const withoutSuffix = (page: string) => page.replace(/\.sha(?:1|256)/g, '').slice(0, SAME_LENGTH)
+  const withoutSuffix = (page: string) =>
+    page.replace(/\.sha(?:1|256)/g, '').slice(0, COMPARED_LENGTH)
   if (missing !== undefined && withoutSuffix(missing) === withoutSuffix(text)) return true
   if (/^application\/problem\+/i.test(contentType)) return true
   return /^text\/html\b/i.test(contentType) && !isHtmlName(path) && !hasKnownFormat(path)
 }
 
-/** Two texts that begin with as many equal characters are the same page. */
-const SAME_LENGTH = 1_024
+/** Number of leading characters that must be equal for two texts to count as the same page. */
+const COMPARED_LENGTH = 1_024

@@ -1,4 +1,4 @@
-/** Invariant: a repository lists an upstream's version only if it would serve that version's files. */
+/** Lists upstream versions. A repository lists a version only if it would serve its files. */
 import { parseDuration } from '../../base/quantity.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { FileFact } from '../model/file-fact.ts'
@@ -32,7 +32,10 @@ export type VersionListsParts = {
 
 type VersionKind = 'release' | 'snapshot'
 
-/** Releases and SNAPSHOTs of one library may come from different upstreams. */
+/**
+ * The upstreams to query for each kind of version. Releases and SNAPSHOTs may use different
+ * upstreams.
+ */
 type Verdicts = Readonly<Record<VersionKind, Verdict>>
 
 type Lists = Result<readonly Metadata[], Refusal>
@@ -53,38 +56,43 @@ export class VersionLists {
     const verdicts = await this.#judge(proxies, layout)
     if (!verdicts.ok) return verdicts
     const { release, snapshot } = verdicts.value
-    if (release.asked.length + snapshot.asked.length === 0)
+    if (release.asked.length + snapshot.asked.length === 0) {
       return this.#pluginPrefixes(proxies, layout)
+    }
     const listings = await this.#collect(verdicts.value, layout)
     if (!listings.ok) return listings
     const down = release.asked.filter((proxy) => this.#copies.isDown(proxy))
-    const ordered = proxies.flatMap((proxy, at) => {
+    const ordered = proxies.flatMap((proxy, index) => {
       const listing = listings.value.find((each) => each.proxy === proxy)
-      const skipped = down.filter((each) => proxies.indexOf(each) < at)
+      const skipped = down.filter((each) => proxies.indexOf(each) < index)
       return listing ? { ...listing, proxy: standingInFor(proxy, skipped) } : []
     })
-    return this.#served(ordered, verdicts.value, layout)
+    return this.#filterServable(ordered, verdicts.value, layout)
   }
 
-  /** Lists only versions that have copies here, without any request to an upstream. */
+  /** Lists only the versions that have cached files, without any request to an upstream. */
   async ofCopies(proxies: readonly ProxyRepository[], layout: MetadataPath): Promise<Lists> {
     const verdicts = await this.#judge(proxies, layout)
     if (!verdicts.ok) return verdicts
     const { release, snapshot } = verdicts.value
     const listings: Listing[] = []
-    for (const proxy of proxies.filter((it) => isAsked(release, it) || isAsked(snapshot, it))) {
-      const here = await this.#metadata.ofCopies(proxy, layout)
-      if (!here.ok) return here
-      if (here.value) listings.push({ ...here.value, proxy: { ...proxy, offline: true } })
+    for (const proxy of proxies.filter((it) => isQueried(release, it) || isQueried(snapshot, it))) {
+      const cached = await this.#metadata.ofCopies(proxy, layout)
+      if (!cached.ok) return cached
+      if (cached.value) listings.push({ ...cached.value, proxy: { ...proxy, offline: true } })
     }
-    return this.#served(listings, verdicts.value, layout)
+    return this.#filterServable(listings, verdicts.value, layout)
   }
 
-  /** A claim on `com.acme` covers the artifact `com.acme:plugins`, but not that group of plugins. */
+  /**
+   * Returns the plugin prefixes of a group's metadata. A claim on `com.acme` covers the artifact
+   * `com.acme:plugins`, but not the plugin group `com.acme.plugins` at the same path.
+   */
   async #pluginPrefixes(proxies: readonly ProxyRepository[], layout: MetadataPath): Promise<Lists> {
     const verdict = await this.#parts.ownership.judgeAsGroup(proxies, layout)
-    if (!verdict.ok || verdict.value === undefined) return verdict.ok ? ok([]) : verdict
-    const listings = await this.#collect({ release: verdict.value, snapshot: NOBODY }, layout)
+    if (!verdict.ok) return verdict
+    if (verdict.value === undefined) return ok([])
+    const listings = await this.#collect({ release: verdict.value, snapshot: NO_UPSTREAMS }, layout)
     if (!listings.ok) return listings
     return ok(listings.value.flatMap(({ metadata }) => groupMetadata(metadata.plugins) ?? []))
   }
@@ -97,13 +105,17 @@ export class VersionLists {
       const accepting = proxies.filter(({ versions }) => versions === 'any' || versions === kind)
       return this.#parts.ownership.judge(accepting, layout)
     }
-    const release = layout.level.kind === 'version' ? ok(NOBODY) : await judge('release')
+    const release = layout.level.kind === 'version' ? ok(NO_UPSTREAMS) : await judge('release')
     if (!release.ok) return release
     const snapshot = await judge('snapshot')
     return snapshot.ok ? ok({ release: release.value, snapshot: snapshot.value }) : snapshot
   }
 
-  /** Fails without the releases, since a range would then choose a SNAPSHOT, but not vice versa. */
+  /**
+   * Reads the listings of all queried upstreams. Fails if the releases are unavailable, since a
+   * range would then resolve to a SNAPSHOT. Unavailable SNAPSHOTs are left out if there are
+   * releases.
+   */
   async #collect(
     { release, snapshot }: Verdicts,
     layout: MetadataPath,
@@ -127,19 +139,26 @@ export class VersionLists {
         return isUseless ? ok(undefined) : read
       },
     })
-    const releases = await collectMetadata(release.asked, sourcesFor({ release, snapshot: NOBODY }))
+    const releases = await collectMetadata(
+      release.asked,
+      sourcesFor({ release, snapshot: NO_UPSTREAMS }),
+    )
     if (!releases.ok || snapshot.asked.length === 0) return releases
-    const sources = sourcesFor({ release: NOBODY, snapshot })
+    const sources = sourcesFor({ release: NO_UPSTREAMS, snapshot })
     const collecting = collectMetadata(snapshot.asked, sources)
     if (releases.value.length === 0) return collecting
-    // With a copy, `collectMetadata` keeps the deadline itself, and falls back to that copy.
+    // If a copy exists, `collectMetadata` enforces the deadline and falls back to that copy.
     const isCached = (await Promise.all(snapshot.asked.map(sources.hasCopy))).includes(true)
-    const late = isCached ? [] : [deadline().then(() => err(LATE))]
-    const snapshots = await Promise.race([collecting, ...late])
+    const timeout = isCached ? [] : [deadline().then(() => err(LATE))]
+    const snapshots = await Promise.race([collecting, ...timeout])
     return snapshots.ok ? ok([...new Set([...releases.value, ...snapshots.value])]) : releases
   }
 
-  async #served(all: readonly Listing[], verdicts: Verdicts, layout: MetadataPath): Promise<Lists> {
+  async #filterServable(
+    all: readonly Listing[],
+    verdicts: Verdicts,
+    layout: MetadataPath,
+  ): Promise<Lists> {
     const { policy, facts } = this.#parts
     const lists: Metadata[] = []
     const tooNew = new Set<string>()
@@ -153,51 +172,58 @@ export class VersionLists {
       const { files } = known.value
       const redirectedTo = listing.redirectedTo ?? (await this.#redirectOf(proxy, layout, files))
       const listed = await policy.listedByUpstream(proxy, layout, offered, redirectedTo)
-      const withheld = await this.#youngSubstitutes(proxy, verdicts.release, files)
-      const old = withheld.size === 0 ? listed : withoutVersions(listed, (it) => withheld.has(it))
-      lists.push(old)
+      const withheld = await this.#withheldBySkippedMembers(proxy, verdicts.release, files)
+      const oldEnough =
+        withheld.size === 0 ? listed : withoutVersions(listed, (it) => withheld.has(it))
+      lists.push(oldEnough)
       if (all.length === 1) break
       // The first member with a copy decides, even if another member would serve the version.
-      const served = new Set([...old.versions, ...storedEarlier])
-      for (const version of offered.versions) if (!served.has(version)) tooNew.add(version)
+      const served = new Set([...oldEnough.versions, ...storedEarlier])
+      for (const version of offered.versions) {
+        if (!served.has(version)) tooNew.add(version)
+      }
       for (const { baseVersion } of files) storedEarlier.add(baseVersion)
     }
     return ok(lists.map((list) => withoutVersions(list, (version) => tooNew.has(version))))
   }
 
-  /** Keeps the kinds of version that are fetched through this proxy. Undefined if nothing is left. */
+  /**
+   * Filters a listing to the kinds of version that are fetched through its proxy. Returns undefined
+   * if nothing is left.
+   */
   #offered(listing: Listing, all: readonly Listing[], verdicts: Verdicts): Metadata | undefined {
     const { proxy, metadata, redirectedTo } = listing
     const offers = (kind: VersionKind) => {
-      if (!isAsked(verdicts[kind], proxy)) return false
-      const url = metadata.versions.length > 0 ? sampleFile(redirectedTo, kind) : redirectedTo
+      if (!isQueried(verdicts[kind], proxy)) return false
+      const url = metadata.versions.length > 0 ? samplePomUrl(redirectedTo, kind) : redirectedTo
       const target = redirectTarget(this.#parts.repositories, proxy, url)
       if (target === undefined) return true
       const original = all.find((each) => each.proxy.name === target.proxy.name)
-      const isDuplicate = original !== undefined && isAsked(verdicts[kind], original.proxy)
+      const isDuplicate = original !== undefined && isQueried(verdicts[kind], original.proxy)
       return target.exclusion === undefined && !isDuplicate
     }
     const hasReleases = offers('release')
     const hasSnapshots = offers('snapshot')
     if (!hasReleases && !hasSnapshots) return undefined
-    const offered = withoutVersions(
-      metadata,
-      (it) => !(isSnapshot(it) ? hasSnapshots : hasReleases),
-    )
+    const isOffered = (version: string) => (isSnapshot(version) ? hasSnapshots : hasReleases)
+    const offered = withoutVersions(metadata, (version) => !isOffered(version))
     const isEmptied = offered !== metadata && offered.versions.length + offered.plugins.length === 0
     return isEmptied ? undefined : offered
   }
 
-  /** Finds the versions that the `min_age` of a member withholds, since it was skipped for them. */
-  async #youngSubstitutes(
+  /**
+   * Returns the versions that this proxy supplied while an earlier member was skipped, and that the
+   * skipped member's `min_age` still withholds.
+   */
+  async #withheldBySkippedMembers(
     proxy: ProxyRepository,
     { asked }: Verdict,
     files: readonly FileFact[],
   ): Promise<ReadonlySet<string>> {
     const { store, policy } = this.#parts
     const versions = new Set<string>()
-    const at = asked.findIndex(({ name }) => name === proxy.name)
-    const ages = asked.slice(0, Math.max(0, at)).map((it) => parseDuration(it.minAge ?? '') ?? 0)
+    const index = asked.findIndex(({ name }) => name === proxy.name)
+    const ages = asked.slice(0, Math.max(0, index)).map((it) => parseDuration(it.minAge ?? '') ?? 0)
     const ageMsMax = Math.max(0, ...ages)
     if (ageMsMax === 0) return versions
     for (const { path, baseVersion, timeMs } of files) {
@@ -212,29 +238,29 @@ export class VersionLists {
     return versions
   }
 
-  /** Finds where the latest file was redirected to, if a `min_age` could depend on that. */
+  /** Returns the URL to which the newest file was redirected, if a `min_age` could depend on it. */
   async #redirectOf(
     proxy: ProxyRepository,
     layout: MetadataPath,
     files: readonly { readonly path: string; readonly timeMs: number }[],
   ): Promise<string | undefined> {
     const { repositories, store } = this.#parts
-    const matters = repositories.proxies().some((it) => it.minAge && it.name !== proxy.name)
-    if (!matters || files.length === 0) return undefined
+    const isRelevant = repositories.proxies().some((it) => it.minAge && it.name !== proxy.name)
+    if (!isRelevant || files.length === 0) return undefined
     const { path } = files.reduce((a, b) => (a.timeMs > b.timeMs ? a : b))
     const copy = await store.file({ ...placeOf(proxy, layout), path })
     return copy.ok ? copy.value?.record.origin?.redirectedTo : undefined
   }
 }
 
-const NOBODY: Verdict = { asked: [], spared: [] }
+const NO_UPSTREAMS: Verdict = { asked: [], spared: [] }
 
-function isAsked({ asked }: Verdict, proxy: ProxyRepository): boolean {
+function isQueried({ asked }: Verdict, proxy: ProxyRepository): boolean {
   return asked.some(({ name }) => name === proxy.name)
 }
 
-/** Turns the URL of a version list into that of a POM, to which the rules for files apply. */
-function sampleFile(listUrl: string | undefined, kind: VersionKind): string | undefined {
+/** Converts a version list's URL to a sample POM's URL, to which the rules for files apply. */
+function samplePomUrl(listUrl: string | undefined, kind: VersionKind): string | undefined {
   const version = kind === 'release' ? '1' : '1-SNAPSHOT'
   return listUrl?.replace(/([^/]+)\/[^/]+$/, `$1/${version}/$1-${version}.pom`)
 }

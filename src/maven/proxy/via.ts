@@ -1,12 +1,15 @@
 /**
- * Two servers may proxy each other. Each request to a remote therefore names all servers that it
- * has passed, and one that gets back what it has asked for itself says so, instead of asking again.
+ * Detects proxy loops. Two servers may proxy each other, so each upstream request lists all servers
+ * that it has passed. A server that finds itself in the list reports a loop instead of forwarding
+ * the request again.
  */
 import type { ProxyRepository, Repository } from '../repositories/repository.ts'
 
 const VIA = 'aether-via'
 
-/** The servers that the request has passed; undefined for a client's own. */
+/**
+ * Returns the servers that a request has passed, or undefined if it came directly from a client.
+ */
 export function viaOf(headers: Readonly<Record<string, unknown>>): string | undefined {
   const via = headers[VIA]
   return typeof via === 'string' && via !== '' ? via : undefined
@@ -16,7 +19,9 @@ export function hasPassed(via: string, server: string): boolean {
   return via.split(',').some((each) => each.trim() === server)
 }
 
-/** The repository for a request that has passed these servers. */
+/**
+ * Returns the repository with `via` set on its proxies, for a request that passed those servers.
+ */
 export function seenVia(repository: Repository, via: string): Repository {
   if (repository.type === 'hosted') return repository
   if (repository.type === 'proxy') return { ...repository, via }
@@ -26,7 +31,7 @@ export function seenVia(repository: Repository, via: string): Repository {
   return { ...repository, members }
 }
 
-/** The header for a request to a remote. */
+/** Returns the header for an upstream request, with this server appended to the list. */
 export function viaHeader(
   { via }: ProxyRepository,
   server: string,

@@ -13,15 +13,17 @@ export type ListedFiles = {
   readonly abridged: readonly string[]
 }
 
-/** At most this many records of a SNAPSHOT version are read in vain. */
+/** Page size of the scan, and thus the most records of a SNAPSHOT version that are read in vain. */
 const PAGE_ENTRIES = 128
 
-/** Sorts after every name, so a scan continues after all keys with the same beginning. */
+/**
+ * A character that sorts after every name. Appended to a prefix, it makes a scan skip that prefix.
+ */
 const LAST_CHARACTER = '\u{10ffff}'
 
 /**
  * Returns the readable files below `directory` that are stored with the artifact. One file that
- * `isShown` is enough to list a SNAPSHOT version, so its other builds are skipped.
+ * passes `isShown` is enough to list a SNAPSHOT version, so its other builds are skipped.
  */
 export async function listedFiles(
   store: ArtifactStore,
@@ -38,23 +40,24 @@ export async function listedFiles(
     const options = { limit: PAGE_ENTRIES, ...(after !== undefined && { after }) }
     const page = await store.artifacts.scan(partitionKey, prefix, options)
     if (!page.ok) return err(storeRefusal(page.error))
-    const read = page.value.entries
+    const pageFiles = page.value.entries
       .filter(({ sortKey }) => isFileKey(sortKey))
       .map(({ sortKey, value }) => ({
         path: sortKey.slice(prefix.length),
         record: decodeRecord(value),
       }))
       .filter(({ record }) => !isQuarantined(record))
-    files.push(...read)
+    files.push(...pageFiles)
     after = page.value.next
     if (after === undefined) break
     const [name = '', fileName] = after.slice(prefix.length).split('/')
     const isInSnapshot = fileName !== undefined && isSnapshot(name)
-    if (isInSnapshot && read.some((file) => file.path.startsWith(`${name}/`) && isShown(file))) {
+    const showsVersion = (file: FileBelow) => file.path.startsWith(`${name}/`) && isShown(file)
+    if (isInSnapshot && pageFiles.some(showsVersion)) {
       abridged.push(name)
       after = `${prefix}${name}/${LAST_CHARACTER}`
     } else if (isMarkKey(after)) {
-      // Each build has a mark too.
+      // Skip the marks too, since each build has one.
       after = after.slice(0, after.lastIndexOf(':') + 1) + LAST_CHARACTER
     }
   } while (after !== undefined)

@@ -20,7 +20,7 @@ import { listedFiles } from './listed-files.ts'
 export type Child = {
   readonly name: string
   readonly isDirectory: boolean
-  /** When a version or a stored file was published. */
+  /** The publication time of a version or a stored file. */
   readonly timeMs?: number | undefined
 }
 
@@ -35,19 +35,23 @@ export type ListingParts = {
 }
 
 /**
- * The most directories of a listing that are searched, which takes some tenths of a second. The
- * others are listed unseen.
+ * Maximum number of subdirectories that one listing checks for files, which takes a few tenths of a
+ * second. Further subdirectories are listed unchecked.
  */
 const DIRECTORY_READS_MAX = 1_000
 
-/** In a cluster most searches ask another node. Other clients wait behind no more than these. */
-const DIRECTORY_READS_AT_ONCE = 16
+/**
+ * Maximum number of concurrent checks. In a cluster most checks query another node, and other
+ * clients' requests queue behind them.
+ */
+const CONCURRENT_READS_MAX = 16
 
 /**
- * The readable children of a directory over all members, directories first; undefined when the
- * directory is empty or unknown. Children that lead to no readable file are left out. Metadata and
- * one checksum of each file are named too, so that a copy made by following the links is a
- * repository. Versions follow other directories, in Maven's order. What is blocked is left out.
+ * Returns the readable children of a directory across all members, or undefined if the directory is
+ * empty or unknown. The order is plain directories, then versions in Maven's order, then files.
+ *
+ * Blocked files and directories without readable files are left out. Metadata and one checksum per
+ * file are included, so that a copy made by following the links is a valid repository.
  */
 export async function listDirectory(
   parts: ListingParts,
@@ -68,20 +72,18 @@ export async function listDirectory(
     }
     const below = await parts.tree.directories(member.name, directory)
     if (!below.ok) return below
-    const unknown = below.value.filter(
-      (name) =>
-        !(isVersionNumber(name) && parts.policy.blockOnVersion(directory, name, [])) &&
-        !directories.has(name) &&
-        !versions.has(name) &&
-        maySeeDirectory(principal, member, under(directory, name)),
-    )
-    const leading = await thoseThatLead(parts, member, directory, unknown)
-    if (!leading.ok) return leading
-    for (const name of leading.value) directories.add(name)
+    const candidates = below.value.filter((name) => {
+      const isBlocked = isVersionNumber(name) && parts.policy.blockOnVersion(directory, name, [])
+      if (isBlocked || directories.has(name) || versions.has(name)) return false
+      return maySeeDirectory(principal, member, under(directory, name))
+    })
+    const nonEmpty = await nonEmptyDirectories(parts, member, directory, candidates)
+    if (!nonEmpty.ok) return nonEmpty
+    for (const name of nonEmpty.value) directories.add(name)
   }
   const layout = parseLayout(under(directory, METADATA_FILE))
   if (layout.kind === 'metadata') {
-    // Browsing shows what is stored here and causes no requests to upstreams.
+    // Use only hosted members: browsing must not cause requests to upstreams.
     const { name } = repository
     const members = hostedOf(repository).filter((it) => maySeeFile(principal, it, layout.path))
     const hosted = { type: 'group', name, members } as const
@@ -91,9 +93,9 @@ export async function listDirectory(
     else if (!['not-found', 'blocked'].includes(metadata.error.kind)) return metadata
   }
   if (files.size + directories.size + versions.size === 0) return ok(undefined)
-  const others = [...directories].filter((name) => !versions.has(name)).sort()
+  const plainDirectories = [...directories].filter((name) => !versions.has(name)).sort()
   return ok([
-    ...others.map((name) => ({ name, isDirectory: true })),
+    ...plainDirectories.map((name) => ({ name, isDirectory: true })),
     ...sortVersions(versions.keys()).map((name) => ({
       name,
       isDirectory: true,
@@ -114,11 +116,11 @@ async function publishedBelow(
   principal: Principal,
 ): Promise<Result<readonly { path: string; timeMs: number }[], Refusal>> {
   const visibleOf = (files: readonly FileBelow[]) =>
-    shownOf(policy, member, directory, files).filter(({ path }) =>
+    withoutHidden(policy, member, directory, files).filter(({ path }) =>
       maySeeFile(principal, member, under(directory, path)),
     )
   const published: { path: string; timeMs: number }[] = []
-  // A version's files are kept with the artifact above it, all others with their own directory.
+  // A version's files are stored under its artifact, other files under their own directory.
   for (const artifactDirectory of new Set([directory, parentOf(directory)])) {
     const key = { repository: member.name, artifactDirectory }
     const listed = await listedFiles(store, key, directory, (file) => visibleOf([file]).length > 0)
@@ -135,13 +137,13 @@ async function publishedBelow(
   return ok(published)
 }
 
-/** A release is as old as its first file, and a SNAPSHOT as its last. */
+/** Records a version's time: that of its first file for a release, its last file for a SNAPSHOT. */
 function addVersion(versions: Map<string, number>, version: string, timeMs: number): void {
   const choose = isSnapshot(version) ? Math.max : Math.min
   versions.set(version, choose(timeMs, versions.get(version) ?? timeMs))
 }
 
-/** As `isDirectory`, but without the files that are hidden from the principal. */
+/** Reports whether the path is a directory with files that the principal may see. */
 export async function isVisibleDirectory(
   parts: ListingParts,
   repository: Repository,
@@ -155,8 +157,8 @@ export async function isVisibleDirectory(
 }
 
 /**
- * The page of the directory at `path`: relative links and no script, since names come from whoever
- * deploys.
+ * Renders the HTML listing of the directory at `path`. It has only relative links and no script,
+ * because the names come from whoever deploys.
  */
 export function renderListing(
   path: readonly string[],
@@ -168,7 +170,8 @@ export function renderListing(
     const suffix = child.isDirectory ? '/' : ''
     const href = escapeHtml(encodePath(child.name))
     const link = `<a href="${href}${suffix}">${escapeHtml(child.name)}${suffix}</a>`
-    return `<li>${link}${child.timeMs === undefined ? '' : ` ${listedTime(child.timeMs)}`}</li>`
+    const time = child.timeMs === undefined ? '' : ` ${formatTime(child.timeMs)}`
+    return `<li>${link}${time}</li>`
   })
   const parent = hasParent ? ['<li><a href="../">../</a></li>'] : []
   return [
@@ -182,13 +185,16 @@ export function renderListing(
   ].join('\n')
 }
 
-/** Formats a time as Central's listings do, in UTC. Dependabot reads it from the text after a link. */
-function listedTime(timeMs: number): string {
+/** Formats a time in UTC, like Maven Central. Dependabot parses it from the text after a link. */
+function formatTime(timeMs: number): string {
   return new Date(timeMs).toISOString().slice(0, 'yyyy-MM-dd HH:mm'.length).replace('T', ' ')
 }
 
-/** As in `maven-metadata.xml`, a release is left out of its artifact if one file is hidden. */
-function shownOf(
+/**
+ * Filters out hidden files. As in `maven-metadata.xml`, one hidden file removes a whole release
+ * from its artifact's listing.
+ */
+function withoutHidden(
   policy: DownloadPolicy,
   { name: repository }: Member,
   directory: string,
@@ -205,27 +211,27 @@ function shownOf(
 }
 
 /**
- * The directories of `names`, all below `directory`, that contain a file at any depth or were not
- * searched.
+ * Returns the subdirectories in `names` that contain a file at any depth. Names beyond
+ * `DIRECTORY_READS_MAX` are returned unchecked.
  */
-async function thoseThatLead(
+async function nonEmptyDirectories(
   parts: ListingParts,
   member: Member,
   directory: string,
   names: readonly string[],
 ): Promise<Result<readonly string[], Refusal>> {
-  const leading = names.slice(DIRECTORY_READS_MAX)
+  const nonEmpty = names.slice(DIRECTORY_READS_MAX)
   const searched = names.slice(0, DIRECTORY_READS_MAX)
-  for (let at = 0; at < searched.length; at += DIRECTORY_READS_AT_ONCE) {
-    const lookups = searched.slice(at, at + DIRECTORY_READS_AT_ONCE).map(async (name) => {
-      return { name, leads: await leadsSomewhere(parts, member, under(directory, name)) }
+  for (let at = 0; at < searched.length; at += CONCURRENT_READS_MAX) {
+    const lookups = searched.slice(at, at + CONCURRENT_READS_MAX).map(async (name) => {
+      return { name, hasFiles: await leadsSomewhere(parts, member, under(directory, name)) }
     })
-    for (const { name, leads } of await Promise.all(lookups)) {
-      if (!leads.ok) return leads
-      if (leads.value) leading.push(name)
+    for (const { name, hasFiles } of await Promise.all(lookups)) {
+      if (!hasFiles.ok) return hasFiles
+      if (hasFiles.value) nonEmpty.push(name)
     }
   }
-  return ok(leading)
+  return ok(nonEmpty)
 }
 
 const ENTITIES: Readonly<Record<string, string>> = {

@@ -19,18 +19,20 @@ type BackfillParts = {
   readonly sleep: (ms: number) => Promise<void>
 }
 
-/** How soon a new repository or generation is noticed, unless a request needs it first. */
+/**
+ * Interval of the check for new repositories and index generations. A request may trigger it early.
+ */
 const INTERVAL_MS = 60_000
 
-/** The pauses leave most of a node's time to builds. */
+/** The walk pauses after this many directories, to leave most of the node's time to builds. */
 const DIRECTORIES_PER_PAUSE = 40
 const PAUSE_MS = 50
 
 const STOPPED = err(refusal('unavailable', 'The repository is stopping.'))
 
 /**
- * Adds the releases that an older version or a restore has stored to the `LocationIndex`. Several
- * nodes at once are harmless.
+ * Adds releases to the `LocationIndex` that were stored by an older Aether version or by a restore.
+ * It is safe to run on several nodes concurrently.
  */
 export class LocationBackfill {
   readonly #parts: BackfillParts
@@ -48,7 +50,7 @@ export class LocationBackfill {
     })
   }
 
-  /** Its job runs until the owner of `jobs` closes it. */
+  /** Starts the job, which runs until the owner of `jobs` closes it. */
   open(): void {
     const { locations } = this.#parts
     locations.onIncomplete = () => {
@@ -73,7 +75,8 @@ export class LocationBackfill {
       if (signal.aborted) return STOPPED
       const added = directory.ok ? await this.#add(repository, directory.value) : directory
       if (!added.ok) return added
-      if (++count % DIRECTORIES_PER_PAUSE === 0) await sleep(PAUSE_MS)
+      count += 1
+      if (count % DIRECTORIES_PER_PAUSE === 0) await sleep(PAUSE_MS)
       await pace.pause()
     }
     return ok(undefined)

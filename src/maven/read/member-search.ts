@@ -13,47 +13,48 @@ export type FilePath = ArtifactPath | OtherPath
 
 type MemberSearchParts = Pick<ReaderParts, 'store' | 'locations' | 'policy'>
 
-type Searched = Result<FoundFile | undefined, Refusal>
+type SearchResult = Result<FoundFile | undefined, Refusal>
 
 /**
- * Finds the first member of a repository that has a file. A member that cannot answer ends the
- * search, since a later one may have other bytes. A copy that a later member has fetched as a
- * substitute keeps its place, even if the skipped member gets the file through another URL.
+ * Finds the first member of a repository that has a file. An error from a member stops the search,
+ * since a later member may have different bytes. If a later member has fetched a copy while an
+ * earlier member was skipped, that copy keeps precedence, even after the skipped member has fetched
+ * the file through another URL.
  */
 export class MemberSearch {
   readonly #parts: MemberSearchParts
-  /** Releases that were found to be final; they stay so. */
-  readonly #final = new WeakSet<StoredFile>()
+  /** Cache of the files that are known to be final. A final file stays final. */
+  readonly #finalFiles = new WeakSet<StoredFile>()
 
   constructor(parts: MemberSearchParts) {
     this.#parts = parts
   }
 
-  /** What `find` gives, if that takes no other node. */
-  known(repository: Repository, layout: FilePath): FoundFile | undefined {
+  /** Returns the result of `find` if the local replica is enough to determine it. */
+  findLocal(repository: Repository, layout: FilePath): FoundFile | undefined {
     if (!isRelease(layout)) return undefined
-    if (repository.type !== 'group') return this.#knownIn(repository, layout)
+    if (repository.type !== 'group') return this.#findLocalIn(repository, layout)
     const { locations } = this.#parts
     const located = locations.known(layout.artifactDirectory)
     const first = repository.members.find(({ name }) => locations.mayHave(name, located))
-    const found = first && this.#knownIn(first, layout)
+    const found = first && this.#findLocalIn(first, layout)
     if (found === undefined || located?.length === 1) return found
     for (const member of proxiesAfter(found, repository.members)) {
       if (!locations.mayHave(member.name, located)) continue
-      const copy = this.#knownIn(member, layout)
+      const copy = this.#findLocalIn(member, layout)
       if (isSubstituteFor(found, copy)) return copy
     }
     return found
   }
 
-  /** Undefined when a majority has confirmed for each member that it lacks the file. */
-  async find(repository: Repository, layout: FilePath): Promise<Searched> {
-    const known = this.known(repository, layout)
-    if (known !== undefined) return ok(known)
+  /** Finds the file. Returns undefined only if a majority has confirmed that no member has it. */
+  async find(repository: Repository, layout: FilePath): Promise<SearchResult> {
+    const local = this.findLocal(repository, layout)
+    if (local !== undefined) return ok(local)
     const members = membersOf(repository)
-    const likely = await this.#likely(members, layout)
+    const likely = await this.#likelyMembers(members, layout)
     if (!likely.ok) return likely
-    const first = await this.#first(members, likely.value, layout)
+    const first = await this.#findFirst(members, likely.value, layout)
     if (!first.ok || first.value === undefined || !isRelease(layout)) return first
     for (const member of proxiesAfter(first.value, likely.value)) {
       const copy = await this.#fileOf(member, layout)
@@ -62,11 +63,11 @@ export class MemberSearch {
     return first
   }
 
-  async #first(
+  async #findFirst(
     members: readonly Member[],
     likely: readonly Member[],
     layout: FilePath,
-  ): Promise<Searched> {
+  ): Promise<SearchResult> {
     for (const member of likely) {
       const found = await this.#fileOf(member, layout)
       if (endsSearch(found)) return found
@@ -76,8 +77,8 @@ export class MemberSearch {
     return confirmed.find(endsSearch) ?? ok(undefined)
   }
 
-  /** The members that the index does not rule out. */
-  async #likely(
+  /** Returns the members that may have the file according to the location index. */
+  async #likelyMembers(
     members: readonly Member[],
     layout: FilePath,
   ): Promise<Result<readonly Member[], Refusal>> {
@@ -89,21 +90,22 @@ export class MemberSearch {
     return ok(members.filter(({ name }) => locations.mayHave(name, located.value)))
   }
 
-  async #fileOf(member: Member, layout: FilePath): Promise<Searched> {
-    const known = this.#knownIn(member, layout)
-    if (known !== undefined) return ok(known)
-    const found = await this.#readable(member, layout)
+  async #fileOf(member: Member, layout: FilePath): Promise<SearchResult> {
+    const local = this.#findLocalIn(member, layout)
+    if (local !== undefined) return ok(local)
+    const found = await this.#readableFile(member, layout)
     if (!found.ok || found.value === undefined) return found
     const { place, stored } = found.value
     if (found.value.isFinal || layout.kind !== 'artifact') return found
-    // This node may have no copy that shows it.
+    // The local replica may be missing the mark that makes the file final, so query the map.
     const { store } = this.#parts
     const marked = await store.mark(place, layout.baseVersion)
     if (!marked.ok) return marked
-    return ok({ ...found.value, isFinal: isFinal(stored.record, marked.value.mark, store.nowMs()) })
+    const isFileFinal = isFinal(stored.record, marked.value.mark, store.nowMs())
+    return ok({ ...found.value, isFinal: isFileFinal })
   }
 
-  async #readable(member: Member, layout: FilePath): Promise<Searched> {
+  async #readableFile(member: Member, layout: FilePath): Promise<SearchResult> {
     const place = recordKeyOf(member.name, layout)
     const found = await this.#parts.store.file(place)
     if (!found.ok) return found
@@ -114,22 +116,23 @@ export class MemberSearch {
     return ok({ kind: 'stored', repository: member.name, place, stored, isFinal })
   }
 
-  /** Whether nobody can replace the file any more, as far as this node knows. */
+  /** Reports whether the file can never be replaced, based on local data only. */
   #isFinal(place: RecordKey, layout: FilePath, stored: StoredFile): boolean {
     const isArtifact = layout.kind === 'artifact'
-    if (this.#final.has(stored) || (isArtifact && layout.snapshot !== undefined)) return true
+    if (this.#finalFiles.has(stored)) return true
+    if (isArtifact && layout.snapshot !== undefined) return true
     const { store } = this.#parts
     const mark = isArtifact ? store.knownMark(place, layout.baseVersion) : undefined
     if (!isFinal(stored.record, mark, store.nowMs())) return false
-    this.#final.add(stored)
+    this.#finalFiles.add(stored)
     return true
   }
 
   /**
-   * A complete release is the same on all nodes, so a local copy is enough. Only its absence has to
-   * be confirmed by others.
+   * Returns a member's file from the local replica if it belongs to a complete release, which is
+   * the same on all nodes. Undefined does not prove that the file is missing.
    */
-  #knownIn(member: Member, layout: FilePath): FoundFile | undefined {
+  #findLocalIn(member: Member, layout: FilePath): FoundFile | undefined {
     if (!isRelease(layout)) return undefined
     const place = recordKeyOf(member.name, layout)
     const stored = this.#parts.store.known(place)
@@ -140,8 +143,8 @@ export class MemberSearch {
   }
 }
 
-function endsSearch(searched: Searched): boolean {
-  return !searched.ok || searched.value !== undefined
+function endsSearch(result: SearchResult): boolean {
+  return !result.ok || result.value !== undefined
 }
 
 function isSubstituteFor({ repository }: FoundFile, copy: FoundFile | undefined): boolean {

@@ -33,20 +33,19 @@ export type ReaderParts = {
   readonly locations: LocationIndex
   readonly policy: DownloadPolicy
   readonly proxies: ProxyCache
-  /** Absent on nodes that bring no Java library. */
+  /** The bundled Java library. It is undefined on nodes that were built without it. */
   readonly bundled?: BundledLibrary | undefined
 }
 
-/**
- * Bytes that the server made from the records, and the time of the newest record in milliseconds
- * since 1970.
- */
+/** A file generated from records. `modifiedMs` is the newest record's Unix time in milliseconds. */
 export type Generated = { readonly bytes: Uint8Array; readonly modifiedMs: number | undefined }
 
 /**
- * `listed`: of an artifact that a hosted member lists. `stored`: also of one that has no complete
- * version at all, such as reports without POMs. `complete`: of one that any member lists, also a
- * proxy. `any`: of all these.
+ * Selects the artifacts for which `versions` returns a result:
+ * - `listed`: artifacts that a hosted member lists.
+ * - `stored`: also hosted artifacts without any complete version, such as reports without POMs.
+ * - `complete`: artifacts that any member lists, including proxies.
+ * - `any`: all of the above.
  */
 export type WantedVersions = 'listed' | 'stored' | 'complete' | 'any'
 
@@ -61,12 +60,12 @@ export class MetadataReader {
     this.#parts = parts
   }
 
-  /** A `maven-metadata.xml`, derived from the records: the same bytes for the same records. */
+  /** Generates a `maven-metadata.xml`. The same records always yield the same bytes. */
   async read(repository: Repository, layout: MetadataPath): Promise<Result<Generated, Refusal>> {
     const { level, artifactDirectory } = layout
     const blocked = this.#parts.policy.checkBlocks(layout)
     if (blocked !== undefined) return err(blocked)
-    // What is there is listed, also when this fails.
+    // A failure is ignored: the versions that are already stored are still listed.
     if (this.#parts.bundled?.has(repository, layout.path)) await this.#parts.bundled.supply()
     if (level.kind === 'version') {
       const others = await this.#parts.proxies.builds(repository, layout, level)
@@ -90,8 +89,8 @@ export class MetadataReader {
   }
 
   /**
-   * The versions in an artifact's metadata that have files here, ascending. Every API takes its
-   * newest version from these. It asks no upstream.
+   * Returns the versions in an artifact's metadata that have stored files, in ascending order,
+   * without querying an upstream. Every API derives the newest version from this list.
    */
   async versions(
     repository: Repository,
@@ -108,24 +107,26 @@ export class MetadataReader {
       if (!versions.ok) return versions
       const derive = () => artifactMetadata(artifact, versions.value.values())
       const metadata = this.#artifacts.of(versions.value, directory, derive)
-      if (metadata !== undefined) listed.push(metadata)
-      else if (which === 'stored' || which === 'any') {
+      if (metadata !== undefined) {
+        listed.push(metadata)
+      } else if (which === 'stored' || which === 'any') {
         const stored = [...versions.value.values()].filter(({ isStored }) => isStored)
         incomplete.push(metadataOfVersions(stored.map(({ version }) => version)))
       }
     }
+    const includesProxies = listed.length > 0 || which === 'complete' || which === 'any'
     const copies =
-      layout.kind === 'metadata' && (listed.length > 0 || which === 'complete' || which === 'any')
+      layout.kind === 'metadata' && includesProxies
         ? await this.#parts.proxies.metadataOfCopies(repository, layout)
         : ok([])
     if (!copies.ok) return copies
     listed.push(...copies.value.filter(({ versions }) => versions.length > 0))
     const merged = mergeMetadata(listed.length > 0 ? listed : incomplete)
-    const allowed = await this.#unblocked(repository, directory, merged)
+    const allowed = await this.#withoutBlocked(repository, directory, merged)
     return allowed.ok ? ok(allowed.value?.versions.filter(fitsXml) ?? []) : allowed
   }
 
-  async #unblocked(
+  async #withoutBlocked(
     repository: Repository,
     artifactDirectory: string,
     metadata: Metadata | undefined,
@@ -135,7 +136,7 @@ export class MetadataReader {
     return policy.listedVersions(artifactDirectory, metadata, async () => {
       const files: (readonly FileFact[])[] = []
       for (const { name } of membersOf(repository)) {
-        // Only a release is blocked by the checksum of a file.
+        // Only releases are blocked by file checksum, so members with only SNAPSHOTs are skipped.
         const versions = await facts.versions(name, artifactDirectory)
         if (!versions.ok) return versions
         if ([...versions.value.keys()].every(isSnapshot)) continue
@@ -164,8 +165,9 @@ export class MetadataReader {
   }
 
   /**
-   * Returns the builds of a `-SNAPSHOT` version in all members, and `others`. Old builds may be
-   * omitted, unless the coordinates of a file name them. Cached if only one source has builds.
+   * Returns the builds of a `-SNAPSHOT` version in all hosted members and in `others`. Old builds
+   * may be omitted, except for the build that `version` names. The result is cached if only one
+   * source has builds.
    */
   async buildsOf(
     repository: Repository,
@@ -182,11 +184,11 @@ export class MetadataReader {
       if (!known.ok) return known
       if (known.value.files.length > 0) holders.push({ key, known: known.value })
     }
-    const isShared = others.length + holders.length > 1
+    const hasSeveralSources = others.length + holders.length > 1
     const stored = [...others]
     for (const { key, known } of holders) {
-      // An omitted build may have to replace a blocked build, or complete one of another source.
-      const needsAll = isShared || policy.hasBlockedBuild(artifactDirectory, known)
+      // An old build may have to replace a blocked build, or complete another source's build.
+      const needsAll = hasSeveralSources || policy.hasBlockedBuild(artifactDirectory, known)
       const own = needsAll
         ? await facts.ofVersion(key.repository, artifactDirectory, baseVersion)
         : ok(known)
@@ -194,14 +196,14 @@ export class MetadataReader {
       if (!withKinds.ok) return withKinds
       stored.push(withKinds.value)
     }
-    const parts = stored.map((each) => policy.listedBuilds(artifactDirectory, each))
-    const [only] = parts
-    if (only !== undefined && parts.length === 1) {
+    const sources = stored.map((each) => policy.listedBuilds(artifactDirectory, each))
+    const [only] = sources
+    if (only !== undefined && sources.length === 1) {
       const derive = () => new SnapshotBuilds(only, version)
       return ok(this.#builds.of(only, baseVersion, derive))
     }
-    const files = parts.flatMap((each) => each.files)
-    const marks = parts.flatMap((each) => each.marks)
+    const files = sources.flatMap((each) => each.files)
+    const marks = sources.flatMap((each) => each.marks)
     return ok(new SnapshotBuilds({ files, marks }, version))
   }
 
@@ -211,43 +213,46 @@ export class MetadataReader {
     { artifact }: Extract<MetadataPath['level'], { kind: 'group-or-artifact' }>,
   ): Promise<Result<Metadata | undefined, Refusal>> {
     const { artifactDirectory, directory } = layout
-    const parts: (Metadata | undefined)[] = []
+    const hosted: (Metadata | undefined)[] = []
     for (const member of hostedOf(repository)) {
       const versions = await this.#parts.facts.versions(member.name, artifactDirectory)
       if (!versions.ok) return versions
       if (artifact !== undefined && versions.value.size > 0) {
         const derive = () => artifactMetadata(artifact, versions.value.values())
-        parts.push(this.#artifacts.of(versions.value, directory, derive))
+        hosted.push(this.#artifacts.of(versions.value, directory, derive))
       }
       if (repository.type === 'group' && repository.hidesPlugins) continue
       const plugins = await this.#parts.tree.plugins(member.name, directory)
       if (!plugins.ok) return plugins
-      parts.push(groupMetadata(plugins.value))
+      hosted.push(groupMetadata(plugins.value))
     }
-    const own = parts.filter((part) => part !== undefined)
+    const own = hosted.filter((each) => each !== undefined)
     const others = await this.#parts.proxies.metadata(repository, layout)
-    // Our own plugins are found by their prefixes even if the upstream must not be skipped.
+    // Serve our own plugin prefixes even if the failing upstream may not be skipped.
     const hasPlugins = own.some(({ plugins }) => plugins.length > 0)
-    if (!others.ok && !hasPlugins && !(others.error.maySkip && own.length > 0)) return others
+    if (!others.ok && !hasPlugins) {
+      const maySkipUpstreams = others.error.maySkip && own.length > 0
+      if (!maySkipUpstreams) return others
+    }
     const found = [...own, ...withoutPrefixesOf(own, others.ok ? others.value : [])]
     const merged = found.length === 1 ? found[0] : mergeMetadata(found)
-    return this.#unblocked(repository, artifactDirectory, merged)
+    return this.#withoutBlocked(repository, artifactDirectory, merged)
   }
 }
 
 /**
- * Upstreams' metadata, in which no plugin has the prefix of one of ours: Maven runs the only
- * one that it is told.
+ * Removes the upstream plugins whose prefix is also used by a hosted plugin, so that Maven resolves
+ * the prefix to the hosted plugin.
  */
 function withoutPrefixesOf(
   own: readonly Metadata[],
   others: readonly Metadata[],
 ): readonly Metadata[] {
-  const taken = new Set(own.flatMap(({ plugins }) => plugins.map(({ prefix }) => prefix)))
-  if (taken.size === 0) return others
+  const ownPrefixes = new Set(own.flatMap(({ plugins }) => plugins.map(({ prefix }) => prefix)))
+  if (ownPrefixes.size === 0) return others
   return others.map((each) => ({
     ...each,
-    plugins: each.plugins.filter(({ prefix }) => !taken.has(prefix)),
+    plugins: each.plugins.filter(({ prefix }) => !ownPrefixes.has(prefix)),
   }))
 }
 

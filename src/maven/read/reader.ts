@@ -25,13 +25,13 @@ import {
   type WantedVersions,
 } from './metadata-reader.ts'
 
-/** No member has the file. An upstream may have it under this name. */
-type Lacking = { readonly kind: 'lacking'; readonly layout: FilePath }
+/** The result if no member has the file. `layout` is the path to request from upstreams. */
+type Missing = { readonly kind: 'lacking'; readonly layout: FilePath }
 
-/** Reads repositories, and hands out only what `DownloadPolicy` allows. */
+/** Reads files from repositories, and returns only those that `DownloadPolicy` allows. */
 export class Reader {
   readonly #parts: ReaderParts
-  readonly #computed = new WeakMap<StoredFile, ReadonlyMap<ChecksumAlgorithm, string>>()
+  readonly #computedChecksums = new WeakMap<StoredFile, ReadonlyMap<ChecksumAlgorithm, string>>()
   readonly #metadata: MetadataReader
   readonly #members: MemberSearch
 
@@ -42,46 +42,46 @@ export class Reader {
   }
 
   /**
-   * The first member's file with this name; a `-SNAPSHOT` name stands for the newest build of all.
-   * Quarantined is not found.
+   * Returns the file from the first member that has it. A `-SNAPSHOT` name resolves to the newest
+   * build across all members. A quarantined file counts as not found.
    */
   async file(
     repository: Repository,
     layout: FilePath,
     use?: Use,
   ): Promise<Result<FoundFile, Refusal>> {
-    const found = await this.#find<never>(repository, layout, (lacking) =>
-      this.#parts.proxies.fetch(repository, lacking),
+    const found = await this.#find<never>(repository, layout, (missing) =>
+      this.#parts.proxies.fetch(repository, missing),
     )
     return found.ok ? this.#serve(layout, found.value, use) : found
   }
 
-  /** The same, but a large file of an upstream can be read while it arrives. */
+  /** Returns a file like `file`, but a large upstream file can be read while it is arriving. */
   async open(
     repository: Repository,
     layout: FilePath,
     use?: Use,
   ): Promise<Result<FoundFile | ArrivingFile, Refusal>> {
     const { proxies, policy } = this.#parts
-    const found = await this.#find<ArrivingFile>(repository, layout, (lacking) =>
-      proxies.open(repository, lacking),
+    const found = await this.#find<ArrivingFile>(repository, layout, (missing) =>
+      proxies.open(repository, missing),
     )
     if (!found.ok) return found
-    // No byte leaves before it is known that the file is not blocked.
+    // Send no bytes until the file is known not to be blocked.
     const mustWait = found.value.kind === 'arriving' && !policy.canDecide(found.value.sums)
     return mustWait ? this.file(repository, layout, use) : this.#serve(layout, found.value, use)
   }
 
   /**
-   * What `file` gives, if this node can tell at once that it is served, as for most requests: a
-   * complete release that it has, in whichever member.
+   * Returns the result of `file` synchronously if this node can tell that the file is served. This
+   * fast path covers most requests: any complete release in the local replica.
    */
   fileAtHand(repository: Repository, layout: FilePath, use?: Use): FoundFile | undefined {
-    const found = this.#members.known(repository, layout)
+    const found = this.#members.findLocal(repository, layout)
     if (found === undefined) return undefined
     const judged = judgedFileOf(layout, found)
     if (this.#parts.policy.decide(judged).kind !== 'served') return undefined
-    this.#count(use, judged, found)
+    this.#countUse(use, judged, found)
     return found
   }
 
@@ -91,13 +91,13 @@ export class Reader {
     use: Use | undefined,
   ): Promise<Result<File, Refusal>> {
     const judged = judgedFileOf(layout, file)
-    const refused = await this.#parts.policy.check(judged)
-    if (refused !== undefined) return err(refused)
-    this.#count(use, judged, file)
+    const denial = await this.#parts.policy.check(judged)
+    if (denial !== undefined) return err(denial)
+    this.#countUse(use, judged, file)
     return ok(file)
   }
 
-  #count(use: Use | undefined, judged: JudgedFile, file: FoundFile | ArrivingFile): void {
+  #countUse(use: Use | undefined, judged: JudgedFile, file: FoundFile | ArrivingFile): void {
     if (use === undefined) return
     const found = file.kind === 'stored' ? file : undefined
     this.#parts.policy.countUse(use, judged, found)
@@ -108,7 +108,7 @@ export class Reader {
   async #find<Arriving extends ArrivingFile>(
     repository: Repository,
     layout: FilePath,
-    fetch: (lacking: FilePath) => Promise<Result<FetchOutcome | Arriving, Refusal>>,
+    fetch: (missing: FilePath) => Promise<Result<FetchOutcome | Arriving, Refusal>>,
   ): Promise<Result<FoundFile | Arriving, Refusal>> {
     const { policy, bundled } = this.#parts
     const blocked = policy.checkBlocks(layout)
@@ -116,23 +116,24 @@ export class Reader {
     const supplied = bundled?.has(repository, layout.path) ? await bundled.supply() : undefined
     const found = await this.#search(repository, layout)
     if (!found.ok) return found
-    if (found.value.kind === 'stored') return this.#refreshed(repository, layout, found.value)
-    const lacking = found.value.layout
-    const refused = policy.checkBeforeFetch(repository, lacking)
-    if (refused !== undefined) return err(refused)
-    const got = await fetch(lacking)
-    if (!got.ok) return got
-    if (got.value.kind === 'arriving') return ok(got.value)
-    for (const proxy of got.value.kind === 'copied' ? proxiesOf(repository) : []) {
-      const fetched = await this.#members.find(proxy, lacking)
+    if (found.value.kind === 'stored') return this.#refresh(repository, layout, found.value)
+    const missing = found.value.layout
+    const denial = policy.checkBeforeFetch(repository, missing)
+    if (denial !== undefined) return err(denial)
+    const outcome = await fetch(missing)
+    if (!outcome.ok) return outcome
+    if (outcome.value.kind === 'arriving') return ok(outcome.value)
+    const proxies = outcome.value.kind === 'copied' ? proxiesOf(repository) : []
+    for (const proxy of proxies) {
+      const fetched = await this.#members.find(proxy, missing)
       if (!fetched.ok) return fetched
       if (fetched.value !== undefined) return ok({ ...fetched.value, isFetched: true })
     }
     return supplied?.ok === false ? supplied : notFound(repository, layout)
   }
 
-  /** The file, or a newer copy of one that can change at its upstream. */
-  async #refreshed(
+  /** Refreshes a file that can change at its upstream, and returns the current copy. */
+  async #refresh(
     repository: Repository,
     layout: FilePath,
     found: FoundFile,
@@ -141,13 +142,14 @@ export class Reader {
       layout.kind === 'other' && (await this.#parts.proxies.refresh(repository, layout, found))
     if (!isRefreshed) return ok(found)
     const again = await this.#search(repository, layout)
-    return again.ok ? ok(again.value.kind === 'stored' ? again.value : found) : again
+    if (!again.ok) return again
+    return ok(again.value.kind === 'stored' ? again.value : found)
   }
 
   async #search(
     repository: Repository,
     layout: FilePath,
-  ): Promise<Result<FoundFile | Lacking, Refusal>> {
+  ): Promise<Result<FoundFile | Missing, Refusal>> {
     const snapshot = layout.kind === 'artifact' ? layout.snapshot : undefined
     if (snapshot?.kind !== 'literal') {
       const found = await this.#members.find(repository, layout)
@@ -162,7 +164,7 @@ export class Reader {
     return this.#parts.store.sourceOf(found.place, found.stored)
   }
 
-  /** The checksum of a stored file or of generated metadata, in hex. */
+  /** Returns the hex checksum of a stored file or of generated metadata. */
   async checksum(repository: Repository, layout: ChecksumPath): Promise<Result<string, Refusal>> {
     const { target, algorithm } = layout
     if (target.kind === 'metadata') {
@@ -175,7 +177,7 @@ export class Reader {
     const sum = passedOn?.[algorithm]
     if (sum !== undefined) return ok(sum)
     if (this.#parts.proxies.isUnderWay(repository, target)) {
-      // Maven asks as soon as it has a fetched file, and need not wait until that is recorded.
+      // Maven requests the checksum right after the file, and need not wait for its record.
       const opened = await this.open(repository, target)
       if (!opened.ok) return opened
       const verified = opened.value.kind === 'arriving' && opened.value.body.sums?.[algorithm]
@@ -186,12 +188,12 @@ export class Reader {
     return this.#checksumOf(found.value, algorithm)
   }
 
-  /** As `MetadataReader.read`. */
+  /** Generates a `maven-metadata.xml`. See `MetadataReader.read`. */
   metadata(repository: Repository, layout: MetadataPath): Promise<Result<Generated, Refusal>> {
     return this.#metadata.read(repository, layout)
   }
 
-  /** As `MetadataReader.listedVersions`. */
+  /** Returns the versions in an artifact's metadata. See `MetadataReader.listedVersions`. */
   listedVersions(
     repository: Repository,
     layout: MetadataPath,
@@ -199,7 +201,7 @@ export class Reader {
     return this.#metadata.listedVersions(repository, layout)
   }
 
-  /** As `MetadataReader.versions`. */
+  /** Returns the listed versions that have stored files. See `MetadataReader.versions`. */
   versions(
     repository: Repository,
     artifact: { readonly groupId: string; readonly artifactId: string },
@@ -209,32 +211,33 @@ export class Reader {
   }
 
   /**
-   * Reads a large file once for each further algorithm, and caches the checksum until the record
-   * changes.
+   * Returns a file's checksum. A checksum that is not in the record is computed from the file, and
+   * cached until the record changes.
    */
   async #checksumOf(
     found: FoundFile,
     algorithm: ChecksumAlgorithm,
   ): Promise<Result<string, Refusal>> {
     const { stored } = found
-    const remembered = this.#computed.get(stored)
+    const remembered = this.#computedChecksums.get(stored)
     const known = stored.record.sums[algorithm] ?? remembered?.get(algorithm)
     if (known !== undefined) return ok(known)
     const source = await this.source(found)
     if (!source.ok) return source
     const { blobs } = this.#parts.store
     const sum = await checksumOf(blobs, source.value, stored.record.sums, algorithm)
-    if (sum.ok) this.#computed.set(stored, new Map(remembered).set(algorithm, sum.value))
+    if (sum.ok) this.#computedChecksums.set(stored, new Map(remembered).set(algorithm, sum.value))
     return sum
   }
 
   /**
-   * The file that a literal `-SNAPSHOT` name refers to, or that a build inherits from earlier ones.
+   * Finds the file that a literal `-SNAPSHOT` name refers to, or that a build inherits from an
+   * earlier build.
    */
   async #fileOfBuilds(
     repository: Repository,
     layout: ArtifactPath,
-  ): Promise<Result<FoundFile | Lacking, Refusal>> {
+  ): Promise<Result<FoundFile | Missing, Refusal>> {
     const { artifactDirectory, directory, baseVersion, fileVersion, snapshot, coordinates } = layout
     const version = { ...coordinates, baseVersion }
     const isLiteral = snapshot?.kind === 'literal'
@@ -263,7 +266,10 @@ export class Reader {
   }
 }
 
-/** A stored file is judged by its own name, which may be of a build that `layout` stands for. */
+/**
+ * Builds the input for `DownloadPolicy`. A stored file is judged by its own path, which differs
+ * from `layout` if a SNAPSHOT name was resolved to a build.
+ */
 function judgedFileOf(layout: FilePath, file: FoundFile | ArrivingFile): JudgedFile {
   const { repository } = file
   if (file.kind === 'arriving') {

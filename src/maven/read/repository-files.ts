@@ -1,4 +1,4 @@
-/** All files of a repository in a fixed order, from any place on and in bounded memory. */
+/** Iterates over a repository's files in a fixed order, from any position and in bounded memory. */
 import { err, ok, type Result } from '../../base/result.ts'
 import { scanPages } from '../../base/scan.ts'
 import { type LayoutPath, parseLayout } from '../model/layout.ts'
@@ -23,12 +23,12 @@ export type RepositoryFilesParts = {
   readonly policy: DownloadPolicy
 }
 
-/** Readers stop after a page of a hundred files. */
+/** Page size of the scan. Callers stop after a page of a hundred files. */
 const SCAN_ENTRIES = 128
 
 /**
- * The files that the scope sees and that are not blocked, beginning behind the path `after`. That
- * file may be gone by now, so a client can delete what it has listed without missing the rest.
+ * Yields the unblocked files that are visible in the scope, starting after the path `after`. That
+ * file need not exist, so a client can delete the files it has listed without skipping others.
  */
 export async function* repositoryFiles(
   parts: RepositoryFilesParts,
@@ -37,15 +37,17 @@ export async function* repositoryFiles(
   after?: string,
 ): Stream<RepositoryFile> {
   const first = after === undefined ? '' : parseLayout(after).artifactDirectory
-  const way = first === '' ? [] : first.split('/')
-  for await (const found of directoriesFrom(parts.tree, repository, '', way)) {
+  const startSegments = first === '' ? [] : first.split('/')
+  for await (const found of directoriesFrom(parts.tree, repository, '', startSegments)) {
     if (!found.ok) return yield found
     const key = { repository, artifactDirectory: found.value }
     yield* filesWith(parts, scope, key, found.value === first ? after : undefined)
   }
 }
 
-/** The files that are stored with one directory; with `version`, only those of that version. */
+/**
+ * Yields the files that are stored under one artifact directory, or only those of `key.version`.
+ */
 export async function* filesWith(
   { store, policy }: Omit<RepositoryFilesParts, 'tree'>,
   scope: Scope,
@@ -53,7 +55,8 @@ export async function* filesWith(
   after?: string,
 ): Stream<RepositoryFile> {
   const { repository, artifactDirectory, version } = key
-  const [seesArtifact, seesOthers] = [scope.sees(key), scope.seesLooseFiles(key)]
+  const seesArtifact = scope.sees(key)
+  const seesOthers = scope.seesLooseFiles(key)
   if (!seesArtifact && !seesOthers) return
   const prefix = [artifactDirectory, version].map((name) => (name ? `${name}/` : '')).join('')
   const partitionKey = partitionKeyOf(repository, artifactDirectory)
@@ -63,14 +66,14 @@ export async function* filesWith(
     for (const entry of page.value.filter(({ sortKey }) => isFileKey(sortKey))) {
       const layout = parseLayout(entry.sortKey)
       const stored = store.decode(entry)
-      const isSeen = layout.kind === 'artifact' ? seesArtifact : seesOthers
-      if (!isSeen || !policy.isShown({ repository, layout, record: stored.record })) continue
+      const isVisible = layout.kind === 'artifact' ? seesArtifact : seesOthers
+      if (!isVisible || !policy.isShown({ repository, layout, record: stored.record })) continue
       yield ok({ repository, layout, stored })
     }
   }
 }
 
-/** Returns the stored file at a path, if the scope sees it and it is not blocked. */
+/** Returns the stored file at a path, if it is visible in the scope and not blocked. */
 export async function fileAt(
   { store, policy }: Omit<RepositoryFilesParts, 'tree'>,
   scope: Scope,
@@ -78,26 +81,29 @@ export async function fileAt(
   layout: LayoutPath,
 ): Promise<Result<RepositoryFile | undefined, Refusal>> {
   const key = { repository, artifactDirectory: layout.artifactDirectory }
-  const isSeen = layout.kind === 'artifact' ? scope.sees(key) : scope.seesLooseFiles(key)
-  const found = isSeen ? await store.file(recordKeyOf(repository, layout)) : ok(undefined)
+  const isVisible = layout.kind === 'artifact' ? scope.sees(key) : scope.seesLooseFiles(key)
+  const found = isVisible ? await store.file(recordKeyOf(repository, layout)) : ok(undefined)
   if (!found.ok) return found
   const stored = found.value
   const isShown = stored && policy.isShown({ repository, layout, record: stored.record })
   return ok(isShown ? { repository, layout, stored } : undefined)
 }
 
-/** Each directory before those below it. `way` leads from `directory` to the first one wanted. */
+/**
+ * Yields directories in pre-order. `startSegments` is the path from `directory` to the first
+ * directory to yield.
+ */
 async function* directoriesFrom(
   tree: Tree,
   repository: string,
   directory: string,
-  way: readonly string[],
+  startSegments: readonly string[],
 ): Stream<string> {
-  const [next, ...further] = way
+  const [next, ...remaining] = startSegments
   if (next === undefined) yield ok(directory)
   const below = (name: string, rest: readonly string[]) =>
     directoriesFrom(tree, repository, directory === '' ? name : `${directory}/${name}`, rest)
-  if (next !== undefined) yield* below(next, further)
+  if (next !== undefined) yield* below(next, remaining)
   for await (const name of tree.directoriesAfter(repository, directory, next)) {
     if (!name.ok) return yield name
     yield* below(name.value, [])

@@ -1,4 +1,4 @@
-/** The versions of an artifact as its records have them now. */
+/** Reads an artifact's versions and their files directly from the records. */
 import { ok, type Result } from '../../base/result.ts'
 import { artifactPath } from '../model/coordinates.ts'
 import { type ArtifactPath, parseLayout } from '../model/layout.ts'
@@ -39,17 +39,20 @@ export function filesOf(
   })
 }
 
-/** A readable file of any name. */
+/** A readable file whose name need not have coordinates. */
 export type PlacedFile = Omit<VersionFile, 'layout'>
 
 /** All readable files of a version. */
 export type VersionContent = {
-  /** Those that builds request by coordinates. */
+  /** The files that builds request by coordinates. */
   readonly files: readonly VersionFile[]
   readonly others: readonly PlacedFile[]
 }
 
-/** Sorts the records of a whole version. Of an sbt plugin's two names, Maven's takes precedence. */
+/**
+ * Splits a version's records into files with coordinates and other files. If an sbt plugin has a
+ * file under both of its names, Maven's name takes precedence.
+ */
 export function contentOf(
   store: ArtifactStore,
   repository: string,
@@ -77,13 +80,14 @@ export async function readNamedFiles(
   version: string,
 ): Promise<Result<readonly VersionFile[], Refusal>> {
   // Only an sbt plugin has such files outside its artifact's partition key.
-  if (sbtSuffixOf(key.artifactDirectory) === undefined)
+  if (sbtSuffixOf(key.artifactDirectory) === undefined) {
     return readVersion(parts.store, key, version)
+  }
   const entries = await readWholeVersion(parts, key, version)
   return entries.ok ? ok(contentOf(parts.store, key.repository, entries.value).files) : entries
 }
 
-/** No files if the repository lacks the version. */
+/** Reads the files of a version. Returns an empty list if the repository does not have it. */
 export async function readVersion(
   store: ArtifactStore,
   key: ArtifactKey,
@@ -93,7 +97,10 @@ export async function readVersion(
   return found.ok ? ok(filesOf(store, key, found.value?.files ?? [])) : found
 }
 
-/** The files of the artifact by version, in the order of `repositories`; or of `only` version. */
+/**
+ * Reads an artifact's files, grouped by version, in the order of `repositories`. With `only`, reads
+ * just that version.
+ */
 export async function readVersions(
   store: ArtifactStore,
   {
@@ -118,13 +125,16 @@ export async function readVersions(
   return ok(Map.groupBy(all.flat(), ({ layout }) => layout.baseVersion))
 }
 
-/** The highest release, or else the highest version. */
+/** Returns the highest release, or the highest SNAPSHOT if there is no release. */
 export function latestOf(versions: Iterable<string>): string | undefined {
   const sorted = sortVersions(versions)
   return sorted.findLast((version) => !isSnapshot(version)) ?? sorted.at(-1)
 }
 
-/** What stands for an artifact of which builds are offered no version: a blocked one if all are. */
+/**
+ * Returns the latest unblocked version, or the latest version if all are blocked. It represents an
+ * artifact whose metadata lists no version.
+ */
 export function latestUsable(
   policy: DownloadPolicy,
   versions: ReadonlyMap<string, readonly VersionFile[]>,
@@ -133,7 +143,7 @@ export function latestUsable(
   return latestOf(usable.map(([version]) => version)) ?? latestOf(versions.keys())
 }
 
-/** As `DownloadPolicy.blockOnVersion`, for the version that has these files. */
+/** Returns the block on the version that has these files. See `DownloadPolicy.blockOnVersion`. */
 export function blockOnVersion(policy: DownloadPolicy, files: readonly VersionFile[]): Blocked {
   const layout = files[0]?.layout
   const sums = files.map(({ stored }) => stored.record.sums)
@@ -146,7 +156,7 @@ export function blockOnFile(policy: DownloadPolicy, { layout, stored }: VersionF
   return policy.blockOnFile(layout, stored.record.sums) ?? policy.stopOnCopy(layout, stored.record)
 }
 
-/** The newest build of a SNAPSHOT first. Within a build the order stays. */
+/** Sorts SNAPSHOT files by build, newest first. The files of one build keep their order. */
 export function newestFirst(files: readonly VersionFile[]): VersionFile[] {
   const orderOf = ({ layout: { snapshot } }: VersionFile) =>
     snapshot?.kind === 'timestamped'
@@ -158,7 +168,7 @@ export function newestFirst(files: readonly VersionFile[]): VersionFile[] {
     .map(({ file }) => file)
 }
 
-/** The newest file of each classifier and extension. */
+/** Returns the newest file of each classifier and extension. */
 export function newestBuild(files: readonly VersionFile[]): VersionFile[] {
   const byKind = Map.groupBy(newestFirst(files), ({ layout: { coordinates } }) => {
     return `${coordinates.classifier}:${coordinates.extension}`
@@ -166,7 +176,7 @@ export function newestBuild(files: readonly VersionFile[]): VersionFile[] {
   return [...byKind.values()].flatMap((builds) => builds.slice(0, 1))
 }
 
-/** The newest file of this kind. */
+/** Returns the newest file with this extension and classifier. */
 export function fileOfKind(
   files: readonly VersionFile[],
   extension: string,
@@ -177,7 +187,7 @@ export function fileOfKind(
   return newestFirst(files.filter(isOfKind))[0]
 }
 
-/** Where the files are, and how much they are. */
+/** Returns the files' repositories, count, total size and latest modification time. */
 export function summaryOf(files: readonly VersionFile[]) {
   return {
     repositories: [...new Set(files.map(({ repository }) => repository))],

@@ -1,27 +1,29 @@
-/** Which versions a clean-up takes. Pure. */
+/** Pure rules that decide which versions a cleanup removes. */
 
 import { parseDuration } from '../../base/quantity.ts'
 import { compareVersions, sortVersions } from '../model/version.ts'
 import type { CleanupRules } from './repository.ts'
 
-/** What the rules need to know of a version. */
+/** The facts about a version on which the rules decide. */
 export type Candidate = {
   /**
-   * The version is the newest release, final release or SNAPSHOT that builds can get, or newer
-   * still.
+   * Whether the version is the newest release, final release or SNAPSHOT that builds can get, or is
+   * newer than that.
    */
   readonly isNewest: boolean
-  /** The same for the newest `keepVersions`. */
+  /**
+   * Whether the version is among the newest `keepVersions` versions that builds can get, or newer.
+   */
   readonly isAmongNewest: boolean
-  /** A blueprint runs it, or its deploy is under way. */
+  /** Whether a blueprint runs the version, or its deploy is in progress. */
   readonly isBusy: boolean
-  /** When its last file was stored. */
+  /** The time when the version's last file was stored. */
   readonly deployedMs: number
-  /** When it was last used, or may have been while counts were lost. */
+  /** The time of the last download, or of a later period in which download counts were lost. */
   readonly downloadedMs: number | undefined
-  /** Since when downloads are counted: it may have been used until then. */
+  /** The time when download counting began. The version may have been used until then. */
   readonly countedSinceMs: number
-  /** The version is a SNAPSHOT, and its release exists. */
+  /** Whether the version is a SNAPSHOT whose release exists. */
   readonly isReleased: boolean
 }
 
@@ -29,7 +31,10 @@ export function hasRules(rules: CleanupRules): boolean {
   return hasKeepRule(rules) || rules.dropReleasedSnapshots === true
 }
 
-/** A version goes when no `keep` rule keeps it. Of a released SNAPSHOT only downloads count. */
+/**
+ * Reports whether a version may be removed because no `keep` rule keeps it. With
+ * `dropReleasedSnapshots`, a released SNAPSHOT is kept by downloads, but not by age or rank.
+ */
 export function isRemovable(rules: CleanupRules, version: Candidate, nowMs: number): boolean {
   const { isNewest, isBusy, deployedMs, downloadedMs, countedSinceMs } = version
   const isWithin = (duration: string | undefined, timeMs: number | undefined) =>
@@ -47,10 +52,10 @@ function hasKeepRule({ keepVersions, keepAge, keepUsed }: CleanupRules): boolean
   return (keepVersions ?? keepAge ?? keepUsed) !== undefined
 }
 
-/** Sorting this many at a time is as fast as sorting all. */
+/** Number of extra versions that are buffered between sorts. Larger batches are no faster. */
 const UNSORTED_MAX = 1_000
 
-/** The highest `count` of any number of versions, in memory for little more than these. */
+/** Tracks the highest `count` of any number of versions, in memory proportional to `count`. */
 export class NewestVersions {
   readonly #count: number
   #versions: string[] = []
@@ -70,7 +75,7 @@ export class NewestVersions {
     if (this.#versions.length > 2 * this.#count + UNSORTED_MAX) this.#sort()
   }
 
-  /** Whether fewer than `count` of the added versions are higher than this one. */
+  /** Reports whether fewer than `count` of the added versions are higher than `version`. */
   isInTop(count: number, version: string): boolean {
     if (!this.#isSorted) this.#sort()
     const lowest = this.#versions.at(-count)

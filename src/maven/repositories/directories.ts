@@ -1,4 +1,4 @@
-/** Which directories of a repository have files. */
+/** Determines which directories of a repository contain files. */
 
 import { err, ok, type Result } from '../../base/result.ts'
 import { type Refusal, storeRefusal } from '../model/refusal.ts'
@@ -9,35 +9,35 @@ import type { ArtifactStore } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
 import { type Member, membersOf, type Repository } from './repository.ts'
 
-type Parts = { readonly store: ArtifactStore; readonly tree: Tree }
+type DirectoryParts = { readonly store: ArtifactStore; readonly tree: Tree }
 
-/** `path` is relative to the listed directory. */
+/** A file in a listing. `path` is relative to the listed directory. */
 export type FileBelow = { readonly path: string; readonly record: FileRecord }
 
 /**
- * The most directories to search for a file below one. After that it is listed without knowing,
- * which does no harm.
+ * Maximum number of directories that are searched for a file. At the limit the directory is assumed
+ * to contain files, which is harmless.
  */
 const LOOKUPS_MAX = 100
 
-/** Whether the path is a directory with files. */
+/** Reports whether the path is a directory that contains files. */
 export async function isDirectory(
-  parts: Parts,
+  parts: DirectoryParts,
   repository: Repository,
   path: string,
 ): Promise<Result<boolean, Refusal>> {
   for (const member of membersOf(repository)) {
-    // A version's files are kept with the artifact above it.
+    // A version's files are stored under its artifact, which is the parent directory.
     const stored = await storedBelow(parts.store, member, parentOf(path), path)
     if (!stored.ok) return stored
     if (stored.value.length > 0) return ok(true)
-    const leads = await leadsSomewhere(parts, member, path)
-    if (!leads.ok || leads.value) return leads
+    const hasFiles = await leadsSomewhere(parts, member, path)
+    if (!hasFiles.ok || hasFiles.value) return hasFiles
   }
   return ok(false)
 }
 
-/** The readable files below `directory` that are kept with `artifactDirectory`. */
+/** Returns the readable files below `directory` that are stored under `artifactDirectory`. */
 export async function storedBelow(
   store: ArtifactStore,
   member: Member,
@@ -59,17 +59,17 @@ export async function storedBelow(
 }
 
 /**
- * Whether there is a file at any depth: directories stay in the tree when all that was below them
- * is deleted.
+ * Reports whether a directory contains a file at any depth. The tree alone cannot show this,
+ * because directories remain in it after their files are deleted.
  */
 export async function leadsSomewhere(
-  { store, tree }: Parts,
+  { store, tree }: DirectoryParts,
   member: Member,
   directory: string,
 ): Promise<Result<boolean, Refusal>> {
-  const left = [directory]
+  const pending = [directory]
   for (let lookups = 0; lookups < LOOKUPS_MAX; lookups++) {
-    const path = left.pop()
+    const path = pending.pop()
     if (path === undefined) return ok(false)
     const page = await store.artifacts.scan(partitionKeyOf(member.name, path), `${path}/`, {
       limit: 1,
@@ -78,7 +78,7 @@ export async function leadsSomewhere(
     if (page.value.entries.length > 0) return ok(true)
     const below = await tree.directories(member.name, path, LOOKUPS_MAX)
     if (!below.ok) return below
-    left.push(...below.value.map((name) => under(path, name)))
+    pending.push(...below.value.map((name) => under(path, name)))
   }
   return ok(true)
 }

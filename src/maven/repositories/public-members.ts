@@ -1,7 +1,10 @@
 /**
- * The members of `public` are a stored list, which changes in the write that adds or removes a
- * repository. Releases before 0.5.0 add one without listing it, and take all that is newer than the
- * list for a member. Such repositories are members here too, and the next write lists them.
+ * Maintains the member list of the group `public`. The list is stored, and changes in the same
+ * write that adds or removes a repository.
+ *
+ * Releases before 0.5.0 add a repository without updating the list, and treat every repository that
+ * is newer than the list as a member. Such repositories count as members here too, and the next
+ * write adds them to the list.
  */
 
 import type { ControlOperation } from '../../base/port.ts'
@@ -13,7 +16,10 @@ import {
   type StoredRepositories,
 } from './stored-repository.ts'
 
-/** `listedAt` is the revision up to which the list knows all repositories, by default its own. */
+/**
+ * Returns the members of `public`. `listedAt` is the revision up to which the stored list accounts
+ * for all repositories. It defaults to the list's own revision.
+ */
 export function publicMembers(
   stored: StoredRepositories,
   repositories: Repositories,
@@ -21,16 +27,17 @@ export function publicMembers(
 ): readonly string[] {
   const entry = stored.get(PUBLIC)
   const isDeclared = repositories.isDeclared(PUBLIC)
-  // Older releases ignore their list while the group is declared.
+  // Older releases ignore the stored list while aether.toml declares the group.
   const list = entry?.since === DECIDED || !isDeclared ? entry : undefined
   const listed = list?.given.type === 'group' ? list.given.members : BUILT_IN_MEMBERS
+  const listRevision = listedAt ?? list?.revision ?? 0
   const unlisted = [...stored]
-    .filter(([, { since }]) => since > (listedAt ?? list?.revision ?? 0))
+    .filter(([, { since }]) => since > listRevision)
     .map(([name]) => name)
     .filter((name) => repositories.isAdded(name))
   const typeOf = (name: string) =>
     (repositories.isAdded(name) ? stored.get(name)?.given : repositories.settings[name])?.type
-  // For the same reason a name that they add anew has lost its place in that list.
+  // Since older releases ignore that list, a repository that they add again loses its place in it.
   const isOutdated = (name: string) =>
     isDeclared && (unlisted.includes(name) || stored.get(name)?.since === DECIDED)
   return withJoined(
@@ -40,14 +47,14 @@ export function publicMembers(
   )
 }
 
-/** Whether the control state has exactly this list, or needs none. */
+/** Reports whether the control state has exactly this list, or has none and it is the default. */
 export function isListStored(members: readonly string[], stored: StoredRepositories): boolean {
   const list = stored.get(PUBLIC)
   if (list?.given.type !== 'group') return isSameList(members, BUILT_IN_MEMBERS)
   return list.since === DECIDED && isSameList(members, list.given.members)
 }
 
-/** The group keeps its other settings. */
+/** Returns the operation that stores the members of `public` and keeps its other settings. */
 export function putPublic(
   members: readonly string[],
   stored: StoredRepositories,
@@ -60,7 +67,10 @@ function storedPublic(stored: StoredRepositories) {
   return given?.type === 'group' ? given : undefined
 }
 
-/** A server whose last repository is removed keeps no list, or it could not take a restore. */
+/**
+ * Returns the operation that removes a repository from `public`. The list is deleted if it is back
+ * at its defaults and no other repository is stored, because it would prevent a restore.
+ */
 export function leavePublic(
   name: string,
   stored: StoredRepositories,
@@ -68,9 +78,9 @@ export function leavePublic(
 ): ControlOperation {
   const members = publicMembers(stored, repositories).filter((each) => each !== name)
   const isLast = [...stored.keys()].every((each) => each === name || each === PUBLIC)
-  const isAsNew =
+  const isDefault =
     isLast && isSameList(members, BUILT_IN_MEMBERS) && !storedPublic(stored)?.challengeAnonymous
-  return isAsNew ? { kind: 'delete', key: repositoryKey(PUBLIC) } : putPublic(members, stored)
+  return isDefault ? { kind: 'delete', key: repositoryKey(PUBLIC) } : putPublic(members, stored)
 }
 
 function isSameList(a: readonly string[], b: readonly string[]): boolean {

@@ -2,43 +2,51 @@ import { NO_PROXIES, type PublicProxies } from '../../base/build-setup.ts'
 import type { Principal } from '../../slice/index.ts'
 import { type ProxyRepository, proxiesOf, type Repositories } from './repository.ts'
 
-/** The server knows no address of Maven Central, so the name tells: `central`, `maven-central`. */
+/**
+ * Proxy names that indicate Maven Central, such as `central` and `maven-central`. The name is the
+ * only clue, since the server has no built-in URL for Maven Central.
+ */
 const CENTRAL = /^(?:maven)?central$|^central[-_]|[-_]central$/
 
-/** The servers that builds need not ask themselves, if they may read what `mayRead` allows. */
+/**
+ * Returns the upstreams that builds can reach through `public` instead of directly, and the build
+ * cache. Only repositories that pass `mayRead` count.
+ */
 export function publicProxies(
   repositories: Repositories,
   mayRead: (repository: string) => boolean,
 ): PublicProxies {
   const group = repositories.find('public')
   if (!group.ok) return NO_PROXIES
-  const whole = proxiesOf(group.value).filter(
+  const unrestricted = proxiesOf(group.value).filter(
     ({ name, allow, versions }) => allow.length === 0 && versions !== 'snapshot' && mayRead(name),
   )
   const caches = [...repositories.caches.keys()].filter(mayRead)
   return {
-    hasCentral: whole.some(({ name }) => CENTRAL.test(name)),
-    // A build has credentials of its own for a server that wants any.
-    urls: whole.filter(isOpenToAll).map(({ url }) => url),
+    hasCentral: unrestricted.some(({ name }) => CENTRAL.test(name)),
+    // Upstreams that need credentials are left out: a build has its own credentials for them.
+    urls: unrestricted.filter(isAnonymous).map(({ url }) => url),
     buildCache: caches.length === 1 ? caches[0] : undefined,
   }
 }
 
 /**
- * Returns the principal with permission to read the public upstreams: those in `public` that take no
- * credentials. Anybody can get their libraries, so a check reveals nothing by naming them.
+ * Returns the principal with added permission to read the proxies in `public` that use no
+ * credentials. Their libraries are public, so naming them in a check's result reveals nothing.
  */
 export function withPublicUpstreams(repositories: Repositories, principal: Principal): Principal {
   const group = repositories.find('public')
-  const open = group.ok ? proxiesOf(group.value).filter(isOpenToAll) : []
+  const anonymous = group.ok ? proxiesOf(group.value).filter(isAnonymous) : []
   return {
     ...principal,
-    may: (action, target) =>
-      (action === 'read' && open.some(({ name }) => name === target?.repository)) ||
-      principal.may(action, target),
+    may: (action, target) => {
+      const isPublicRead =
+        action === 'read' && anonymous.some(({ name }) => name === target?.repository)
+      return isPublicRead || principal.may(action, target)
+    },
   }
 }
 
-function isOpenToAll({ username, bearer, header }: ProxyRepository): boolean {
+function isAnonymous({ username, bearer, header }: ProxyRepository): boolean {
   return !(username || bearer || header)
 }

@@ -13,10 +13,10 @@ import { StageStore, stageName } from './stage-store.ts'
 
 type QuotasParts = { readonly store: ArtifactStore; readonly tree: Tree }
 
-/** `countedMs`: when the files were last added up. */
-type Used = { readonly bytes: number; readonly countedMs: number }
+/** A repository's stored usage total. `countedMs` is the time of the last recount. */
+type Usage = { readonly bytes: number; readonly countedMs: number }
 
-/** Files that were deployed directly have no publication. */
+/** Bytes by publication id. Files that were deployed directly are under the key undefined. */
 type BytesByPublication = ReadonlyMap<string | undefined, number>
 
 type Charge = {
@@ -25,52 +25,61 @@ type Charge = {
   readonly resolve: (outcome: Result<void, Refusal>) => void
 }
 
-/** Bytes are charged before they are stored, so a crash leaves the sum too high until a recount. */
+/**
+ * Recount interval. Bytes are charged before they are stored, so a crash leaves the total too high
+ * until the next recount.
+ */
 const RECOUNT_MS = 24 * 60 * 60_000
 const RECOUNT_WHEN_FULL_MS = 10 * 60_000
 
 /**
- * Enforces the quotas of hosted repositories with one sum each, which all nodes share. Charges that
- * come while one is written share the next write. A repository without a quota costs nothing.
+ * Enforces the quotas of hosted repositories. Each repository has one usage total, which all nodes
+ * share. Charges that arrive during a write are batched into the next write. A repository without a
+ * quota causes no writes.
  */
 export class Quotas {
   readonly #parts: QuotasParts
-  /** Keyed by repository, while a write is under way. */
+  /**
+   * The queued charges by repository name. A repository has an entry while a write is in progress.
+   */
   readonly #waiting = new Map<string, Charge[]>()
-  readonly #recounts = new Map<string, Promise<Result<Used, Refusal>>>()
+  readonly #recounts = new Map<string, Promise<Result<Usage, Refusal>>>()
   #isClosed = false
 
   constructor(parts: QuotasParts) {
     this.#parts = parts
   }
 
-  /** When this resolves no recount is under way. */
+  /** Stops all recounts, and resolves when none is running. */
   async close(): Promise<void> {
     this.#isClosed = true
     await Promise.all(this.#recounts.values())
   }
 
-  /** The size of the repository's files, with its stages and without the trash. */
+  /** Returns the size of the repository's files, including its stages and excluding the trash. */
   async usedBytes(repository: HostedRepository): Promise<Result<number, Refusal>> {
-    const known = await this.#entryOf(repository).read()
-    if (!known.ok) return known
-    const used = known.value === undefined ? await this.recount(repository) : ok(known.value)
+    const stored = await this.#entryOf(repository).read()
+    if (!stored.ok) return stored
+    const used = stored.value === undefined ? await this.recount(repository) : ok(stored.value)
     if (!used.ok) return used
     this.#recountIfOlder(repository, used.value, RECOUNT_MS)
     return ok(used.value.bytes)
   }
 
-  /** Refuses if `bytes` more do not fit now. Reserves nothing. */
+  /** Returns an error if `bytes` more would exceed the quota. Reserves nothing. */
   async check(repository: HostedRepository, bytes: number): Promise<Result<void, Refusal>> {
     if (!repository.quota) return ok(undefined)
     const used = await this.usedBytes(repository)
-    if (!used.ok || used.value + bytes <= repository.quota) return used.ok ? ok(undefined) : used
-    const known = await this.#entryOf(repository).read()
-    if (known.ok && known.value) this.#recountIfOlder(repository, known.value, RECOUNT_WHEN_FULL_MS)
+    if (!used.ok) return used
+    if (used.value + bytes <= repository.quota) return ok(undefined)
+    const stored = await this.#entryOf(repository).read()
+    if (stored.ok && stored.value) {
+      this.#recountIfOlder(repository, stored.value, RECOUNT_WHEN_FULL_MS)
+    }
     return err(overQuota(repository, used.value, bytes))
   }
 
-  /** Adds bytes to the sum if they fit. A negative number gives bytes back. */
+  /** Adds bytes to the total if they fit within the quota. A negative number releases bytes. */
   charge(repository: HostedRepository, bytes: number): Promise<Result<void, Refusal>> {
     if (!repository.quota || bytes === 0) return Promise.resolve(ok(undefined))
     const { promise, resolve } = Promise.withResolvers<Result<void, Refusal>>()
@@ -80,8 +89,11 @@ export class Quotas {
     return promise
   }
 
-  /** Adds up the files. The sum is not kept while there is no quota, so setting one needs this. */
-  recount(repository: HostedRepository): Promise<Result<Used, Refusal>> {
+  /**
+   * Recomputes the total from the files. Call it after setting a quota, because the total is not
+   * maintained while there is none.
+   */
+  recount(repository: HostedRepository): Promise<Result<Usage, Refusal>> {
     const { name } = repository
     const running =
       this.#recounts.get(name) ?? this.#count(repository).finally(() => this.#recounts.delete(name))
@@ -89,7 +101,7 @@ export class Quotas {
     return running
   }
 
-  #recountIfOlder(repository: HostedRepository, { countedMs }: Used, ageMs: number): void {
+  #recountIfOlder(repository: HostedRepository, { countedMs }: Usage, ageMs: number): void {
     if (Math.abs(this.#parts.store.nowMs() - countedMs) >= ageMs) void this.recount(repository)
   }
 
@@ -99,7 +111,7 @@ export class Quotas {
       const charges = waiting.splice(0)
       let outcomes: Result<void, Refusal>[] = []
       const written = await this.#entryOf(repository).update((used) => {
-        // Without a sum the first count is still to come, and includes these files.
+        // There is no total yet. The first count will include these files.
         if (used === undefined) return undefined
         let { bytes } = used
         outcomes = charges.map((charge) => {
@@ -117,25 +129,28 @@ export class Quotas {
     this.#waiting.delete(repository.name)
   }
 
-  async #count(repository: HostedRepository): Promise<Result<Used, Refusal>> {
+  async #count(repository: HostedRepository): Promise<Result<Usage, Refusal>> {
     const { store } = this.#parts
     const before = await this.#entryOf(repository).read()
     if (!before.ok) return before
     const counted = await this.#bytesWithStages(repository.name)
     if (!counted.ok) return counted
     const bytes = counted.value
-    let used: Used = { bytes, countedMs: store.nowMs() }
-    const written = await this.#entryOf(repository).update((now) => {
+    let used: Usage = { bytes, countedMs: store.nowMs() }
+    const written = await this.#entryOf(repository).update((current) => {
       // Another node has finished a count meanwhile.
-      if (now?.countedMs !== before.value?.countedMs) return undefined
-      const chargedMeanwhile = (now?.bytes ?? 0) - (before.value?.bytes ?? 0)
+      if (current?.countedMs !== before.value?.countedMs) return undefined
+      const chargedMeanwhile = (current?.bytes ?? 0) - (before.value?.bytes ?? 0)
       used = { ...used, bytes: Math.max(0, bytes + chargedMeanwhile) }
       return used
     })
     return written.ok ? ok(written.value ?? used) : written
   }
 
-  /** Counts a release once, although its stage and the repository may each have a part of it. */
+  /**
+   * Returns the size of a repository and its stages. A release that is being published counts once,
+   * although the stage and the repository may each hold a part of it.
+   */
   async #bytesWithStages(name: string): Promise<Result<number, Refusal>> {
     const stageStore = new StageStore(this.#parts.store)
     const stages = await stageStore.all()
@@ -147,12 +162,17 @@ export class Quotas {
       if (repository !== name || state === 'published') continue
       const staged = await this.#bytesIn(stageName(id))
       if (!staged.ok) return staged
-      const now = await stageStore.read(id)
-      if (!now.ok) return now
-      const stage = now.value?.stage
+      const reread = await stageStore.read(id)
+      if (!reread.ok) return reread
+      const stage = reread.value?.stage
       const isClosed = stage?.state === 'publishing' || stage?.state === 'published'
       const release = isClosed ? stage.publication : undefined
-      bytes += release ? release.bytes - (own.value.get(release.id) ?? 0) : sumOf(staged.value)
+      if (release) {
+        const publishedBytes = own.value.get(release.id) ?? 0
+        bytes += release.bytes - publishedBytes
+      } else {
+        bytes += sumOf(staged.value)
+      }
     }
     return ok(bytes)
   }
@@ -174,8 +194,8 @@ export class Quotas {
     return ok(bytes)
   }
 
-  /** Among the directories of the repository's root. */
-  #entryOf({ name }: HostedRepository): JsonEntry<Used> {
+  /** Returns the entry for the total, which is stored with the entries of the repository's root. */
+  #entryOf({ name }: HostedRepository): JsonEntry<Usage> {
     const { store } = this.#parts
     return new JsonEntry(store, store.tree, partitionKeyOf(name, ''), 'quota:')
   }
@@ -191,12 +211,12 @@ function overQuota(
   bytes: number,
 ): Refusal {
   const state = `'${name}' uses ${showBytes(usedBytes)} of its quota of ${showBytes(quota)}`
-  const next =
+  const advice =
     'Delete versions (aether delete) or stages (aether stage list), or raise the quota: ' +
     `aether repo set ${shellWord(name)} --quota <size>`
   const limit = `aether repo set ${shellWord(name)} --snapshot-builds-max 10, then `
   const cleanup = `${snapshotBuildsMax === undefined ? limit : ''}aether repo cleanup ${shellWord(name)}`
   const builds = versions === 'release' ? '' : `To remove old SNAPSHOT builds, run ${cleanup}. `
-  const detail = `${state}. Storing another ${showBytes(bytes)} would exceed the quota. ${builds}${next}`
+  const detail = `${state}. Storing another ${showBytes(bytes)} would exceed the quota. ${builds}${advice}`
   return { kind: 'quota', detail, summary: state }
 }

@@ -5,13 +5,13 @@ import { reasonNotToAsk } from './upstream-policy.ts'
 
 export type RedirectTarget = {
   readonly proxy: ProxyRepository
-  /** Why that proxy would not request the file, as a clause. */
+  /** The reason why that proxy would not request the file, as a clause. Undefined if it would. */
   readonly exclusion: string | undefined
 }
 
 /**
- * Returns the proxy with the longest URL above `url`, unless that is `from` itself. Among proxies
- * of the same URL, the first that would request the file wins.
+ * Returns the proxy whose URL is the longest prefix of `url`, unless that is `from` itself. Among
+ * proxies with the same URL, the first that would request the file wins.
  */
 export function redirectTarget(
   repositories: Pick<Repositories, 'proxies'>,

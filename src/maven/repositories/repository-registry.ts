@@ -31,53 +31,55 @@ export type RepositoryRegistryParts = {
   readonly repositories: Repositories
   readonly newRequestId: () => RequestId
   readonly sleep: (ms: number) => Promise<void>
-  /** Warnings on what a change leaves behind or takes over, or its refusal. */
+  /**
+   * Returns warnings about data that a change leaves behind or takes over, or rejects the change.
+   */
   readonly checkLeftovers: (change: RepositoryChange) => Promise<Result<readonly string[], Refusal>>
-  /** Called on each node when an artifact is to be refreshed. */
+  /** Called on each node when an artifact must be looked up again at the upstreams. */
   readonly refresh: (artifactDirectory: string) => void
   readonly resetUpstream: (name: string) => void
   readonly hooks: SettingsHooks
 }
 
-/** What depends on the settings of repositories. */
+/** Callbacks for the features that depend on repository settings. */
 export type SettingsHooks = {
-  /** Runs `write`, which stores these settings or removes a repository, unless it refuses them. */
+  /** Runs `write`, which stores the settings or removes the repository, or rejects the change. */
   apply(
     name: string,
     settings: RepositorySettings[string] | undefined,
     write: () => Promise<Result<void, Refusal>>,
   ): Promise<Result<void, Refusal>>
-  /** Warnings that are shown wherever the repository is. */
+  /** Returns the warnings that are shown wherever the repository is listed. */
   warnings(settings: RepositorySettings[string]): readonly string[]
-  /** Warnings on the settings of a repository that depend on what it has. May take seconds. */
+  /** Returns warnings about settings that depend on the repository's content. May take seconds. */
   check(name: string): Promise<readonly string[]>
-  /** The groupIds to propose if a proxy needs an `exclusive` list; otherwise undefined. */
+  /** Returns the groupIds to propose if a proxy needs an `exclusive` list, otherwise undefined. */
   proposedExclusive(name: string): Promise<readonly string[] | undefined>
-  /** Figures to show beside a repository's settings. */
+  /** Returns the figures that are shown next to a repository's settings. */
   figures(name: string): Promise<Readonly<Record<string, number>>>
 }
 
-/** As somebody wrote a repository or a part of it. */
-type Given = Readonly<Record<string, unknown>>
+/** Unvalidated repository settings as a user entered them, possibly partial. */
+type RawSettings = Readonly<Record<string, unknown>>
 
-/** Exists while no upstream may be asked for anything. */
-const OFFLINE = 'repository-offline'
+/** Control key that exists while all upstream requests are disabled. */
+const OFFLINE_KEY = 'repository-offline'
 
 /**
- * Written with the directory of an artifact whenever one is to be looked for anew; all nodes see
- * each write.
+ * Control key that broadcasts a refresh to all nodes. Its value is the artifact directory to look
+ * up again.
  */
-const REFRESH = 'repository-refresh'
+const REFRESH_KEY = 'repository-refresh'
 
-/** Written with the name of a proxy whenever all nodes are to reset its upstream. */
-const RESET = 'repository-reset'
+/** Control key that broadcasts an upstream reset to all nodes. Its value is the proxy's name. */
+const RESET_KEY = 'repository-reset'
 
-/** Of all these. */
-const WATCHED = 'repository'
+/** The common prefix of the keys above and of the stored repositories. */
+const KEY_PREFIX = 'repository'
 
 /**
- * The repositories that were added or changed by command. The control state holds them, so all
- * nodes have the same ones.
+ * Stores the repositories that were added or changed by command. They are kept in the control
+ * state, so they are the same on all nodes.
  */
 export class RepositoryRegistry {
   readonly #parts: RepositoryRegistryParts
@@ -89,14 +91,14 @@ export class RepositoryRegistry {
     this.#follower = new ControlFollower({ control, sleep })
   }
 
-  /** Resolves when the repositories are complete. They follow the control state until `close`. */
+  /** Loads the repositories, and keeps them in sync with the control state until `close`. */
   async open(): Promise<void> {
-    await this.#follower.follow(WATCHED, async (change) => {
-      if (change?.key === REFRESH) this.#parts.refresh(change.value ?? '')
-      else if (change?.key === RESET) this.#parts.resetUpstream(change.value ?? '')
+    await this.#follower.follow(KEY_PREFIX, async (change) => {
+      if (change?.key === REFRESH_KEY) this.#parts.refresh(change.value ?? '')
+      else if (change?.key === RESET_KEY) this.#parts.resetUpstream(change.value ?? '')
       else await this.#follower.answer(() => this.#read())
     })
-    // If this fails, `public` has the same members, and the next start or command stores them.
+    // A failure is harmless: the members stay the same, and the next start or command stores them.
     await this.#writeWithPublic((stored) => {
       const members = publicMembers(stored, this.#parts.repositories)
       return ok(isListStored(members, stored) ? [] : [putPublic(members, stored)])
@@ -107,33 +109,36 @@ export class RepositoryRegistry {
     this.#follower.close()
   }
 
-  /** All repositories, those of the settings too, ascending by name. */
+  /** Lists all repositories by name, including those declared in aether.toml. */
   async list(): Promise<Result<readonly Listed[], Refusal>> {
     const added = await this.#read()
     if (!added.ok) return added
     const names = Object.keys(this.#parts.repositories.settings).sort()
-    const listed = await Promise.all(names.map((name) => this.#listed(name)))
+    const listed = await Promise.all(names.map((name) => this.#describe(name)))
     return ok(listed.filter((each) => each !== undefined))
   }
 
   /**
-   * Adds a repository; hosted and proxy ones are in `public` from then on, unless `joinsPublic` is
-   * false. When this resolves this node serves it; the others follow when they see the change.
+   * Adds a repository. A hosted or proxy repository joins `public` unless `joinsPublic` is false.
+   * This node serves it once the promise resolves, and other nodes when they see the change.
    */
-  async add(name: string, { joinsPublic, ...given }: Given): Promise<Result<Listed, Refusal>> {
+  async add(
+    name: string,
+    { joinsPublic, ...given }: RawSettings,
+  ): Promise<Result<Listed, Refusal>> {
     const { repositories } = this.#parts
     const read = await this.#read()
     if (!read.ok) return read
-    if (Object.hasOwn(repositories.settings, name)) return err(taken(name))
+    if (Object.hasOwn(repositories.settings, name)) return err(nameTaken(name))
     const versions = given['type'] === 'hosted' ? { versions: 'any' } : {}
-    const whole = { type: 'proxy', ...versions, ...given }
-    const checked = checkAdded(name, whole, repositories.settings)
+    const withDefaults = { type: 'proxy', ...versions, ...given }
+    const checked = checkAdded(name, withDefaults, repositories.settings)
     if (!checked.ok) return err(refusal('invalid', checked.error))
     const typeOf = (each: string) =>
       (each === name ? checked.value : repositories.settings[each])?.type
     const written = await this.#apply(name, complete(checked.value), () =>
       this.#writeWithPublic((stored) => {
-        if (stored.has(name)) return err(taken(name))
+        if (stored.has(name)) return err(nameTaken(name))
         const others = publicMembers(stored, repositories).filter((each) => each !== name)
         const staysOut = joinsPublic === false
         const members = staysOut ? others : withJoined(others, [name], typeOf)
@@ -141,34 +146,39 @@ export class RepositoryRegistry {
         return ok([putRepository(name, checked.value, since), putPublic(members, stored)])
       }),
     )
-    return written.ok ? this.#found(name, written.value) : written
+    return written.ok ? this.#describeWithWarnings(name, written.value) : written
   }
 
-  /** Changes settings of a repository; null restores a default. */
-  async change(name: string, changes: Given): Promise<Result<Listed, Refusal>> {
+  /** Changes a repository's settings. A null value restores the default. */
+  async change(name: string, changes: RawSettings): Promise<Result<Listed, Refusal>> {
     const read = await this.#read()
     if (!read.ok) return read
-    const refused = this.#refuseChange(name, 'change')
-    if (refused !== undefined) return err(refused)
+    const denial = this.#checkModifiable(name, 'change')
+    if (denial !== undefined) return err(denial)
     const entry = read.value.get(name)
-    const given = this.#changed(name, entry, changes)
+    const given = this.#mergeChanges(name, entry, changes)
     if (!given.ok) return given
     const since = name === PUBLIC ? DECIDED : entry?.since
     const written = await this.#apply(name, complete(given.value), () =>
       this.#write(putRepository(name, given.value, since), entry?.revision ?? 'absent'),
     )
     if (!written.ok) return written
-    return this.#found(name, [...written.value, ...(await this.#parts.hooks.check(name))])
+    return this.#describeWithWarnings(name, [
+      ...written.value,
+      ...(await this.#parts.hooks.check(name)),
+    ])
   }
 
-  /** A hosted repository as it would be after `change`, which may be one of aether.toml. */
-  async preview(name: string, changes: Given): Promise<Result<HostedRepository, Refusal>> {
+  /**
+   * Returns a hosted repository as it would be after `change`. It may be declared in aether.toml.
+   */
+  async preview(name: string, changes: RawSettings): Promise<Result<HostedRepository, Refusal>> {
     const read = await this.#read()
     if (!read.ok) return read
     const found = this.#parts.repositories.find(name)
     if (!found.ok) return found
     const isHosted = found.value.type === 'hosted'
-    const given = isHosted ? this.#changed(name, read.value.get(name), changes) : undefined
+    const given = isHosted ? this.#mergeChanges(name, read.value.get(name), changes) : undefined
     if (given?.ok === false) return given
     const settings = given && complete(given.value)
     if (settings?.type === 'hosted') return ok({ name, ...settings })
@@ -177,26 +187,27 @@ export class RepositoryRegistry {
   }
 
   /**
-   * Removes a repository: files of upstreams are neither fetched nor served any more. Own
-   * files have to be deleted before. Resolves with warnings on what stays.
+   * Removes a repository, and resolves with warnings about data that remains. A proxy stops
+   * fetching and serving files. A hosted repository's files must be deleted first.
    */
   async remove(name: string): Promise<Result<readonly string[], Refusal>> {
     const { repositories } = this.#parts
     const read = await this.#read()
     if (!read.ok) return read
-    const refused = this.#refuseChange(name, 'remove')
-    if (refused !== undefined) return err(refused)
-    const user = Object.entries(repositories.settings).find(
+    const denial = this.#checkModifiable(name, 'remove')
+    if (denial !== undefined) return err(denial)
+    const containingGroup = Object.entries(repositories.settings).find(
       ([group, each]) => each.type === 'group' && group !== PUBLIC && each.members.includes(name),
     )
-    if (user !== undefined) {
-      const detail = `'${name}' is a member of the group '${user[0]}': remove it from the group first.`
+    if (containingGroup !== undefined) {
+      const [groupName] = containingGroup
+      const detail = `'${name}' is a member of the group '${groupName}': remove it from the group first.`
       return err(refusal('read-only', detail))
     }
     const revision = read.value.get(name)?.revision
     return this.#apply(name, undefined, () =>
       this.#writeWithPublic((stored) => {
-        if (stored.get(name)?.revision !== revision) return JUST_CHANGED
+        if (stored.get(name)?.revision !== revision) return CONFLICT
         const removal = { kind: 'delete', key: repositoryKey(name) } as const
         return ok([removal, leavePublic(name, stored, repositories)])
       }),
@@ -204,56 +215,56 @@ export class RepositoryRegistry {
   }
 
   /**
-   * Whether any upstream may be asked, for all nodes. The settings of a node and of a single
-   * upstream can still forbid it.
+   * Disables or enables upstream requests on all nodes. The `offline` settings of a node and of a
+   * single proxy still apply.
    */
   async switchRemotes(offline: boolean): Promise<Result<void, Refusal>> {
     return this.#write(
-      offline ? { kind: 'put', key: OFFLINE, value: 'true' } : { kind: 'delete', key: OFFLINE },
+      offline
+        ? { kind: 'put', key: OFFLINE_KEY, value: 'true' }
+        : { kind: 'delete', key: OFFLINE_KEY },
     )
   }
 
-  /**
-   * Has all nodes forget what upstreams did not have of the artifact in `artifactDirectory`.
-   */
+  /** Makes all nodes remove the artifact in `artifactDirectory` from their negative caches. */
   async refresh(artifactDirectory: string): Promise<Result<void, Refusal>> {
     this.#parts.refresh(artifactDirectory)
-    return this.#write({ kind: 'put', key: REFRESH, value: artifactDirectory })
+    return this.#write({ kind: 'put', key: REFRESH_KEY, value: artifactDirectory })
   }
 
-  /** Has all nodes reset the circuit breaker and the negative cache of a proxy. */
+  /** Makes all nodes reset a proxy's circuit breaker and negative cache. */
   async resetUpstream(name: string): Promise<Result<void, Refusal>> {
     this.#parts.resetUpstream(name)
-    return this.#write({ kind: 'put', key: RESET, value: name })
+    return this.#write({ kind: 'put', key: RESET_KEY, value: name })
   }
 
-  #changed(
+  #mergeChanges(
     name: string,
     entry: StoredRepository | undefined,
-    changes: Given,
+    changes: RawSettings,
   ): Result<GivenRepository, Refusal> {
     const { settings } = this.#parts.repositories
-    const now: Given = entry?.given ?? settings[name] ?? {}
-    const merged = Object.entries({ ...now, ...changes }).filter(([, value]) => value !== null)
+    const current: RawSettings = entry?.given ?? settings[name] ?? {}
+    const merged = Object.entries({ ...current, ...changes }).filter(([, value]) => value !== null)
     const checked = checkAdded(name, Object.fromEntries(merged), settings)
     if (!checked.ok) return err(refusal('invalid', checked.error))
-    const fault = faultOfChange(now, checked.value, changes)
-    return fault === undefined ? checked : err(refusal('invalid', fault))
+    const problem = validateChange(current, checked.value, changes)
+    return problem === undefined ? checked : err(refusal('invalid', problem))
   }
 
-  #refuseChange(name: string, what: 'change' | 'remove'): Refusal | undefined {
+  #checkModifiable(name: string, action: 'change' | 'remove'): Refusal | undefined {
     const { repositories } = this.#parts
     const found = repositories.find(name)
     if (!found.ok && !repositories.caches.has(name)) return found.error
     if (repositories.isDeclared(name)) {
-      const where = `'${name}' is declared in aether.toml: to ${what} it, edit that file on the nodes.`
-      return refusal('read-only', where)
+      const message = `'${name}' is declared in aether.toml: to ${action} it, edit that file on the nodes.`
+      return refusal('read-only', message)
     }
-    if (what === 'change' || !repositories.isBuiltIn(name)) return undefined
+    if (action === 'change' || !repositories.isBuiltIn(name)) return undefined
     return refusal('read-only', `'${name}' is built in and cannot be removed.`)
   }
 
-  /** Runs `write` unless the change is refused, and resolves with the warnings on leftovers. */
+  /** Runs `write` unless the change is rejected, and resolves with the warnings about leftovers. */
   async #apply(
     name: string,
     after: RepositoryChange['after'],
@@ -271,14 +282,17 @@ export class RepositoryRegistry {
     return written.ok ? warnings : written
   }
 
-  async #found(name: string, further: readonly string[]): Promise<Result<Listed, Refusal>> {
-    const listed = await this.#listed(name)
+  async #describeWithWarnings(
+    name: string,
+    extraWarnings: readonly string[],
+  ): Promise<Result<Listed, Refusal>> {
+    const listed = await this.#describe(name)
     if (listed === undefined) return err(refusal('unavailable', `'${name}' was removed.`))
-    const warnings = [...(listed.warnings ?? []), ...further]
+    const warnings = [...(listed.warnings ?? []), ...extraWarnings]
     return ok(warnings.length === 0 ? listed : { ...listed, warnings })
   }
 
-  async #listed(name: string): Promise<Listed | undefined> {
+  async #describe(name: string): Promise<Listed | undefined> {
     const { repositories } = this.#parts
     const found = repositories.find(name)
     const settings = repositories.settings[name]
@@ -287,11 +301,11 @@ export class RepositoryRegistry {
     const isAdded = repositories.isAdded(name)
     const { type } = settings
     const isOffline = found.ok && found.value.type === 'proxy' && found.value.offline
-    const isWithAll = isOffline && settings.type === 'proxy' && !settings.offline
-    const offline = isWithAll ? { offline: true, isOfflineWithAll: true } : {}
-    // `public` may list what an older release has removed, or aether.toml no longer declares.
-    const isThere = (member: string) => repositories.find(member).ok
-    const members = settings.type === 'group' ? { members: settings.members.filter(isThere) } : {}
+    const isGloballyOffline = isOffline && settings.type === 'proxy' && !settings.offline
+    const offline = isGloballyOffline ? { offline: true, isOfflineWithAll: true } : {}
+    // `public` may list repositories that an older release removed or aether.toml does not declare.
+    const exists = (member: string) => repositories.find(member).ok
+    const members = settings.type === 'group' ? { members: settings.members.filter(exists) } : {}
     const figures = await this.#parts.hooks.figures(name)
     const proposed = await this.#parts.hooks.proposedExclusive(name)
     const warnings = [...this.#parts.hooks.warnings(settings)]
@@ -320,15 +334,15 @@ export class RepositoryRegistry {
     await this.#read()
     if (written.ok) return ok(undefined)
     if (written.error.kind !== 'conflict') return err(storeRefusal(written.error))
-    return JUST_CHANGED
+    return CONFLICT
   }
 
-  /** One atomic write that includes `public`. It is planned again if one of its keys has changed. */
+  /** Performs an atomic write that includes `public`, and plans it again after a conflict. */
   #writeWithPublic(
     plan: (stored: StoredRepositories) => Result<readonly ControlOperation[], Refusal>,
   ): Promise<Result<void, Refusal>> {
     const { control, newRequestId } = this.#parts
-    return retryOnConflict(JUST_CHANGED, async (): Promise<Result<void, Refusal> | 'conflict'> => {
+    return retryOnConflict(CONFLICT, async (): Promise<Result<void, Refusal> | 'conflict'> => {
       const before = await this.#read()
       if (!before.ok) return before
       const planned = plan(before.value)
@@ -345,50 +359,60 @@ export class RepositoryRegistry {
         preconditions,
         requestId: newRequestId(),
       })
-      if (!written.ok)
+      if (!written.ok) {
         return written.error.kind === 'conflict' ? 'conflict' : err(storeRefusal(written.error))
+      }
       await this.#listAddedBetween(Math.max(0, ...revisions.values()), written.value)
       return ok(undefined)
     })
   }
 
-  /** No precondition notices a repository that an older release adds between a read and a write. */
+  /**
+   * Adds to `public` any repository that an older release created between this node's read and
+   * write. No precondition can detect such a repository.
+   */
   async #listAddedBetween(readAt: number, writtenAt: Revision): Promise<void> {
     const stored = await this.#read()
     if (!stored.ok || stored.value.get(PUBLIC)?.revision !== writtenAt) return
     const members = publicMembers(stored.value, this.#parts.repositories, readAt)
-    if (!isListStored(members, stored.value))
-      await this.#write(putPublic(members, stored.value), writtenAt)
+    if (isListStored(members, stored.value)) return
+    await this.#write(putPublic(members, stored.value), writtenAt)
   }
 
-  /** Reads the stored repositories, and updates those of this node. */
+  /** Reads the stored repositories, and applies them to this node's `Repositories`. */
   async #read(): Promise<Result<StoredRepositories, Refusal>> {
     const { control, repositories } = this.#parts
-    const listed = await control.list(WATCHED)
+    const listed = await control.list(KEY_PREFIX)
     if (!listed.ok) return err(storeRefusal(listed.error))
     const stored = decodeRepositories(listed.value)
     const added = [...stored].map(([name, { given }]) => ({ name, settings: complete(given) }))
-    const isOffline = listed.value.some(({ key }) => key === OFFLINE)
+    const isOffline = listed.value.some(({ key }) => key === OFFLINE_KEY)
     repositories.use(added, isOffline, publicMembers(stored, repositories))
     return ok(stored)
   }
 }
 
-const JUST_CHANGED = err(
+const CONFLICT = err(
   refusal('exists', 'Someone else has just changed the repository. Review it, and try again.'),
 )
 
-function taken(name: string): Refusal {
+function nameTaken(name: string): Refusal {
   return refusal('exists', `A repository '${name}' already exists.`)
 }
 
-function faultOfChange(now: Given, next: GivenRepository, changes: Given): string | undefined {
-  if (next.type !== now['type'])
-    return `It is a ${now['type']} repository, and its type cannot be changed.`
-  if (next.type !== 'proxy' || next.password === undefined || 'password' in changes)
-    return undefined
-  const isSame = originOf(next.url) === originOf(String(now['url']))
-  return isSame
+function validateChange(
+  current: RawSettings,
+  next: GivenRepository,
+  changes: RawSettings,
+): string | undefined {
+  if (next.type !== current['type']) {
+    return `It is a ${current['type']} repository, and its type cannot be changed.`
+  }
+  if (next.type !== 'proxy') return undefined
+  const reusesPassword = next.password !== undefined && !('password' in changes)
+  if (!reusesPassword) return undefined
+  const isSameServer = originOf(next.url) === originOf(String(current['url']))
+  return isSameServer
     ? undefined
     : 'The new URL points to a different server, so the stored password cannot be reused: provide the password again.'
 }

@@ -5,12 +5,14 @@ import type { LayoutPath } from '../model/layout.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import { isSnapshot } from '../model/version.ts'
 
-/** A repository stores artifacts, shows those of an upstream, or shows several others as one. */
+/**
+ * A repository: hosted (stores artifacts), proxy (caches an upstream) or group (combines others).
+ */
 export type Repository = Member | GroupRepository
 
 export type Member = HostedRepository | ProxyRepository
 
-/** Which versions of each artifact stay. */
+/** The settings that decide which versions of each artifact a cleanup keeps. */
 export type CleanupRules = Pick<
   SettingsOf<'hosted'>,
   | 'keepVersions'
@@ -24,27 +26,27 @@ export type CleanupRules = Pick<
 export type HostedRepository = SettingsOf<'hosted'> & {
   readonly name: string
   readonly adminOnly: boolean
-  /** No setting: this is a stage for that repository, whose rights and quota hold here. */
+  /** Not a setting. Set on a stage: its destination, whose permissions and quota apply to it. */
   readonly destination?: HostedRepository
 }
 
-/** Files of an upstream's repository, kept here once somebody has asked for them. */
+/** A repository that fetches an upstream's files on request, and caches them. */
 export type ProxyRepository = Remote &
   Omit<SettingsOf<'proxy'>, 'metadataMaxAgeMinutes' | 'timeoutSeconds'> & {
     readonly name: string
     readonly versions: HostedRepository['versions']
     readonly allow: readonly string[]
     readonly deny: readonly string[]
-    /** How old a copy of `maven-metadata.xml` may be before it is refreshed. */
+    /** Maximum age of a cached `maven-metadata.xml` before it is refreshed. */
     readonly metadataAgeMsMax: number
-    /** 0 means no limit. */
+    /** Size limit of the cached files. 0 means no limit. */
     readonly storageBytesMax: number
     readonly offline: boolean
-    /** No setting: the servers through which the current request came, see `via.ts`. */
+    /** Not a setting. The servers that the current request has passed. See `via.ts`. */
     readonly via?: string
-    /** No setting: the failing members that the current request has skipped. */
+    /** Not a setting. The failing members that the current request has skipped. */
     readonly standsInFor?: readonly string[]
-    /** No setting: the `exclusive` lists of all proxies on the server, longest groupId first. */
+    /** Not a setting. The `exclusive` lists of all proxies on the server, longest groupId first. */
     readonly exclusiveGroups?: readonly ExclusiveGroup[]
   }
 
@@ -61,17 +63,19 @@ export function standingInFor(
 export type GroupRepository = {
   readonly type: 'group'
   readonly name: string
-  /** Asked in this order. */
+  /** The members, in search order. */
   readonly members: readonly Member[]
   readonly challengeAnonymous?: boolean | undefined
-  /** No setting: its metadata names no plugins, since the reader may not see their group. */
+  /**
+   * Not a setting. Omits plugins from the metadata, because the user may not read their groupId.
+   */
   readonly hidesPlugins?: boolean
 }
 
-/** A build cache has no artifacts. It is no `Repository`, so nothing that handles those sees it. */
+/** A build cache. It has no artifacts, so it is deliberately not part of `Repository`. */
 export type CacheRepository = SettingsOf<'cache'> & { readonly name: string }
 
-/** As they are in the settings. */
+/** The settings of all repositories, by name. Group members are names. */
 export type RepositorySettings = Readonly<
   Record<
     string,
@@ -82,7 +86,7 @@ export type RepositorySettings = Readonly<
   >
 >
 
-/** A proxy repository with the defaults for what is not given. */
+/** Returns a proxy's settings with the defaults filled in. */
 export function proxySettings(
   given: Remote & Omit<SettingsOf<'proxy'>, 'type'> & { readonly metadataAgeMsMax?: number },
 ): Omit<ProxyRepository, 'name'> {
@@ -106,12 +110,12 @@ export function proxySettings(
   }
 }
 
-/** The repository from which builds resolve. */
+/** Name of the group from which builds resolve artifacts. */
 export const PUBLIC = 'public'
 
 export const BUILT_IN_MEMBERS: readonly string[] = ['releases', 'snapshots']
 
-/** Every node has these. Commands may change them, unless they are declared otherwise. */
+/** The repositories that every node has. Commands may change them unless they are declared. */
 export const BUILT_IN: RepositorySettings = {
   releases: { type: 'hosted', versions: 'release', adminOnly: false },
   snapshots: { type: 'hosted', versions: 'snapshot', adminOnly: false },
@@ -119,7 +123,7 @@ export const BUILT_IN: RepositorySettings = {
   infra: { type: 'hosted', versions: 'any', adminOnly: true },
 }
 
-/** `before` is undefined for a repository that is added, `after` for one that is removed. */
+/** A change to a repository. `before` is undefined if it is added, and `after` if it is removed. */
 export type RepositoryChange = {
   readonly name: string
   readonly before: RepositorySettings[string] | undefined
@@ -133,20 +137,20 @@ export type AddedRepository = {
 }
 
 /**
- * All repositories by name: declared ones, which no command changes, built-in ones, and those that
- * were added since.
+ * All repositories by name. A repository is declared (in aether.toml, and commands cannot change
+ * it), built in, or added by command.
  */
 export class Repositories {
-  /** The repositories of the node's settings, the built-in ones too. */
-  readonly #given: RepositorySettings
+  /** The declared and the built-in repositories. */
+  readonly #configured: RepositorySettings
   readonly #isOffline: boolean
   #settings: RepositorySettings
   #byName: ReadonlyMap<string, Repository>
   #caches: ReadonlyMap<string, CacheRepository>
 
-  /** With `isOffline` no upstream is ever asked for anything. */
+  /** `isOffline` disables all upstream requests. */
   constructor(given: RepositorySettings, isOffline = false) {
-    this.#given = given
+    this.#configured = given
     this.#isOffline = isOffline
     this.#settings = given
     this.#byName = repositoriesIn(given, isOffline)
@@ -154,46 +158,51 @@ export class Repositories {
   }
 
   /**
-   * Has exactly these besides the given ones. `publicMembers` is the stored list of `public`; a
-   * declared `public` takes from it only the repositories that were added by command.
+   * Replaces the set of repositories that were added or changed by command. `publicMembers` is the
+   * stored member list of `public`. If `public` is declared, it takes only the added repositories
+   * from that list.
    */
   use(
     added: readonly AddedRepository[],
     isOffline = false,
     publicMembers = BUILT_IN_MEMBERS,
   ): void {
-    const fresh = added.filter(({ name }) => !this.isDeclared(name))
-    const changed = fresh.map((each) => [each.name, each.settings] as const)
-    const settings = { ...this.#given, ...Object.fromEntries(changed) }
-    const { [PUBLIC]: shown } = settings
-    if (shown?.type === 'group') {
+    const undeclared = added.filter(({ name }) => !this.isDeclared(name))
+    const changed = undeclared.map((each) => [each.name, each.settings] as const)
+    const settings = { ...this.#configured, ...Object.fromEntries(changed) }
+    const publicGroup = settings[PUBLIC]
+    if (publicGroup?.type === 'group') {
       const joined = publicMembers.filter((name) => this.isAdded(name))
       const members = this.isDeclared(PUBLIC)
-        ? withJoined(shown.members, joined, (name) => settings[name]?.type)
+        ? withJoined(publicGroup.members, joined, (name) => settings[name]?.type)
         : publicMembers
-      Object.assign(settings, { [PUBLIC]: { ...shown, members } })
+      Object.assign(settings, { [PUBLIC]: { ...publicGroup, members } })
     }
     this.#settings = settings
     this.#byName = repositoriesIn(settings, isOffline || this.#isOffline)
     this.#caches = cachesIn(settings)
   }
 
-  /** Whether it is in the settings of this node, where alone it can be changed. */
+  /**
+   * Reports whether the repository is declared in this node's settings, and is changed only there.
+   */
   isDeclared(name: string): boolean {
-    return Object.hasOwn(this.#given, name) && !this.isBuiltIn(name)
+    return Object.hasOwn(this.#configured, name) && !this.isBuiltIn(name)
   }
 
-  /** Whether a repository of this name is neither declared nor built in. */
+  /** Reports whether the name belongs to neither a declared nor a built-in repository. */
   isAdded(name: string): boolean {
-    return !Object.hasOwn(this.#given, name)
+    return !Object.hasOwn(this.#configured, name)
   }
 
   isBuiltIn(name: string): boolean {
-    const { [name]: builtIn } = BUILT_IN
-    return builtIn !== undefined && JSON.stringify(builtIn) === JSON.stringify(this.#given[name])
+    const builtIn = BUILT_IN[name]
+    return (
+      builtIn !== undefined && JSON.stringify(builtIn) === JSON.stringify(this.#configured[name])
+    )
   }
 
-  /** All as they are set, with the defaults. */
+  /** The current settings of all repositories, including defaults. */
   get settings(): RepositorySettings {
     return this.#settings
   }
@@ -202,7 +211,7 @@ export class Repositories {
     return this.#caches
   }
 
-  /** Without the build caches, as are all that follow. */
+  /** Returns the repository names. Like all methods below, it excludes build caches. */
   names(): string[] {
     return [...this.#byName.keys()]
   }
@@ -219,7 +228,7 @@ export class Repositories {
     return [...this.#byName.values()]
   }
 
-  /** All hosted repositories as one. */
+  /** Returns a group of all hosted repositories. */
   allHosted(): Repository {
     const members = this.hosted()
     return { type: 'group', name: members.map(({ name }) => name).join(', '), members }
@@ -239,7 +248,10 @@ export class Repositories {
     )
   }
 
-  /** For work that has to end although its repository was removed meanwhile. */
+  /**
+   * Returns the hosted repository, or a placeholder if it was removed, so that pending work on its
+   * files can finish.
+   */
   hostedOrRemoved(name: string): HostedRepository {
     const found = this.#byName.get(name)
     return found?.type === 'hosted'
@@ -248,8 +260,8 @@ export class Repositories {
   }
 
   /**
-   * Where artifacts that are deployed to this repository go: to itself, or to the only hosted one
-   * of a group.
+   * Returns the target of deploys to a repository: the repository itself, or a group's only hosted
+   * member.
    */
   findHosted(name: string): Result<HostedRepository, Refusal> {
     const found = this.find(name)
@@ -259,16 +271,16 @@ export class Repositories {
     const [only] = own
     if (only !== undefined && own.length === 1) return ok(only)
     const hosted = own.length > 0 ? own : this.hosted()
-    const what = repository.type === 'proxy' ? `a proxy of ${repository.url}` : 'a group'
+    const description = repository.type === 'proxy' ? `a proxy of ${repository.url}` : 'a group'
     const names = hosted.map((member) => member.name).join(' or ')
     const summary = `deploy to ${names}`
-    return err({ ...refusal('read-only', `'${name}' is ${what}: ${summary}.`), summary })
+    return err({ ...refusal('read-only', `'${name}' is ${description}: ${summary}.`), summary })
   }
 }
 
 /**
- * Hosted repositories join before those of upstreams, which are asked last. Groups and build caches
- * stay out.
+ * Returns `members` with the `joining` repositories added: hosted repositories before the first
+ * proxy, and proxies at the end. Groups and build caches are not added.
  */
 export function withJoined(
   members: readonly string[],
@@ -279,8 +291,9 @@ export function withJoined(
     joining.filter((name) => !members.includes(name) && typeOf(name) === type)
   const firstProxy = members.findIndex((name) => typeOf(name) === 'proxy')
   const end = firstProxy < 0 ? members.length : firstProxy
-  const [own, others] = [members.slice(0, end), members.slice(end)]
-  return [...own, ...namesOf('hosted'), ...others, ...namesOf('proxy')]
+  const head = members.slice(0, end)
+  const tail = members.slice(end)
+  return [...head, ...namesOf('hosted'), ...tail, ...namesOf('proxy')]
 }
 
 function repositoriesIn(
@@ -294,10 +307,10 @@ function repositoriesIn(
     if (given.type !== 'proxy') continue
     all.set(name, { name, ...given, offline: given.offline || isOffline, exclusiveGroups })
   }
-  const single = new Map(all) as ReadonlyMap<string, Member>
+  const nonGroups = new Map(all) as ReadonlyMap<string, Member>
   for (const [name, given] of Object.entries(settings)) {
     if (given.type !== 'group') continue
-    const members = [...memberNamesOf(name, settings)].flatMap((each) => single.get(each) ?? [])
+    const members = [...memberNamesOf(name, settings)].flatMap((each) => nonGroups.get(each) ?? [])
     all.set(name, { ...given, name, members })
   }
   return all
@@ -318,10 +331,7 @@ function cachesIn(settings: RepositorySettings): ReadonlyMap<string, CacheReposi
   return caches
 }
 
-/**
- * The names of a repository and of all that it consists of, each once, in the order in which they
- * are asked.
- */
+/** Returns the names of a repository and its transitive members, each once, in search order. */
 export function memberNamesOf(
   name: string,
   settings: RepositorySettings,
@@ -336,7 +346,7 @@ export function memberNamesOf(
   return found
 }
 
-/** The repositories behind a repository that keep files, in the order in which they are asked. */
+/** Returns the hosted and proxy repositories that make up a repository, in search order. */
 export function membersOf(repository: Repository): readonly Member[] {
   return repository.type === 'group' ? repository.members : [repository]
 }
@@ -345,22 +355,22 @@ export function isStage(member: Member): boolean {
   return member.type === 'hosted' && member.destination !== undefined
 }
 
-/** The repository whose rights and quota hold for a member's files. */
+/** Returns the repository whose permissions and quota apply to a member's files. */
 export function accountOf<Of extends Member>(member: Of): Of | HostedRepository {
   return (member.type === 'hosted' && member.destination) || member
 }
 
-/** The members that are hosted repositories. */
+/** Returns the members that are hosted repositories. */
 export function hostedOf(repository: Repository): readonly HostedRepository[] {
   return membersOf(repository).filter((member) => member.type === 'hosted')
 }
 
-/** The members that are proxy repositories. */
+/** Returns the members that are proxy repositories. */
 export function proxiesOf(repository: Repository): readonly ProxyRepository[] {
   return membersOf(repository).filter((member) => member.type === 'proxy')
 }
 
-/** Whether the repository's policy lets this path be deployed. */
+/** Checks that the repository's version policy allows a deploy to this path. */
 export function checkVersionPolicy(
   repository: HostedRepository,
   layout: LayoutPath,

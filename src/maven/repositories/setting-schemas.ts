@@ -1,4 +1,4 @@
-/** The schema of a repository setting, by its declaration. */
+/** Builds the zod schema of a repository setting from its declaration. */
 
 import * as z from 'zod/mini'
 import type { SettingDeclaration } from '../../api-types/repository-settings.ts'
@@ -32,7 +32,7 @@ export function valueSchema(setting: SettingDeclaration): z.ZodMiniType {
   }
 }
 
-/** A variable has a list in one text. */
+/** Returns the schema of a list. It also accepts a single string, as in an environment variable. */
 export function listSchema(format: SettingDeclaration['format']) {
   const error = `must be a list like ["${format?.example ?? 'a", "b'}"]`
   const list = z.union([z.array(z.string()), z.pipe(z.string(), z.transform(splitList))], { error })
@@ -60,7 +60,7 @@ const NotFoundStatuses = z.pipe(
   ),
 )
 
-/** With any unit, or empty. */
+/** Reports whether a size is empty, or is zero with any unit. */
 function isZero(size: string): boolean {
   return Number(size.replace(/(?<=0)\s*[kmgt]?i?b?$/i, '')) === 0
 }
@@ -70,8 +70,8 @@ const SizeOrZero = quantity(
   'must be a size such as "50GB", or 0 for no limit',
 )
 
-const DURATION = 'must be a duration with a unit, such as "12h", "90d", "4w" or "1y"'
-const DurationText = z.string({ error: DURATION }).check(
+const DURATION_ERROR = 'must be a duration with a unit, such as "12h", "90d", "4w" or "1y"'
+const DurationText = z.string({ error: DURATION_ERROR }).check(
   z.overwrite(abbreviateDuration),
-  z.refine((text) => parseDuration(text) !== undefined, { error: DURATION }),
+  z.refine((text) => parseDuration(text) !== undefined, { error: DURATION_ERROR }),
 )

@@ -22,22 +22,24 @@ import { listSchema, valueSchema } from './setting-schemas.ts'
 
 const GiB = 1_024 * 1_024 * 1_024
 
-/** A smaller build cache would hold no build; its size probably lacks the unit. */
+/**
+ * Minimum build cache size. A smaller cache would hold no build, so the unit is probably missing.
+ */
 const CACHE_BYTES_MIN = 1_024 * 1_024
 
-/** A repository as somebody wrote it: what is missing has its default. */
+/** A repository's settings as the user wrote them, before defaults are applied. */
 export type GivenRepository = {
   [Type in RepositoryType]: SettingsOf<Type> & { readonly password?: string }
 }[RepositoryType]
 
-function repositorySchema(ofProxy: z.core.$ZodLooseShape) {
+function repositorySchema(extraProxyFields: z.core.$ZodLooseShape) {
   const schemas = (Object.keys(REPOSITORY_TYPES) as RepositoryType[]).map((type) => {
     const shape = settingsOfType(type).map((setting) => {
       const schema = valueSchema(setting)
       return [setting.name, setting.requiredOf === type ? schema : z.exactOptional(schema)]
     })
-    const further = type === 'proxy' ? ofProxy : {}
-    return z.strictObject({ type: z.literal(type), ...Object.fromEntries(shape), ...further })
+    const extraFields = type === 'proxy' ? extraProxyFields : {}
+    return z.strictObject({ type: z.literal(type), ...Object.fromEntries(shape), ...extraFields })
   })
   const union = z.discriminatedUnion('type', schemas as [(typeof schemas)[number]])
   return union as unknown as z.ZodMiniType<GivenRepository>
@@ -46,8 +48,8 @@ function repositorySchema(ofProxy: z.core.$ZodLooseShape) {
 const Declared = repositorySchema({})
 
 /**
- * The cluster can keep the password too. In a file it would be readable by whoever reads the other
- * settings.
+ * Schema of a repository that is added by command. It allows an inline password, which the cluster
+ * stores. aether.toml does not, since anyone who reads the other settings would see it.
  */
 export const RepositorySchema = repositorySchema({ password: z.exactOptional(z.string()) })
 
@@ -67,9 +69,9 @@ const Repositories = z.pipe(
     const declared = Object.entries(given).map(([name, each]) => [name, complete(each)] as const)
     const all = { ...BUILT_IN, ...Object.fromEntries(declared) }
     for (const [name] of declared) {
-      const message = faultOf(name, all)
-      if (message !== undefined)
-        issues.push({ code: 'custom', message, input: given, path: [name] })
+      const message = validate(name, all)
+      if (message === undefined) continue
+      issues.push({ code: 'custom', message, input: given, path: [name] })
     }
     return all
   }),
@@ -96,34 +98,36 @@ export const ArtifactSection = z.strictObject({
   offline: z._default(boolean(), false),
 })
 
-/** The repository's settings in `aether.toml` and in variables. */
+/** The service's settings, which come from `aether.toml` and environment variables. */
 export const settings: SliceSettings<ArtifactSettings> = {
   names: ['repositories', 'upload_bytes_max', 'private_groups', 'offline'],
   schema: settingsSchema(ArtifactSection),
 }
 
 /**
- * A repository that is added while the node runs, with the spelling of its settings corrected; or
- * what is wrong, as a sentence.
+ * Validates a repository that is added at runtime. Returns its normalized settings, or an error
+ * message as a full sentence.
  */
 export function checkAdded(
   name: string,
   given: Readonly<Record<string, unknown>>,
   others: RepositorySettings,
 ): Result<GivenRepository, string> {
-  const named = z.safeParse(RepositoryName, name)
-  if (!named.success)
-    return err(`"${name}" is not a valid name: ${named.error.issues[0]?.message}.`)
-  const misplaced = refuseSettingOfOtherType(name, given)
+  const parsedName = z.safeParse(RepositoryName, name)
+  if (!parsedName.success) {
+    return err(`"${name}" is not a valid name: ${parsedName.error.issues[0]?.message}.`)
+  }
+  const misplaced = validateSettingsForType(name, given)
   if (misplaced !== undefined) return err(misplaced)
   const read = readSettings(RepositorySchema, given)
-  if (read.issues !== undefined)
+  if (read.issues !== undefined) {
     return err(`${read.issues.map((each) => each.message).join('; ')}.`)
-  const fault = faultOf(name, { ...others, [name]: complete(read.value) })
-  return fault === undefined ? ok(read.value) : err(`${fault}.`)
+  }
+  const problem = validate(name, { ...others, [name]: complete(read.value) })
+  return problem === undefined ? ok(read.value) : err(`${problem}.`)
 }
 
-function refuseSettingOfOtherType(
+function validateSettingsForType(
   name: string,
   given: Readonly<Record<string, unknown>>,
 ): string | undefined {
@@ -137,7 +141,9 @@ function refuseSettingOfOtherType(
   return `${flagOf(setting.name)} applies only to ${types} repositories, but ${name} is a ${type} repository.`
 }
 
-/** Adds the defaults. */
+/**
+ * Returns the settings with defaults added, and with minutes and seconds converted to milliseconds.
+ */
 export function complete(given: GivenRepository): RepositorySettings[string] {
   if (given.type === 'group' || given.type === 'cache') return given
   if (given.type === 'hosted') {
@@ -152,34 +158,36 @@ export function complete(given: GivenRepository): RepositorySettings[string] {
   })
 }
 
-/** What is wrong with a repository among all that there would be. */
+/**
+ * Validates the repository `name` within the set `all`, and returns an error message if invalid.
+ */
 export function faultOfRepository(
   name: string,
   all: ReadonlyMap<string, Pick<GivenRepository, 'type'>>,
 ): string | undefined {
   const settings = [...all].map(([each, given]) => [each, complete(given as GivenRepository)])
-  return faultOf(name, Object.fromEntries(settings))
+  return validate(name, Object.fromEntries(settings))
 }
 
-function faultOf(name: string, all: RepositorySettings): string | undefined {
+function validate(name: string, all: RepositorySettings): string | undefined {
   const repository = all[name]
-  if (repository?.type === 'group') return refuseGroup(name, repository.members, all)
+  if (repository?.type === 'group') return validateGroup(name, repository.members, all)
   if (repository?.type === 'cache' && repository.size < CACHE_BYTES_MIN) {
     return `the build cache ${name} needs a size of at least 1MB, such as 50GB`
   }
-  return repository?.type === 'proxy' ? refuseCredentials(name, repository) : undefined
+  return repository?.type === 'proxy' ? validateCredentials(name, repository) : undefined
 }
 
-function refuseGroup(
+function validateGroup(
   name: string,
   members: readonly string[],
   all: RepositorySettings,
 ): string | undefined {
-  const stranger = members.find((member) => all[member] === undefined)
-  if (stranger !== undefined) {
+  const unknownMember = members.find((member) => all[member] === undefined)
+  if (unknownMember !== undefined) {
     const others = Object.keys(all).filter((each) => each !== name)
     return (
-      `the group ${name} includes ${stranger}, which does not exist; ` +
+      `the group ${name} includes ${unknownMember}, which does not exist; ` +
       `available repositories: ${others.join(', ')}`
     )
   }
@@ -187,11 +195,14 @@ function refuseGroup(
   if (cache !== undefined) {
     return `the group ${name} includes ${cache}, which is a build cache and has no artifacts`
   }
-  const back = members.find((member) => memberNamesOf(member, all).has(name))
-  return back && `the group ${name} includes ${back}, which creates a cycle back to ${name}`
+  const cyclicMember = members.find((member) => memberNamesOf(member, all).has(name))
+  return (
+    cyclicMember &&
+    `the group ${name} includes ${cyclicMember}, which creates a cycle back to ${name}`
+  )
 }
 
-function refuseCredentials(
+function validateCredentials(
   name: string,
   {
     username,
@@ -203,11 +214,12 @@ function refuseCredentials(
   }: Extract<RepositorySettings[string], { type: 'proxy' }>,
 ): string | undefined {
   const passwords = [password, passwordFile, passwordVariable].filter((each) => each !== undefined)
-  const ways = [username, bearer || undefined, header].filter((each) => each !== undefined)
-  if (ways.length > 1)
+  const loginMethods = [username, bearer || undefined, header].filter((each) => each !== undefined)
+  if (loginMethods.length > 1) {
     return `the repository ${name} accepts only one of username, bearer and header`
-  if (passwords.length === ways.length) return undefined
+  }
+  if (passwords.length === loginMethods.length) return undefined
   const needed =
-    ways.length === 1 && username === undefined ? 'a token' : 'a username and a password'
+    loginMethods.length === 1 && username === undefined ? 'a token' : 'a username and a password'
   return `the repository ${name} needs ${needed}; supply the secret with either password_file or password_variable`
 }

@@ -1,7 +1,7 @@
 import { certificatesIn } from '../../base/pem.ts'
 import type { RepositorySettings } from './repository.ts'
 
-/** Returns the settings as users name them, without secrets. */
+/** Returns the settings under their user-facing names, with secrets removed. */
 export function shownSettings(
   settings: RepositorySettings[string],
 ): Readonly<Record<string, unknown>> {
@@ -13,9 +13,13 @@ export function shownSettings(
     metadataMaxAgeMinutes: metadataAgeMsMax / 60_000,
     ...(timeoutMs !== undefined && { timeoutSeconds: timeoutMs / 1_000 }),
     ...(httpProxy !== undefined && { httpProxy: httpProxy.replace(/\/\/.*@/, '//') }),
-    ...(certificateAuthority?.includes('-----BEGIN')
-      ? { certificateAuthority: 'stored', certificates: certificatesIn(certificateAuthority) }
-      : certificateAuthority !== undefined && { certificateAuthority }),
+    ...(certificateAuthority !== undefined && shownAuthority(certificateAuthority)),
     ...(password !== undefined && { password: 'stored' }),
   }
+}
+
+/** Reduces inline PEM text to its certificates, without any keys. Other values are unchanged. */
+function shownAuthority(certificateAuthority: string) {
+  if (!certificateAuthority.includes('-----BEGIN')) return { certificateAuthority }
+  return { certificateAuthority: 'stored', certificates: certificatesIn(certificateAuthority) }
 }

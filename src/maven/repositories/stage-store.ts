@@ -11,38 +11,41 @@ import type { HostedRepository, Repositories } from './repository.ts'
 
 export type StageRecord = {
   readonly id: string
-  /** The destination. */
+  /** The name of the destination repository. */
   readonly repository: string
-  /** `aether stage run` has opened it, and its build sends a marker. */
+  /** Whether `aether stage run` opened the stage. The uploads of its build carry a marker. */
   readonly isRun?: boolean
-  /** It is empty, and its first upload chooses the destination. `repository` is the default. */
+  /**
+   * Whether the first upload will choose the destination. Until then `repository` is the default.
+   */
   readonly isUnbound?: boolean
   readonly state: 'open' | 'publishing' | 'published' | 'dropped'
   readonly openedBy: string
   readonly with: readonly string[]
   readonly openedMs: number
-  /** `Hosting.restoreState` of the cluster in which it was opened. */
+  /** The cluster's `Hosting.restoreState` at the time when the stage was opened. */
   readonly restoreState: string | undefined
-  /** The latest attempt to publish it, with what it held then. */
+  /** The latest publication attempt, with the stage's file count and size at that time. */
   readonly publication?: Amount & { readonly id: string; readonly artifact: string }
-  /** These three are of a stage that was published or dropped. */
+  /** The time when the stage was published or dropped. The next two fields are unset until then. */
   readonly endedMs?: number
   readonly outcome?: string
-  /** Its files are deleted. */
+  /** Whether the stage's files have been deleted. */
   readonly isEmptied?: boolean
 }
 
 export type StoredStage = { readonly stage: StageRecord; readonly version: Version }
 
 /**
- * Stages and publications share this partition key, so that one write changes both. It is in the
- * space `tree`, which a backup reads after all files. No repository's name has a colon.
+ * The partition key of all stages and publications, so that one write can change both. It is in the
+ * space `tree`, which a backup reads after all files. The colon prevents a collision with a
+ * repository name.
  */
 export const PUBLICATIONS = 'publications:'
 
-const KEY = 'stage:'
+const KEY_PREFIX = 'stage:'
 
-/** No repository's name has a space. */
+/** Prefix of a stage's repository name. The space prevents a collision with other repositories. */
 const NAME_PREFIX = 'stage '
 
 export function stageName(id: string): string {
@@ -53,7 +56,10 @@ export function isStageName(repository: string): boolean {
   return repository.startsWith(NAME_PREFIX)
 }
 
-/** `Repositories` never has it, so no group, search or bundle finds its files. */
+/**
+ * Returns the repository that holds a stage's files. It is never registered in `Repositories`, so
+ * no group, search or bundle finds them.
+ */
 export function stageRepository(id: string, destination: HostedRepository): HostedRepository {
   const { adminOnly } = destination
   return { type: 'hosted', name: stageName(id), versions: 'release', adminOnly, destination }
@@ -76,7 +82,12 @@ export async function stagesUnderWay(parts: {
 }
 
 export function putStage(stage: StageRecord, condition: Version | 'absent'): MapOperation {
-  return { kind: 'put', sortKey: KEY + stage.id, value: utf8(JSON.stringify(stage)), condition }
+  return {
+    kind: 'put',
+    sortKey: KEY_PREFIX + stage.id,
+    value: utf8(JSON.stringify(stage)),
+    condition,
+  }
 }
 
 export class StageStore {
@@ -91,30 +102,36 @@ export class StageStore {
   }
 
   async read(id: string): Promise<Result<StoredStage | undefined, Refusal>> {
-    const found = await this.#store.tree.get(PUBLICATIONS, KEY + id)
+    const found = await this.#store.tree.get(PUBLICATIONS, KEY_PREFIX + id)
     if (!found.ok) return err(storeRefusal(found.error))
     return ok(found.value && { stage: decode(found.value), version: found.value.version })
   }
 
   async all(): Promise<Result<readonly StageRecord[], Refusal>> {
-    const found = await scanAll(this.#store.tree, PUBLICATIONS, KEY)
+    const found = await scanAll(this.#store.tree, PUBLICATIONS, KEY_PREFIX)
     return found.ok ? ok(found.value.map(decode)) : err(storeRefusal(found.error))
   }
 
-  /** Writes the fields that `change` returns, if any. Resolves with the record afterwards. */
+  /** Writes the fields that `change` returns, if any, and resolves with the updated record. */
   update(
     id: string,
     change: (stage: StageRecord) => Partial<StageRecord> | undefined,
   ): Promise<Result<StageRecord | undefined, Refusal>> {
-    const entry = new JsonEntry<StageRecord>(this.#store, this.#store.tree, PUBLICATIONS, KEY + id)
+    const entry = new JsonEntry<StageRecord>(
+      this.#store,
+      this.#store.tree,
+      PUBLICATIONS,
+      KEY_PREFIX + id,
+    )
     return entry.update((before) => {
-      const changed = before && change(before)
-      return before && changed && { ...before, ...changed }
+      if (before === undefined) return undefined
+      const changed = change(before)
+      return changed && { ...before, ...changed }
     })
   }
 
   remove(id: string): Promise<Result<void, Refusal>> {
-    return this.#write({ kind: 'delete', sortKey: KEY + id })
+    return this.#write({ kind: 'delete', sortKey: KEY_PREFIX + id })
   }
 
   async #write(operation: MapOperation): Promise<Result<void, Refusal>> {

@@ -1,27 +1,29 @@
-/** Repositories as the control state has them. Releases before 0.5.0 use the same keys. */
+/** The format of repositories in the control state. Releases before 0.5.0 use the same keys. */
 
 import type { ControlOperation, Revision } from '../../base/port.ts'
 import type { GivenRepository } from './settings.ts'
 
 /**
- * Each repository has a key. The value has its settings as they were given, without the type for a
- * proxy one, and may have `since`. Older releases cannot change a value that has any other field.
+ * Prefix of each repository's key. The value is JSON with the settings as the user gave them, and
+ * optionally `since`. `type` is omitted for proxies. Older releases cannot change a value that has
+ * any other field.
  */
 const PREFIX = 'repository/'
 
 export type StoredRepository = {
   readonly given: GivenRepository
-  /** The revision at which it was added, or `DECIDED`. */
+  /** The revision at which the repository was added, or `DECIDED`. */
   readonly since: Revision
   readonly revision: Revision
 }
 
-/** By name, oldest first. */
+/** The stored repositories by name, oldest first. */
 export type StoredRepositories = ReadonlyMap<string, StoredRepository>
 
 /**
- * As the `since` of a repository: no release adds it to `public` unasked. As that of `public`: its
- * list says which added repositories are members, even where aether.toml declares the group.
+ * A special value of `since`. On a repository, it stops every release from adding it to `public`
+ * automatically. On `public`, it means that the stored list determines which added repositories are
+ * members, even if aether.toml declares the group.
  */
 export const DECIDED = 0 as Revision
 

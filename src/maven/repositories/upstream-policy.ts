@@ -3,8 +3,8 @@ import { isSnapshot } from '../model/version.ts'
 import type { ExclusiveGroup, ProxyRepository } from './repository.ts'
 
 /**
- * Why this upstream is never asked for the path, as a clause; undefined when it may be asked.
- * Decided by the settings alone: `offline`, and what is our own, are other matters.
+ * Returns the reason, as a clause, why the proxy's settings forbid requesting the path from its
+ * upstream, or undefined if they allow it. Does not consider `offline`, claims or private groups.
  */
 export function reasonNotToAsk(
   proxy: Pick<ProxyRepository, 'name' | 'versions' | 'allow' | 'deny' | 'exclusiveGroups'>,
@@ -31,7 +31,7 @@ export function exclusiveElsewhere(
   return isOwn ? undefined : nearest
 }
 
-/** Undefined for what belongs to no version, or to all. */
+/** Returns the path's kind of version, or undefined if it is not specific to one version. */
 function versionKindOf(
   layout: ArtifactPath | MetadataPath | OtherPath,
 ): 'release' | 'snapshot' | undefined {
@@ -42,8 +42,8 @@ function versionKindOf(
 }
 
 /**
- * Whether the path is below one of the groupIds, by whole segments: `com.acme` is not above
- * `com.acmeevil`.
+ * Reports whether the path is below one of the groupIds. Whole segments are compared, so `com.acme`
+ * does not match `com.acmeevil`.
  */
 export function isBelow(
   groupIds: readonly string[],

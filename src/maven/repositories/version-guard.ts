@@ -5,30 +5,31 @@ import { type Refusal, refusal } from '../model/refusal.ts'
 import type { RepositorySettings } from './repository.ts'
 
 type VersionGuardParts = {
-  /** Undefined on a node of 0.2.0. */
+  /** The node's hosting port. It is undefined on a 0.2.0 node. */
   readonly hosting: Hosting | undefined
-  /** The oldest version that ignores nothing of the committed state. */
+  /** Returns the oldest service version that enforces everything in the committed state. */
   readonly neededVersion: () => Promise<Result<MinVersion, Refusal>>
 }
 
 /**
- * The first `artifact-repo` that enforces blocks, quotas and minimum ages, and counts downloads.
+ * The first `artifact-repo` version that enforces blocks, quotas and minimum ages, and counts
+ * downloads.
  */
 export const WITH_BLOCKS = '0.3.0'
 
-/** The first that knows the limits of clean-up rules, exemptions, and weeks and years. */
+/** The first version that supports cleanup rule limits, exemptions, and the units `w` and `y`. */
 const WITH_RULE_LIMITS = '0.4.0'
 
-/** The first that serves stages, and keeps to the reservations of a publication. */
+/** The first version that serves stages, and respects the reservations of a publication. */
 export const WITH_STAGES = '0.5.0'
 
-/** The first that routes the uploads of a `stage run` by their marker. */
+/** The first version that routes the uploads of a `stage run` by their marker. */
 export const WITH_STAGE_RUNS = '0.6.0'
 
-/** The first that enforces the `exclusive` setting of proxies. */
+/** The first version that enforces the `exclusive` setting of proxies. */
 const WITH_EXCLUSIVE = '0.7.0'
 
-/** Undefined when any version will do. */
+/** A minimum version of `artifact-repo`, or undefined if any version is enough. */
 export type MinVersion =
   | typeof WITH_BLOCKS
   | typeof WITH_RULE_LIMITS
@@ -37,7 +38,7 @@ export type MinVersion =
   | typeof WITH_EXCLUSIVE
   | undefined
 
-/** The oldest `artifact-repo` that keeps the promise of these settings. */
+/** Returns the oldest `artifact-repo` version that enforces these settings. */
 export function minVersionOf(settings: RepositorySettings[string] | undefined): MinVersion {
   if (settings === undefined) return undefined
   const values: SettingValues = settings
@@ -58,12 +59,15 @@ export function newestOf(versions: readonly MinVersion[]): MinVersion {
   return newestFirst.find((each) => versions.includes(each))
 }
 
-/** Older versions read `4w` as no time at all, and would keep nothing. */
+/**
+ * Reports whether a duration is in weeks or years. Older versions read `4w` as zero, and would keep
+ * nothing.
+ */
 function hasLongUnit(duration: string): boolean {
   return /[wy]\s*$/i.test(duration)
 }
 
-/** Makes sure that no node runs an `artifact-repo` that ignores a block or a limit. */
+/** Ensures that no node runs an `artifact-repo` version that would ignore a block or a limit. */
 export class VersionGuard {
   readonly #parts: VersionGuardParts
 
@@ -72,8 +76,8 @@ export class VersionGuard {
   }
 
   /**
-   * Runs a write of blocks or settings, unless a version runs that is older than the one that it
-   * `needs`. Those are ruled out for as long as anything exists that they would ignore.
+   * Runs a write of blocks or settings, unless a node runs a version older than `needs`. Older
+   * versions then cannot run for as long as the state contains anything that they would ignore.
    */
   async change<T>(needs: MinVersion, write: () => Promise<Result<T, Refusal>>) {
     const { hosting, neededVersion } = this.#parts
@@ -85,8 +89,10 @@ export class VersionGuard {
       if (!required.ok) return err(refusal(required.error.kind, required.error.detail))
     }
     const written = await write()
-    // Another node may change the same at any time. Whoever writes last has read the final state.
-    for (let applied: MinVersion | 'nothing' = 'nothing'; ; ) {
+    // Another node may change the state concurrently. Repeat until the requirement is stable, so
+    // that the last writer has read the final state.
+    let applied: MinVersion | 'nothing' = 'nothing'
+    for (;;) {
       const needed = await neededVersion()
       if (!needed.ok || needed.value === applied) return written
       applied = needed.value

@@ -1,16 +1,18 @@
 import { hasRules } from './cleanup-rules.ts'
 import type { ProxyRepository, RepositorySettings } from './repository.ts'
 
-/** Sentences on settings that are valid, but probably do not do what was meant. */
+/**
+ * Returns warnings about settings that are valid, but probably do not do what the user intended.
+ */
 export function warningsOn(
   settings: RepositorySettings[string],
   hasAdvisories = true,
 ): readonly string[] {
   if (settings.type === 'group' || settings.type === 'cache') return []
   if (settings.type === 'proxy') {
-    const isIdle = settings.minAge === undefined && settings.minAgeExempt?.length
-    return sentences(
-      isIdle ? NO_MIN_AGE : warnOfMinutes('min-age', settings.minAge),
+    const hasUnusedExemptions = settings.minAge === undefined && settings.minAgeExempt?.length
+    return definedWarnings(
+      hasUnusedExemptions ? NO_MIN_AGE : warnOfMinutes('min-age', settings.minAge),
       settings.refuse?.length && !hasAdvisories ? NO_ADVISORIES : undefined,
       warnOfUnreachable(settings),
       warnOfBytes('storage-bytes-max', settings.storageBytesMax),
@@ -19,8 +21,9 @@ export function warningsOn(
   const { keepAge, keepUsed, cleanupInclude, cleanupExclude, quota } = settings
   const hasScope = cleanupInclude?.length || cleanupExclude?.length
   const hasSnapshotRule = settings.snapshotBuildsMax || settings.dropReleasedSnapshots
-  return sentences(
-    hasScope && !hasRules(settings) && !settings.snapshotBuildsMax ? NO_RULES : undefined,
+  const hasUnusedScope = hasScope && !hasRules(settings) && !settings.snapshotBuildsMax
+  return definedWarnings(
+    hasUnusedScope ? NO_RULES : undefined,
     hasSnapshotRule && settings.versions === 'release' ? NO_SNAPSHOTS : undefined,
     warnOfMinutes('keep-age', keepAge),
     warnOfMinutes('keep-used', keepUsed),
@@ -40,25 +43,27 @@ const NO_ADVISORIES =
 const NO_RULES =
   'cleanup-include and cleanup-exclude have no effect without a rule such as keep-versions.'
 
-function sentences(...all: readonly (string | undefined)[]): readonly string[] {
+function definedWarnings(...all: readonly (string | undefined)[]): readonly string[] {
   return all.filter((each) => each !== undefined)
 }
 
-/** Finds the exclusive groupIds that the proxy's own settings keep it from fetching. */
+/** Warns about exclusive groupIds that the proxy's own `allow` or `deny` list excludes. */
 function warnOfUnreachable({
   exclusive = [],
   allow,
   deny,
 }: Pick<ProxyRepository, 'exclusive' | 'allow' | 'deny'>): string | undefined {
-  const covers = (above: string, below: string) => `${below}.`.startsWith(`${above}.`)
+  const covers = (parent: string, child: string) => `${child}.`.startsWith(`${parent}.`)
   const isAllowed = (groupId: string) =>
     allow.length === 0 || allow.some((each) => covers(each, groupId) || covers(groupId, each))
-  const lost = exclusive.filter((it) => !isAllowed(it) || deny.some((each) => covers(each, it)))
-  if (lost.length === 0) return undefined
-  return `This proxy's allow or deny setting excludes ${lost.join(', ')}, and exclusive excludes the other upstreams.`
+  const unreachable = exclusive.filter(
+    (it) => !isAllowed(it) || deny.some((each) => covers(each, it)),
+  )
+  if (unreachable.length === 0) return undefined
+  return `This proxy's allow or deny setting excludes ${unreachable.join(', ')}, and exclusive excludes the other upstreams.`
 }
 
-/** A sentence for a time in `m`, which people write for months. */
+/** Warns about a duration in `m`, which means minutes but is often intended as months. */
 function warnOfMinutes(setting: string, text: string | undefined): string | undefined {
   const [, digits] = /^(\d+(?:\.\d+)?)\s*m$/i.exec(text?.trim() ?? '') ?? []
   if (digits === undefined) return undefined
@@ -66,11 +71,11 @@ function warnOfMinutes(setting: string, text: string | undefined): string | unde
   return `${setting} ${text} is read as minutes. For months write ${days}d; for minutes write ${digits}min.`
 }
 
-/** Hardly a POM is smaller. */
-const LIKELY_BYTES_MIN = 1_024
+/** The smallest plausible size limit. Hardly any POM is smaller. */
+const PLAUSIBLE_BYTES_MIN = 1_024
 
-/** A sentence for a size whose unit was probably forgotten. */
+/** Warns about a size whose unit was probably forgotten. */
 function warnOfBytes(setting: string, bytes: number | undefined): string | undefined {
-  if (!bytes || bytes >= LIKELY_BYTES_MIN) return undefined
+  if (!bytes || bytes >= PLAUSIBLE_BYTES_MIN) return undefined
   return `${setting} ${bytes} is read as bytes. For gigabytes write ${bytes}GB.`
 }

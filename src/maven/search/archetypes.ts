@@ -1,4 +1,4 @@
-/** The archetype catalog of a repository: its hosted archetypes, and its members' own catalogs. */
+/** Builds a repository's archetype catalog from its hosted archetypes and its members' catalogs. */
 import { boundedMap } from '../../base/bounded-map.ts'
 import { concat, utf8 } from '../../base/bytes.ts'
 import { ok, type Result } from '../../base/result.ts'
@@ -43,40 +43,52 @@ const LAYOUT: OtherPath = {
   version: undefined,
 }
 
-/** Catalogs are merged in memory, and a larger one is left out. */
+/**
+ * Maximum size of a member's catalog. Catalogs are merged in memory, so a larger one is left out.
+ */
 const CATALOG_BYTES_MAX = 64 * 1_024 * 1_024
 
-/** Parsing this much takes a few milliseconds. Then other requests get their turn. */
+/**
+ * Bytes that are parsed before yielding to other requests. Parsing them takes a few milliseconds.
+ */
 const SLICE_BYTES = 64 * 1_024
 
-/** One for each group that wizards use. */
+/** Maximum number of cached catalogs: one for each group that IDE project wizards use. */
 const CACHED_MAX = 8
 
 export class Archetypes {
   readonly #parts: ArchetypesParts
   readonly #merges = new SingleFlight<Result<Generated, Refusal>>()
-  /** A client requests the checksum next. The references are weak, since catalogs are large. */
+  /**
+   * Merged catalogs, kept for the checksum request that follows. Weak, since catalogs are large.
+   */
   readonly #merged = boundedMap<string, WeakRef<Generated>>(CACHED_MAX)
 
   constructor(parts: ArchetypesParts) {
     this.#parts = parts
   }
 
-  /** A failing upstream is left out, unless nothing else remains. */
+  /**
+   * Returns a repository's catalog. A failing upstream is left out, unless there is no other
+   * source.
+   */
   async catalog(
     repository: Repository,
     principal: Principal,
   ): Promise<Result<FoundCatalog, Refusal>> {
     if (repository.type === 'proxy') return ok({ kind: 'stored', holder: repository })
-    const hosted = await this.#hosted(repository, principal)
+    const hosted = await this.#hostedArchetypes(repository, principal)
     if (!hosted.ok) return hosted
     const stored: StoredCatalog[] = []
     let failure: Result<never, Refusal> | undefined
     for (const { holder, found } of await this.#readMembers(repository)) {
-      if (found.ok) stored.push({ holder, file: found.value })
-      else if (found.error.kind === 'not-found') continue
-      else if (hostedOf(holder).length > 0) return found
-      else failure ??= found
+      if (found.ok) {
+        stored.push({ holder, file: found.value })
+        continue
+      }
+      if (found.error.kind === 'not-found') continue
+      if (hostedOf(holder).length > 0) return found
+      failure ??= found
     }
     if (hosted.value.length === 0 && stored.length <= 1) {
       const [only] = stored
@@ -95,8 +107,8 @@ export class Archetypes {
     return Promise.all(reads)
   }
 
-  /** Returns the versions that the index knows as archetypes, and that the metadata lists. */
-  async #hosted(
+  /** Returns the hosted versions that are indexed as archetypes and are listed in the metadata. */
+  async #hostedArchetypes(
     repository: Repository,
     principal: Principal,
   ): Promise<Result<readonly Archetype[], Refusal>> {
@@ -111,7 +123,8 @@ export class Archetypes {
       if (!scope.sees(posting.value)) continue
       const { artifactDirectory, detail: version, value: description } = posting.value
       const descriptions = indexed.get(artifactDirectory) ?? new Map()
-      indexed.set(artifactDirectory, descriptions.set(version, description))
+      descriptions.set(version, description)
+      indexed.set(artifactDirectory, descriptions)
     }
     const archetypes: Archetype[] = []
     for (const [artifactDirectory, descriptions] of indexed) {
@@ -133,15 +146,18 @@ export class Archetypes {
   ): Promise<Result<Generated, Refusal>> {
     const key = JSON.stringify([hosted, stored.map(({ file }) => file.stored.record.sums.sha256)])
     return this.#merges.of(key, async () => {
-      const known = this.#merged.get(key)?.deref()
-      if (known !== undefined) return ok(known)
+      const cached = this.#merged.get(key)?.deref()
+      if (cached !== undefined) return ok(cached)
       const merged = await this.#merge(hosted, stored)
       if (merged.ok) this.#merged.set(key, new WeakRef(merged.value))
       return merged
     })
   }
 
-  /** No other catalog adds versions to a hosted archetype, since builds could not get them. */
+  /**
+   * Merges the hosted archetypes with the stored catalogs. A stored catalog cannot add versions to
+   * a hosted archetype, because builds could not download them.
+   */
   async #merge(
     hosted: readonly Archetype[],
     stored: readonly StoredCatalog[],

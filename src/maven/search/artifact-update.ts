@@ -1,4 +1,4 @@
-/** Makes the index of one artifact agree with its records. */
+/** Brings the index entries of one artifact in line with its records. */
 import { decodeJson, encodeJson } from '../../base/json.ts'
 import type { MapOperation } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
@@ -24,20 +24,20 @@ import {
 } from './version-terms.ts'
 
 export type UpdateRequest = ArtifactKey & {
-  /** The only versions that may have changed. */
+  /** The versions that may have changed. Undefined means all versions. */
   readonly versions?: readonly string[] | undefined
-  /** Trusts nothing that the index has of the artifact. */
+  /** Whether to rebuild the artifact's entries instead of trusting the existing index. */
   readonly isRebuilt?: boolean
-  /** For `onIndexed`: files without Maven names have changed in the directory. */
+  /** Set for `onIndexed`: whether files without Maven coordinates have changed in the directory. */
   readonly hasOtherFiles?: boolean
 }
 
 export type UpdateParts = WriterParts & {
-  /** Classes and dependencies are indexed only for hosted repositories. */
+  /** Whether the repository is hosted. Only then are classes and dependencies indexed. */
   readonly isHosted: boolean
   readonly poms: StoredPoms
   readonly jars: JarReader
-  /** Called when changes of these versions have been written. */
+  /** Called after the changes to these versions have been written to the index. */
   readonly onIndexed?: ((changed: UpdateRequest) => Promise<void>) | undefined
 }
 
@@ -46,7 +46,7 @@ type Summary = {
   readonly files: number
   readonly bytes: number
   readonly updatedMs: number
-  /** A parent or BOM was missing, which may have arrived since. */
+  /** Set if a parent or BOM was missing. It may have arrived since. */
   readonly isPartial?: true
 }
 
@@ -58,10 +58,13 @@ type ReadVersion = {
   readonly pom: PlacedPom | undefined
 }
 
-/** Stands for a version: the files that lie in the directory itself. */
+/** The pseudo-version for loose files, which are directly in the artifact directory. */
 const LOOSE = ''
 
-/** Resolves with whether the directory has files. Writes nothing if nothing has changed. */
+/**
+ * Updates an artifact's index entries, and resolves with whether the directory has files. Writes
+ * nothing if nothing has changed.
+ */
 export async function updateArtifact(
   parts: UpdateParts,
   request: UpdateRequest,
@@ -70,16 +73,16 @@ export async function updateArtifact(
   return writer.ok ? new ArtifactUpdate(parts, request, writer.value).run() : writer
 }
 
-/** Holds the files of one version at a time. */
+/** One update of an artifact. It holds the files of only one version in memory at a time. */
 class ArtifactUpdate {
   readonly #parts: UpdateParts
   readonly #key: ArtifactKey
   readonly #writer: IndexWriter
   readonly #isRebuilt: boolean
-  readonly #only: readonly string[] | undefined
+  readonly #changedVersions: readonly string[] | undefined
   readonly #summaries = new Map<string, Summary>()
-  /** The version that was read last, which is mostly the latest. */
-  #last: ReadVersion | undefined
+  /** The most recently read version. It is usually the latest version, which `#finish` needs. */
+  #lastRead: ReadVersion | undefined
   #classes: ClassUpdate | undefined
   #hasChanged: boolean
   #hasOtherFiles = false
@@ -89,31 +92,31 @@ class ArtifactUpdate {
     this.#key = { repository: request.repository, artifactDirectory: request.artifactDirectory }
     this.#writer = writer
     this.#isRebuilt = request.isRebuilt === true || writer.wasInterrupted
-    this.#only = this.#isRebuilt || writer.isNew ? undefined : request.versions
+    this.#changedVersions = this.#isRebuilt || writer.isNew ? undefined : request.versions
     this.#hasChanged = writer.wasInterrupted
   }
 
   async run(): Promise<Result<boolean, Refusal>> {
     const read = this.#writer.isNew ? ok(undefined) : await this.#readSummaries()
-    const compared = read.ok ? await this.#compareVersions() : read
-    const finished = compared.ok && this.#hasChanged ? await this.#finish() : compared
-    if (!finished.ok) return finished
-    if (this.#hasChanged)
+    if (!read.ok) return read
+    const compared = await this.#compareVersions()
+    if (!compared.ok) return compared
+    if (this.#hasChanged) {
+      const finished = await this.#finish()
+      if (!finished.ok) return finished
       await this.#parts.onIndexed?.({
         ...this.#key,
-        versions: this.#only,
+        versions: this.#changedVersions,
         hasOtherFiles: this.#hasOtherFiles,
       })
+    }
     return ok(this.#summaries.size > 0)
   }
 
   async #readSummaries(): Promise<Result<void, Refusal>> {
     const prefix = versionKey(this.#key, '')
-    for await (const page of pagesIn(
-      this.#parts.space,
-      bucketOf(this.#key.artifactDirectory),
-      prefix,
-    )) {
+    const bucket = bucketOf(this.#key.artifactDirectory)
+    for await (const page of pagesIn(this.#parts.space, bucket, prefix)) {
       if (!page.ok) return page
       for (const { sortKey, value } of page.value) {
         const { terms: _, ...summary } = decodeJson<VersionEntry>(value)
@@ -125,22 +128,18 @@ class ArtifactUpdate {
 
   async #compareVersions(): Promise<Result<void, Refusal>> {
     const { repository, artifactDirectory } = this.#key
-    const gone = new Set(this.#only ?? this.#summaries.keys())
-    for (const only of this.#only ?? [undefined]) {
-      for await (const found of versionsIn(
-        this.#parts.store,
-        repository,
-        artifactDirectory,
-        only,
-      )) {
+    const deletedVersions = new Set(this.#changedVersions ?? this.#summaries.keys())
+    for (const only of this.#changedVersions ?? [undefined]) {
+      const storedVersions = versionsIn(this.#parts.store, repository, artifactDirectory, only)
+      for await (const found of storedVersions) {
         if (!found.ok) return found
         const { version = LOOSE, files } = found.value
-        gone.delete(version)
+        deletedVersions.delete(version)
         const compared = await this.#compare(version, files)
         if (!compared.ok) return compared
       }
     }
-    for (const version of gone) {
+    for (const version of deletedVersions) {
       const compared = await this.#compare(version, [])
       if (!compared.ok) return compared
     }
@@ -162,11 +161,11 @@ class ArtifactUpdate {
     const files = filesOf(store, this.#key, entries)
     const pom = await this.#pomOf(version, files)
     if (!pom.ok) return pom
-    this.#last = { version, files, pom: pom.value }
+    this.#lastRead = { version, files, pom: pom.value }
     const isPartial = (pom.value?.faults.length ?? 0) > 0
     if (isSame && isPartial) return ok(undefined)
-    const isListed = this.#parts.isHosted && isArchetype(records)
-    const archetype = isListed ? await this.#archetypeTerms(files) : ok([])
+    const isHostedArchetype = this.#parts.isHosted && isArchetype(records)
+    const archetype = isHostedArchetype ? await this.#archetypeTerms(files) : ok([])
     if (!archetype.ok) return archetype
     const entry: VersionEntry = {
       fingerprint,
@@ -187,8 +186,10 @@ class ArtifactUpdate {
   }
 
   async #archetypeTerms(files: readonly VersionFile[]): Promise<Result<Term[], Refusal>> {
-    const about = await this.#parts.poms.declared(files)
-    return about.ok ? ok([[ARCHETYPE_TERM, about.value?.description ?? '']]) : about
+    const declaredPom = await this.#parts.poms.declared(files)
+    return declaredPom.ok
+      ? ok([[ARCHETYPE_TERM, declaredPom.value?.description ?? '']])
+      : declaredPom
   }
 
   async #pomOf(
@@ -201,7 +202,10 @@ class ArtifactUpdate {
       : ok(undefined)
   }
 
-  /** The entry follows its postings, so that it never names one that is missing. */
+  /**
+   * Replaces a version's entry and postings, or deletes them if `entry` is undefined. The entry is
+   * written last, so that it never refers to a missing posting.
+   */
   async #replace(
     version: string,
     entry: VersionEntry | undefined,
@@ -218,15 +222,20 @@ class ArtifactUpdate {
     const after = entry?.terms ?? []
     this.#hasChanged = true
     this.#hasOtherFiles ||= version === LOOSE
-    if (entry === undefined) this.#summaries.delete(version)
-    else {
+    if (entry === undefined) {
+      this.#summaries.delete(version)
+    } else {
       const { terms: _, ...summary } = entry
       this.#summaries.set(version, summary)
     }
+    const postings = postingChanges(this.#key, version, { before, after }, this.#isRebuilt)
+    if (entry !== undefined) {
+      return this.#writer.add([...postings, { kind: 'put', sortKey, value: encodeJson(entry) }])
+    }
     return this.#writer.add([
-      ...postingChanges(this.#key, version, { before, after }, this.#isRebuilt),
-      ...(entry ? [] : [{ kind: 'delete', sortKey: cleanupNeedsKey(this.#key, version) } as const]),
-      entry ? { kind: 'put', sortKey, value: encodeJson(entry) } : { kind: 'delete', sortKey },
+      ...postings,
+      { kind: 'delete', sortKey: cleanupNeedsKey(this.#key, version) },
+      { kind: 'delete', sortKey },
     ])
   }
 
@@ -246,19 +255,19 @@ class ArtifactUpdate {
   async #finish(): Promise<Result<void, Refusal>> {
     const versions = [...this.#summaries.keys()].filter((version) => version !== LOOSE)
     const latest = latestOf(versions) ?? LOOSE
-    const read = this.#last?.version === latest ? ok(this.#last) : await this.#read(latest)
+    const read = this.#lastRead?.version === latest ? ok(this.#lastRead) : await this.#read(latest)
     if (!read.ok) return read
     const { files, pom } = read.value
-    // All who may read the artifact see its name and description, so no parent has a part in them.
-    const about = await this.#parts.poms.declared(files)
-    if (!about.ok) return about
+    // Inherit nothing from parents: every reader of the artifact sees its name and description.
+    const declaredPom = await this.#parts.poms.declared(files)
+    if (!declaredPom.ok) return declaredPom
     const classes = (await this.#classes?.operations(versions, this.#isRebuilt)) ?? ok([])
     if (!classes.ok) return classes
     const terms = { before: this.#writer.terms, after: latestDependencyTerms(this.#key, pom) }
     const operations: MapOperation[] = postingChanges(this.#key, '', terms, this.#isRebuilt)
     const added = await this.#writer.add([...operations, ...classes.value])
     if (!added.ok) return added
-    const { name = '', description = '' } = about.value ?? {}
+    const { name = '', description = '' } = declaredPom.value ?? {}
     const lines = [
       { ...this.#lineOf(versions), latest, versions: versions.length, name, description },
       this.#lineOf([LOOSE]),

@@ -1,4 +1,4 @@
-/** The part of the index that lists all artifacts, for searches by words and for browsing. */
+/** The part of the index that lists all artifacts. It serves word searches and browsing. */
 import { text, utf8 } from '../../base/bytes.ts'
 import { type MapSpace, VALUE_BYTES_MAX, type Version } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
@@ -9,9 +9,12 @@ import type { ArtifactKey } from '../store/partition-key.ts'
 import { pagesIn, type Stream } from '../store/walk.ts'
 import { BUCKETS, CATALOG } from './index-store.ts'
 
-/** An artifact in one repository. Without `versions`: a directory's files outside the layout. */
+/**
+ * A catalog line: one artifact in one repository. A line with `versions` of 0 describes a
+ * directory's files that are outside Maven's layout.
+ */
 export type CatalogEntry = ArtifactKey & {
-  /** The highest release, or else the highest version. */
+  /** The highest release, or the highest SNAPSHOT if there is no release. */
   readonly latest: string
   readonly versions: number
   readonly files: number
@@ -21,7 +24,7 @@ export type CatalogEntry = ArtifactKey & {
   readonly description: string
 }
 
-/** A catalog entry with its texts in lower case, as searches compare them. */
+/** A catalog entry with lowercase copies of its texts, against which searches match. */
 export type StoredCatalogEntry = CatalogEntry & {
   readonly groupText: string
   readonly artifactText: string
@@ -31,10 +34,10 @@ export type StoredCatalogEntry = CatalogEntry & {
 type Shard = { readonly version: Version; readonly lines: readonly StoredCatalogEntry[] }
 type Bucket = { readonly version: Version; readonly shards: ReadonlyMap<string, Shard> }
 
-/** Longer than a pause in typing. An idle node holds no part of the index in memory. */
+/** Idle time after which the catalog is dropped from memory. It exceeds a pause in typing. */
 const IDLE_MS = 20_000
 
-/** Reads the catalog, and keeps it in memory while people search. */
+/** Reads the catalog, and caches it in memory while searches keep arriving. */
 export class Catalog {
   readonly #space: MapSpace
   readonly #sleep: (ms: number) => Promise<void>
@@ -47,13 +50,16 @@ export class Catalog {
     this.#sleep = sleep
   }
 
-  /** Shows each current entry to `visit`, in no order. */
+  /** Calls `visit` for each current entry, in no particular order. */
   async forEach(visit: (entry: StoredCatalogEntry) => void): Promise<Result<void, Refusal>> {
-    if (this.#uses++ === 0) void this.#forgetWhenIdle()
+    this.#uses += 1
+    if (this.#uses === 1) void this.#forgetWhenIdle()
     const reads = BUCKETS.map((bucket) => this.#reads.of(bucket, () => this.#read(bucket)))
     for (const bucket of await Promise.all(reads)) {
       if (!bucket.ok) return bucket
-      for (const { lines } of bucket.value.shards.values()) for (const line of lines) visit(line)
+      for (const { lines } of bucket.value.shards.values()) {
+        for (const line of lines) visit(line)
+      }
     }
     return ok(undefined)
   }
@@ -68,7 +74,7 @@ export class Catalog {
     return visited.ok ? ok(selected) : visited
   }
 
-  /** Reads it unless it is in memory. A failure is left to the next reader. */
+  /** Loads the catalog unless it is in memory. Errors are ignored; the next read reports them. */
   async preload(): Promise<void> {
     if (this.#buckets.size === 0) await this.forEach(() => {})
   }
@@ -76,13 +82,13 @@ export class Catalog {
   async #read(name: string): Promise<Result<Bucket, Refusal>> {
     const version = await this.#space.version(name)
     if (!version.ok) return err(storeRefusal(version.error))
-    const known = this.#buckets.get(name)
-    if (known !== undefined && isSameVersion(known.version, version.value)) return ok(known)
+    const cached = this.#buckets.get(name)
+    if (cached !== undefined && isSameVersion(cached.version, version.value)) return ok(cached)
     const shards = new Map<string, Shard>()
     for await (const page of pagesIn(this.#space, name, CATALOG)) {
       if (!page.ok) return page
       for (const { sortKey, value, version } of page.value) {
-        const before = known?.shards.get(sortKey)
+        const before = cached?.shards.get(sortKey)
         const isSame = before !== undefined && isSameVersion(before.version, version)
         shards.set(sortKey, isSame ? before : { version, lines: rowsOf(value).map(parseLine) })
       }
@@ -93,13 +99,17 @@ export class Catalog {
   }
 
   async #forgetWhenIdle(): Promise<void> {
-    for (let seen = 0; seen !== this.#uses; await this.#sleep(IDLE_MS)) seen = this.#uses
+    let usesAtLastCheck = 0
+    while (usesAtLastCheck !== this.#uses) {
+      usesAtLastCheck = this.#uses
+      await this.#sleep(IDLE_MS)
+    }
     this.#uses = 0
     this.#buckets.clear()
   }
 }
 
-/** Reads the catalog shard by shard, without keeping it. */
+/** Yields the catalog shard by shard, without caching it. */
 export async function* catalogShards(space: MapSpace): Stream<readonly CatalogEntry[]> {
   for (const bucket of BUCKETS) {
     for await (const page of pagesIn(space, bucket, CATALOG)) {
@@ -110,30 +120,32 @@ export async function* catalogShards(space: MapSpace): Stream<readonly CatalogEn
 }
 
 /**
- * The shard with `lines` in place of those of the artifact. A full shard leaves out names and
- * descriptions. Undefined when that is not enough.
+ * Returns the shard with the artifact's lines replaced by `lines`. If the result is too large, all
+ * names and descriptions are dropped. Returns undefined if it is still too large.
  */
 export function withLines(
   shard: Uint8Array | undefined,
   { artifactDirectory, repository }: ArtifactKey,
   lines: readonly CatalogEntry[],
 ): Uint8Array | undefined {
-  const own = `${artifactDirectory}\t${repository}\t`
-  const others = shard === undefined ? [] : rowsOf(shard).filter((row) => !row.startsWith(own))
+  const artifactPrefix = `${artifactDirectory}\t${repository}\t`
+  const others =
+    shard === undefined ? [] : rowsOf(shard).filter((row) => !row.startsWith(artifactPrefix))
   const rows = [...others, ...lines.map(formatLine)]
   const whole = utf8(rows.join('\n'))
   if (whole.length <= VALUE_BYTES_MAX) return whole
-  const bare = utf8(rows.map((row) => row.split('\t', FIELDS_WITHOUT_PROSE).join('\t')).join('\n'))
+  const bareRows = rows.map((row) => row.split('\t', FIELDS_WITHOUT_PROSE).join('\t'))
+  const bare = utf8(bareRows.join('\n'))
   return bare.length <= VALUE_BYTES_MAX ? bare : undefined
 }
 
 const FIELDS_WITHOUT_PROSE = 7
 
-/** About a line of a page each. */
+/** Length limits of the name and the description. Each fills about one line of a web page. */
 const NAME_LENGTH_MAX = 80
 const DESCRIPTION_LENGTH_MAX = 200
 
-/** Paths have no control characters, so tabs and line ends can separate. */
+/** Formats a tab-separated line. Paths have no control characters, so they need no escaping. */
 function formatLine(line: CatalogEntry): string {
   const { artifactDirectory, repository, latest, versions, files, bytes, updatedMs } = line
   const name = clip(line.name, NAME_LENGTH_MAX)

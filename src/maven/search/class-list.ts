@@ -1,30 +1,37 @@
-/** The classes of one artifact, each with the highest version that has it. Pure. */
+/** Pure functions on an artifact's class list, which has the highest version for each class. */
 import { gunzipSync, gzipSync } from 'node:zlib'
 import { text, utf8 } from '../../base/bytes.ts'
 import { VALUE_BYTES_MAX } from '../../base/port.ts'
 import { compareVersions } from '../model/version.ts'
 
-/** Keyed by fully qualified name. */
+/** A map from fully qualified class name to the highest version that contains the class. */
 export type ClassList = Map<string, string>
 
-/** The largest libraries have half as many. More are a jar that bundles its dependencies. */
+/**
+ * Maximum number of indexed classes, twice that of the largest libraries. Only a jar that bundles
+ * its dependencies has more.
+ */
 const CLASSES_MAX = 20_000
 
-/** No class and no version is longer than a path. */
-const UNPACKED = { maxOutputLength: CLASSES_MAX * 2_048 }
+/** Decompression limit. Neither a class name nor a version is longer than a path. */
+const GUNZIP_OPTIONS = { maxOutputLength: CLASSES_MAX * 2_048 }
 
-/** Where wars, Spring Boot and multi-release jars keep their own classes. */
+/**
+ * The directories in which wars, Spring Boot jars and multi-release jars keep their own classes.
+ */
 const CLASS_ROOT = /^(?:(?:WEB|BOOT)-INF\/classes|META-INF\/versions\/\d+)\//
 
-/** Nested classes have a `$`, and `module-info` a dash. */
+/** A top-level class file. Excludes nested classes (with a `$`) and `module-info` (with a dash). */
 const TOP_LEVEL_CLASS = /^([\p{L}\d_/]{1,254}[\p{L}\d_])\.class$/u
 
-/** The top-level classes among the entries of a jar. */
+/** Returns the names of the top-level classes among a jar's entries. */
 export function classesIn(entryNames: Iterable<string>): string[] {
   const classes: string[] = []
   for (const name of entryNames) {
     const path = TOP_LEVEL_CLASS.exec(name.replace(CLASS_ROOT, ''))?.[1]
-    if (path !== undefined && classes.push(path.replaceAll('/', '.')) === CLASSES_MAX) break
+    if (path === undefined) continue
+    classes.push(path.replaceAll('/', '.'))
+    if (classes.length === CLASSES_MAX) break
   }
   return classes
 }
@@ -33,32 +40,35 @@ export function simpleNameOf(className: string): string {
   return className.slice(className.lastIndexOf('.') + 1)
 }
 
-/** Notes that `version` has these classes. */
+/** Records that `version` contains these classes, keeping the highest version of each. */
 export function addClasses(list: ClassList, version: string, classes: readonly string[]): void {
   const isLower = new Map<string, boolean>()
   for (const name of classes) {
-    const known = list.get(name)
-    if (known === undefined) {
+    const knownVersion = list.get(name)
+    if (knownVersion === undefined) {
       if (list.size < CLASSES_MAX) list.set(name, version)
       continue
     }
-    if (!isLower.has(known)) isLower.set(known, compareVersions(known, version) < 0)
-    if (isLower.get(known)) list.set(name, version)
+    if (!isLower.has(knownVersion)) {
+      isLower.set(knownVersion, compareVersions(knownVersion, version) < 0)
+    }
+    if (isLower.get(knownVersion)) list.set(name, version)
   }
 }
 
-/** A value of the map. Classes for which it has no room are removed from `list`. */
+/** Serializes the list as a map value. Classes that do not fit are removed from `list`. */
 export function packClasses(list: ClassList): Uint8Array {
   for (;;) {
     const rows = Array.from(list, ([name, version]) => `${name}:${version}`).sort()
     const packed = gzipSync(utf8(rows.join('\n')))
     if (packed.length <= VALUE_BYTES_MAX) return packed
-    for (const name of [...list.keys()].slice(Math.floor(list.size * 0.75))) list.delete(name)
+    const lastQuarter = [...list.keys()].slice(Math.floor(list.size * 0.75))
+    for (const name of lastQuarter) list.delete(name)
   }
 }
 
 export function unpackClasses(packed: Uint8Array | undefined): ClassList {
-  const rows = packed === undefined ? [] : text(gunzipSync(packed, UNPACKED)).split('\n')
+  const rows = packed === undefined ? [] : text(gunzipSync(packed, GUNZIP_OPTIONS)).split('\n')
   const list: ClassList = new Map()
   for (const row of rows) {
     const colon = row.indexOf(':')
@@ -67,9 +77,11 @@ export function unpackClasses(packed: Uint8Array | undefined): ClassList {
   return list
 }
 
-/** The version of one class, without building the list of all. */
+/** Looks up the version of one class without building the whole list. */
 export function versionOfClass(packed: Uint8Array | undefined, name: string): string | undefined {
-  const rows = packed === undefined ? '' : `\n${text(gunzipSync(packed, UNPACKED))}\n`
-  const start = rows.indexOf(`\n${name}:`)
-  return start < 0 ? undefined : rows.slice(start + name.length + 2, rows.indexOf('\n', start + 1))
+  const rows = packed === undefined ? '' : `\n${text(gunzipSync(packed, GUNZIP_OPTIONS))}\n`
+  const rowPrefix = `\n${name}:`
+  const start = rows.indexOf(rowPrefix)
+  if (start < 0) return undefined
+  return rows.slice(start + rowPrefix.length, rows.indexOf('\n', start + 1))
 }

@@ -1,4 +1,4 @@
-/** Keeps the classes of a hosted artifact up to date while its versions come and go. */
+/** Keeps a hosted artifact's class index current as versions are added and deleted. */
 import type { MapOperation, MapSpace } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { type Refusal, storeRefusal } from '../model/refusal.ts'
@@ -17,10 +17,13 @@ import {
 } from './class-list.ts'
 import { bucketOf, classTerm, entryKey, postingKey } from './index-store.ts'
 
-/** Jars with classifiers, as for each platform, mostly repeat the classes of the first. */
+/**
+ * Maximum number of jars read per version. Further jars, such as one per platform, mostly repeat
+ * the same classes.
+ */
 const JARS_PER_VERSION_MAX = 8
 
-/** When the highest version with a class is deleted, so many others are searched for it. */
+/** Maximum number of other versions searched for a class after its highest version is deleted. */
 const OLDER_VERSIONS_MAX = 20
 
 const NO_VALUE = new Uint8Array()
@@ -37,7 +40,7 @@ export class ClassUpdate {
   readonly #before: ClassList
   /** The classes of the versions that were read. */
   readonly #found: ClassList = new Map()
-  readonly #read = new Set<string>()
+  readonly #readVersions = new Set<string>()
 
   static async open(parts: ClassParts, key: ArtifactKey): Promise<Result<ClassUpdate, Refusal>> {
     const packed = await parts.space.get(bucketOf(key.artifactDirectory), entryKey('classes', key))
@@ -51,28 +54,35 @@ export class ClassUpdate {
     this.#before = before
   }
 
-  /** The version now has these files; none if it was deleted. */
+  /** Reads the classes of a changed version. `files` is empty if the version was deleted. */
   async change(version: string, files: readonly VersionFile[]): Promise<Result<void, Refusal>> {
-    this.#read.add(version)
+    this.#readVersions.add(version)
     for (const file of newestBuild(files).filter(hasClasses).slice(0, JARS_PER_VERSION_MAX)) {
       const jar = await this.#parts.jars.read(file)
-      // What is no jar, or is damaged, has no classes.
+      // An invalid or damaged jar is not an error: it just has no classes.
       if (!jar.ok && jar.error.kind === 'unavailable') return jar
       if (jar.ok) addClasses(this.#found, version, classesIn(jar.value.entries.keys()))
     }
     return ok(undefined)
   }
 
-  /** `versions` are all that exist. With `isRebuilt` no posting is taken to exist already. */
+  /**
+   * Returns the operations that update the class index. `versions` lists all existing versions.
+   * With `isRebuilt`, all postings are written, not just the new ones.
+   */
   async operations(
     versions: readonly string[],
     isRebuilt: boolean,
   ): Promise<Result<MapOperation[], Refusal>> {
-    const lost = [...this.#before].flatMap(([name, it]) => (this.#read.has(it) ? name : []))
-    const kept = new Map([...this.#before].filter(([, version]) => !this.#read.has(version)))
-    const older = sortVersions(versions.filter((version) => !this.#read.has(version)))
+    const invalidated = [...this.#before]
+      .filter(([, version]) => this.#readVersions.has(version))
+      .map(([name]) => name)
+    const kept = new Map(
+      [...this.#before].filter(([, version]) => !this.#readVersions.has(version)),
+    )
+    const older = sortVersions(versions.filter((version) => !this.#readVersions.has(version)))
     for (const version of older.slice(-OLDER_VERSIONS_MAX).reverse()) {
-      if (lost.every((name) => this.#found.has(name))) break
+      if (invalidated.every((name) => this.#found.has(name))) break
       const files = await readVersion(this.#parts.store, this.#key, version)
       const changed = files.ok ? await this.change(version, files.value) : files
       if (!changed.ok) return changed

@@ -1,4 +1,4 @@
-/** Connects what developers look things up with: search, browsing, details, Javadoc, badges. */
+/** Wires up the features for finding artifacts: search, browsing, details, Javadoc and badges. */
 
 import { randomBytes } from 'node:crypto'
 import * as api from '../../api-types/catalog.ts'
@@ -57,12 +57,12 @@ type IndexFollower = Pick<SearchIndexParts, 'onIndexed' | 'onSwept'> & {
   rebuild(isCancelled: () => boolean): Promise<Result<unknown, Refusal>>
 }
 
-/** What the method `search` has always answered with. */
+/** Number of hits that the method `search` returns. It is fixed for compatibility. */
 const PLAIN_HITS_MAX = 30
 
 export class ArtifactCatalog {
   readonly index: SearchIndex
-  /** The index of contents, which follows this one. */
+  /** The index of version contents, which is notified after each update of the search index. */
   follower: IndexFollower | undefined
   readonly jars: JarReader
   readonly search: SearchParts
@@ -98,7 +98,7 @@ export class ArtifactCatalog {
     this.archetypes = new Archetypes({ search: this.search, reader, sleep })
   }
 
-  /** Indexing goes on until `close`. */
+  /** Starts indexing, which continues until `close`. */
   open(): void {
     this.index.open()
   }
@@ -107,7 +107,7 @@ export class ArtifactCatalog {
     await this.index.close()
   }
 
-  /** Does `work` with what the principal may see of a repository, or of all. */
+  /** Runs `work` with the principal's scope in one repository, or in all if none is given. */
   async within<T>(
     principal: Principal,
     repository: string | undefined,
@@ -117,7 +117,7 @@ export class ArtifactCatalog {
     return scope.ok ? work(scope.value) : scope
   }
 
-  /** The method `search`, which leaves out what is blocked. Older nodes name no caller. */
+  /** Implements the method `search`, which omits blocked versions. Older nodes pass no `caller`. */
   async searchPlainly(text: string, caller?: Principal): Promise<Result<SearchResult, Refusal>> {
     if (text.trim() === '') return ok({ artifacts: [], isComplete: true })
     const request = { text: text.slice(0, api.QUERY_LENGTH_MAX), limit: PLAIN_HITS_MAX }
@@ -136,21 +136,21 @@ export class ArtifactCatalog {
   }
 }
 
-function hostedPartOf({ principal, members }: Scope): Scope {
+function hostedScopeOf({ principal, members }: Scope): Scope {
   return new Scope(
     principal,
     members.filter(({ type }) => type === 'hosted'),
   )
 }
 
-/** The getter is called for each request, since the service may be started again. */
+/** Returns the admin methods. `catalog` is called per request, since the service may restart. */
 export function catalogMethods(catalog: () => ArtifactCatalog): readonly AdminMethod[] {
   return [
     defineAdminMethod(
       api.findArtifacts,
       ({ q: text, repository, hostedOnly, limit }, { principal }) =>
         catalog().within(principal, repository, (scope) =>
-          search(catalog().search, hostedOnly ? hostedPartOf(scope) : scope, { text, limit }),
+          search(catalog().search, hostedOnly ? hostedScopeOf(scope) : scope, { text, limit }),
         ),
     ),
     defineAdminMethod(api.browse, (input, { principal }) =>

@@ -1,17 +1,17 @@
 /**
- * The search index, in the space `search`. It is derived from the records, and no backup has it.
- * All entries about one artifact share a partition key, its *bucket*, so that they are written
- * together; a lookup reads all buckets.
+ * The key layout of the search index, in the space `search`. The index is derived from the records,
+ * and is not backed up. All entries of one artifact share a partition key, its *bucket*, so that
+ * they are written together. A lookup reads all buckets.
  *
- *     head:<artifact>:<repository>               who writes, and the terms of the latest version
- *     version:<artifact>:<repository>:<version>  what was indexed of a version
- *     classes:<artifact>:<repository>            its classes, each with its highest version
- *     cleanup:<artifact>:<repository>:<version>  what a version needs; see `needs-cache.ts`
+ *     head:<artifact>:<repository>               the current writer; the latest version's terms
+ *     version:<artifact>:<repository>:<version>  the indexed state of a version
+ *     classes:<artifact>:<repository>            the classes, each with its highest version
+ *     cleanup:<artifact>:<repository>:<version>  a version's dependencies; see `needs-cache.ts`
  *     catalog:<shard>                            one line for each artifact of the shard
  *     <term>:<artifact>:<repository>:<detail>    a posting; the detail is a version or a class
  *
- * No path and no name of a repository contains a colon. A posting may outlive its file, so readers
- * check what they find against the records.
+ * Paths and repository names never contain a colon. A posting may outlive its file, so readers
+ * check their results against the records.
  */
 import { crc32 } from 'node:zlib'
 import { text, utf8 } from '../../base/bytes.ts'
@@ -24,10 +24,10 @@ import type { Stream } from '../store/walk.ts'
 
 export const SEARCH_SPACE = 'search'
 
-/** Enough to spread the index over the nodes of a cluster, and few to read for a lookup. */
+/** The bucket names: enough to spread the index over a cluster, but few enough to read them all. */
 export const BUCKETS = Array.from({ length: 16 }, (_, bucket) => String(bucket))
 
-/** A shard is one value, with room for a thousand artifacts. */
+/** Number of catalog shards in each bucket. A shard is one value, with room for 1,000 artifacts. */
 const SHARDS_PER_BUCKET = 32
 
 export type Posting = ArtifactKey & {
@@ -35,7 +35,7 @@ export type Posting = ArtifactKey & {
   readonly value: string
 }
 
-/** What an artifact is found by, and the value of that posting. */
+/** A search term under which an artifact is indexed, and the value of that posting. */
 export type Term = readonly [term: string, value: string]
 
 export function bucketOf(artifactDirectory: string): string {
@@ -43,12 +43,16 @@ export function bucketOf(artifactDirectory: string): string {
 }
 
 export function shardKey(artifactDirectory: string): string {
-  return `${CATALOG}${Math.floor(crc32(utf8(artifactDirectory)) / BUCKETS.length) % SHARDS_PER_BUCKET}`
+  const hash = crc32(utf8(artifactDirectory))
+  const shard = Math.floor(hash / BUCKETS.length) % SHARDS_PER_BUCKET
+  return `${CATALOG}${shard}`
 }
 
 export const CATALOG = 'catalog:'
 
-/** Each index has a head of its own for an artifact. */
+/**
+ * The key prefix of an artifact's head entry. The search and contents indexes each have their own.
+ */
 export type HeadKind = 'head' | 'contents-head'
 
 export function entryKey(
@@ -77,38 +81,45 @@ export function postingKey(
   return `${term}:${artifactDirectory}:${repository}:${detail}`
 }
 
-/** 48 bits of a SHA-1 or SHA-256 leave a reader few files to rule out. */
+/** Returns the term for a SHA-1 or SHA-256: its first 48 bits, which give few false matches. */
 export function checksumTerm(hex: string): string {
   return `sum:${hex.slice(0, 12)}`
 }
 
-/** The term of hosted versions that are archetypes. Its value is their description. */
+/** The term for hosted versions that are archetypes. The posting's value is the description. */
 export const ARCHETYPE_TERM = 'archetype'
 
 export function classTerm(simpleName: string): string {
   return `class:${simpleName.toLowerCase()}`
 }
 
-/** Without a version: the term of an artifact whose latest version has the dependency. */
+/**
+ * Returns the term for a dependency. Without `version`, it is the term for artifacts whose latest
+ * version has the dependency.
+ */
 export function dependencyTerm(groupId: string, artifactId: string, version = ''): string {
   return `needs:${groupId}:${artifactId}:${version}`
 }
 
-/** Read from each bucket at a time. Most lookups end within the first page; later ones grow. */
+/**
+ * Size of the first page read from each bucket, enough for most lookups. Later pages are larger.
+ */
 const FIRST_PAGE_ENTRIES = 8
 const PAGE_ENTRIES_MAX = 128
 
-/** The postings of all buckets whose key begins with `prefix` and follows `after`, ascending. */
+/**
+ * Yields the postings with this key prefix from all buckets, in key order, starting after `after`.
+ */
 export async function* postingsOf(
   space: MapSpace,
   prefix: string,
   after?: string,
 ): Stream<Posting> {
   const cursors = BUCKETS.map((bucket): Cursor => {
-    return { bucket, left: [], after, limit: FIRST_PAGE_ENTRIES, isLast: false }
+    return { bucket, buffered: [], after, limit: FIRST_PAGE_ENTRIES, isLast: false }
   })
   for (;;) {
-    const empty = cursors.filter(({ left, isLast }) => left.length === 0 && !isLast)
+    const empty = cursors.filter(({ buffered, isLast }) => buffered.length === 0 && !isLast)
     for (const read of await Promise.all(empty.map((it) => advance(space, prefix, it)))) {
       if (!read.ok) return yield read
     }
@@ -121,10 +132,10 @@ export async function* postingsOf(
   }
 }
 
-/** `left` is descending. */
+/** The scan position in one bucket. `buffered` has the unread entries, in descending order. */
 type Cursor = {
   readonly bucket: string
-  left: Entry[]
+  buffered: Entry[]
   after: string | undefined
   limit: number
   isLast: boolean
@@ -139,7 +150,7 @@ async function advance(
   cursor.limit = Math.min(4 * limit, PAGE_ENTRIES_MAX)
   const page = await space.scan(bucket, prefix, after === undefined ? { limit } : { after, limit })
   if (!page.ok) return err(storeRefusal(page.error))
-  cursor.left = page.value.entries.toReversed()
+  cursor.buffered = page.value.entries.toReversed()
   cursor.after = page.value.next
   cursor.isLast = page.value.next === undefined
   return ok(undefined)
@@ -148,9 +159,9 @@ async function advance(
 function takeLowest(cursors: readonly Cursor[]): Entry | undefined {
   let lowest: { cursor: Cursor; sortKey: string } | undefined
   for (const cursor of cursors) {
-    const sortKey = cursor.left.at(-1)?.sortKey
+    const sortKey = cursor.buffered.at(-1)?.sortKey
     if (sortKey === undefined) continue
     if (lowest === undefined || sortKey < lowest.sortKey) lowest = { cursor, sortKey }
   }
-  return lowest?.cursor.left.pop()
+  return lowest?.cursor.buffered.pop()
 }

@@ -1,4 +1,6 @@
-/** Writes the entries of one artifact, so that two nodes never mix their changes. */
+/**
+ * Writes the index entries of one artifact, and keeps two nodes from interleaving their changes.
+ */
 
 import { decodeJson, encodeJson } from '../../base/json.ts'
 import {
@@ -19,31 +21,36 @@ import { bucketOf, entryKey, type HeadKind, shardKey, type Term } from './index-
 export type WriterParts = {
   readonly store: ArtifactStore
   readonly space: MapSpace
-  /** Names this run of this node. */
+  /** The id of this run of this node. */
   readonly serverId: string
 }
 
 type Head = {
   /** The terms of the postings that have no version. */
   readonly terms: readonly Term[]
-  /** Who is in the middle of several writes. */
+  /** The node that holds the lease during an update that takes several writes. */
   readonly writer?: { readonly serverId: string; readonly timeMs: number }
 }
 
-/** A writer that has been silent for so long has died, and another may take over. */
+/**
+ * Lease duration. A writer that has not written for this long is presumed dead, and is replaced.
+ */
 const LEASE_MS = 10_000
 
-/** The last write also has the head and the shard of the catalog. */
+/** Batch limits. Two operations are reserved for the head and the catalog shard. */
 const BATCH_OPERATIONS_MAX = OPERATIONS_MAX - 2
 const BATCH_BYTES_MAX = WRITE_BYTES_MAX / 2
 
-/** Another node writes this artifact. It takes milliseconds, unless the artifact is huge. */
+/** The error while another node indexes the artifact, which usually takes milliseconds. */
 export const BUSY = refusal('unavailable', 'Another node is indexing this artifact. Try again.')
 
-/** Every write is conditional on the artifact's head, as it was before the records were read. */
+/**
+ * Batches the index writes of one artifact. Every write is conditional on the version of the
+ * artifact's head, which was first read before the records.
+ */
 export class IndexWriter {
   readonly isNew: boolean
-  /** An earlier writer has stopped halfway, so the entries may not agree with each other. */
+  /** Whether an earlier writer stopped halfway, so that the entries may be inconsistent. */
   readonly wasInterrupted: boolean
   readonly terms: readonly Term[]
   readonly #parts: WriterParts
@@ -84,7 +91,7 @@ export class IndexWriter {
     this.terms = head.terms
   }
 
-  /** Operations become durable in their order, at the latest with `finish`. */
+  /** Queues operations. They become durable in order, at the latest when `finish` is called. */
   async add(operations: Iterable<MapOperation>): Promise<Result<void, Refusal>> {
     for (const operation of operations) {
       if (this.#batch.length >= BATCH_OPERATIONS_MAX || this.#batchBytes > BATCH_BYTES_MAX) {
@@ -98,7 +105,10 @@ export class IndexWriter {
     return ok(undefined)
   }
 
-  /** Writes the rest, with the artifact's lines in the catalog. Without lines it is gone. */
+  /**
+   * Writes the queued operations and the artifact's catalog lines. If there are no lines, the
+   * artifact is removed from the index.
+   */
   async finish(
     terms: readonly Term[],
     lines: readonly CatalogEntry[],
@@ -114,17 +124,22 @@ export class IndexWriter {
       const written = await this.#write(head, [{ kind: 'put', sortKey, value, condition }])
       if (written.ok) return ok(undefined)
       const { error } = written
-      return error.kind === 'conflict' && error.key === sortKey ? 'conflict' : err(refusalOf(error))
+      const isShardConflict = error.kind === 'conflict' && error.key === sortKey
+      return isShardConflict ? 'conflict' : err(refusalOf(error))
     })
   }
 
-  /** Writes the rest, and last what sums the artifact up. If that is a delete, it is gone. */
+  /**
+   * Writes the queued operations, followed by the artifact's summary. If `summary` is a delete, the
+   * artifact is removed from the index.
+   */
   async finishWith(summary: MapOperation): Promise<Result<void, Refusal>> {
-    const written = await this.#write(summary.kind === 'put' ? { terms: [] } : undefined, [summary])
+    const head = summary.kind === 'put' ? { terms: [] } : undefined
+    const written = await this.#write(head, [summary])
     return written.ok ? ok(undefined) : err(refusalOf(written.error))
   }
 
-  async #write(head: Head | undefined, further: readonly MapOperation[]) {
+  async #write(head: Head | undefined, extraOperations: readonly MapOperation[]) {
     const { store, space } = this.#parts
     const sortKey = this.#headKey
     const condition = this.#condition
@@ -133,7 +148,7 @@ export class IndexWriter {
         ? { kind: 'delete', sortKey, condition }
         : { kind: 'put', sortKey, value: encodeJson(head), condition },
       ...this.#batch,
-      ...further,
+      ...extraOperations,
     ])
     if (!written.ok) return written
     this.#condition = written.value.version

@@ -1,4 +1,4 @@
-/** Indexes what this node has changed: in the background, and at once for a search. */
+/** Indexes this node's changes: normally in the background, and immediately for a search. */
 import type { Pace } from '../../base/pace.ts'
 import type { MapOperation } from '../../base/port.ts'
 import { err, type Result } from '../../base/result.ts'
@@ -10,13 +10,13 @@ import type { UpdateRequest } from './artifact-update.ts'
 import { BUSY } from './index-writer.ts'
 import { PendingChanges } from './pending-changes.ts'
 
-/** What an indexer does for one artifact. */
+/** The index-specific part of an `Indexer`, which updates one artifact at a time. */
 export type Updater = {
-  /** Resolves with whether the directory has files. */
+  /** Updates an artifact's entries, and resolves with whether its directory has files. */
   update(request: UpdateRequest): Promise<Result<boolean, Refusal>>
-  /** Drops what it remembers of other artifacts: they have changed, or nothing is left to do. */
+  /** Clears cached data about other artifacts. Called after a change or error, and when idle. */
   forget(): void
-  /** The line in the log after a failure that does not pass. */
+  /** The log message for a permanent failure. */
   readonly failure: string
 }
 
@@ -27,39 +27,39 @@ export type IndexerParts = {
   readonly pace: Pace
 }
 
-/** The files of a version arrive within this time of each other, and are indexed together. */
+/** Quiet period before indexing starts, so that the files of a version are indexed together. */
 const QUIET_MS = 1_000
 
-/** While deploys go on, indexing is put off for this long. */
+/** Maximum time for which continuing deploys postpone indexing. */
 const POSTPONED_MS_MAX = 30_000
 
-/** Enough to share syncs. Deploys wait behind no more than these. */
-const BUSY_UPDATES_AT_ONCE = 8
+/** Concurrent updates on a busy node: enough to share disk syncs, but deploys queue behind them. */
+const BUSY_CONCURRENCY = 8
 
-/** On a node that has nothing else to do, as after an import. They share reads too. */
+/** Concurrent updates on an idle node, as after an import. The updates also share reads. */
 export const UPDATES_AT_ONCE_MAX = 32
 
-/** What a search indexes before it answers: the modules of a large build. */
-const CAUGHT_UP_MAX = 32
+/** Maximum number of artifacts that a search indexes first: the modules of a large build. */
+const CATCH_UP_MAX = 32
 
-/** With more than that it cannot be complete anyway, and takes only the very latest. */
-const BEHIND_CAUGHT_UP_MAX = 2
+/** The limit for a backlog above `CATCH_UP_MAX`, when the search cannot be complete anyway. */
+const BACKLOG_CATCH_UP_MAX = 2
 
-/** While another node writes the same artifact. */
+/** Retry limits while another node is indexing the same artifact. */
 const BUSY_ATTEMPTS_MAX = 10
 const BUSY_WAIT_MS = 25
 
-/** After a failure, such as a lost quorum or a full disk. */
+/** Delay after a transient failure, such as a lost quorum or a full disk. */
 const RETRY_MS = 5_000
 
 export class Indexer {
   readonly pending = new PendingChanges()
   readonly #parts: IndexerParts
   readonly #updater: Updater
-  /** The latest update of each artifact. */
+  /** The latest running or queued update of each artifact, by partition key. */
   readonly #running = new Map<string, Promise<unknown>>()
-  /** The updates of pending changes. */
-  readonly #taken = new Set<Promise<boolean>>()
+  /** The running updates that were taken from `pending`. */
+  readonly #inFlight = new Set<Promise<boolean>>()
   #changedMs = 0
   #isWorking = false
   #isClosed = false
@@ -70,28 +70,31 @@ export class Indexer {
   }
 
   get isBehind(): boolean {
-    return this.pending.size + this.#taken.size > 0
+    return this.pending.size + this.#inFlight.size > 0
   }
 
-  /** How many updates to begin together. */
+  /** The number of updates to run concurrently. */
   get updatesAtOnce(): number {
-    return !this.#parts.pace.isBusy && this.#isQuiet() ? UPDATES_AT_ONCE_MAX : BUSY_UPDATES_AT_ONCE
+    return !this.#parts.pace.isBusy && this.#isQuiet() ? UPDATES_AT_ONCE_MAX : BUSY_CONCURRENCY
   }
 
-  /** Called for each write to the records, so it only takes a note. True if that was needed. */
+  /**
+   * Queues a write for indexing, and reports whether it affects the index. It is called for every
+   * write to the records, so it must be cheap.
+   */
   note(partitionKey: PartitionKey, operations: readonly MapOperation[]): boolean {
     if (!this.pending.note(partitionKey, operations)) return false
     this.#onChange()
     return true
   }
 
-  /** Takes a note of a change that is known already. */
+  /** Queues an update for an artifact that is known to have changed. */
   add(request: UpdateRequest): void {
     this.pending.add(request)
     this.#onChange()
   }
 
-  /** The same for an artifact that is found outdated, unless it is pending or being indexed. */
+  /** Queues an update for an outdated artifact, unless one is already pending or running. */
   addUnlessPending(key: ArtifactKey): void {
     const name = partitionKeyOf(key.repository, key.artifactDirectory)
     if (this.pending.has(name) || this.#running.has(name)) return
@@ -99,14 +102,19 @@ export class Indexer {
     if (!this.#isWorking) void this.#work()
   }
 
-  /** Indexes the latest changes now, and waits for those under way. */
+  /**
+   * Indexes the latest changes immediately, and waits for all updates of pending changes in flight.
+   */
   async catchUp(): Promise<void> {
-    const count = this.pending.size > CAUGHT_UP_MAX ? BEHIND_CAUGHT_UP_MAX : CAUGHT_UP_MAX
-    if (this.#taken.size < CAUGHT_UP_MAX) void this.#begin(this.pending.take(count, 'newest'))
-    await Promise.all(this.#taken)
+    const count = this.pending.size > CATCH_UP_MAX ? BACKLOG_CATCH_UP_MAX : CATCH_UP_MAX
+    if (this.#inFlight.size < CATCH_UP_MAX) void this.#begin(this.pending.take(count, 'newest'))
+    await Promise.all(this.#inFlight)
   }
 
-  /** Resolves with whether the directory has files. Never rejects. */
+  /**
+   * Updates an artifact after any earlier update of it, and resolves with whether its directory has
+   * files. Never rejects.
+   */
   update(request: UpdateRequest): Promise<Result<boolean, Refusal>> {
     const key = partitionKeyOf(request.repository, request.artifactDirectory)
     const updated = Promise.resolve(this.#running.get(key))
@@ -124,9 +132,9 @@ export class Indexer {
     return updated
   }
 
-  /** Tries the request again later, if its failure may pass. Returns whether it will. */
-  retryLater(request: UpdateRequest, why: Refusal): boolean {
-    if (!PASSING.has(why.kind)) return false
+  /** Queues the request again if its error is transient, and reports whether it did. */
+  retryLater(request: UpdateRequest, error: Refusal): boolean {
+    if (!TRANSIENT_KINDS.has(error.kind)) return false
     this.pending.add(request)
     if (!this.#isWorking) void this.#work()
     return true
@@ -150,20 +158,22 @@ export class Indexer {
       if (this.#isQuiet()) break
     }
     while (this.pending.size > 0 && !this.#isClosed) {
-      const done = await Promise.all(this.#begin(this.pending.take(this.updatesAtOnce, 'oldest')))
-      await (done.includes(false) ? sleep(RETRY_MS) : pace.pause())
+      const requests = this.pending.take(this.updatesAtOnce, 'oldest')
+      const done = await Promise.all(this.#begin(requests))
+      if (done.includes(false)) await sleep(RETRY_MS)
+      else await pace.pause()
     }
     this.#isWorking = false
   }
 
-  /** Each resolves with false if it is pending again. */
+  /** Starts the updates. Each promise resolves with false if its request was queued for a retry. */
   #begin(requests: readonly UpdateRequest[]): Promise<boolean>[] {
     return requests.map((request) => {
       const done: Promise<boolean> = this.update(request).then((updated) => {
-        this.#taken.delete(done)
+        this.#inFlight.delete(done)
         return updated.ok || !this.retryLater(request, updated.error)
       })
-      this.#taken.add(done)
+      this.#inFlight.add(done)
       return done
     })
   }
@@ -174,11 +184,12 @@ export class Indexer {
     for (let attempt = 1; !this.#isClosed; attempt++) {
       const updated = await this.#updater.update(request)
       if (updated.ok) return updated
-      // It remembers its failures too.
+      // The updater caches failures too, so clear its cache.
       this.#updater.forget()
       const { kind, detail } = updated.error
-      if (!PASSING.has(kind))
+      if (!TRANSIENT_KINDS.has(kind)) {
         log.warn({ artifact: request.artifactDirectory, reason: detail }, failure)
+      }
       if (updated.error !== BUSY || attempt === BUSY_ATTEMPTS_MAX) return updated
       await sleep(BUSY_WAIT_MS)
     }
@@ -190,4 +201,4 @@ export class Indexer {
   }
 }
 
-const PASSING: ReadonlySet<string> = new Set(['unavailable', 'outcome-unknown', 'no-space'])
+const TRANSIENT_KINDS: ReadonlySet<string> = new Set(['unavailable', 'outcome-unknown', 'no-space'])

@@ -8,7 +8,9 @@ import { latestOf, type VersionFile } from '../read/stored-versions.ts'
 /** An artifact, and the repositories that have it. */
 type Places = { readonly artifactDirectory: string; readonly repositories: readonly string[] }
 
-/** The stored versions that can be the newest, ascending. `MetadataReader` decides. */
+/**
+ * Returns the stored versions that builds can resolve, ascending. See `MetadataReader.versions`.
+ */
 function offeredVersions(
   reader: Reader,
   scope: Scope,
@@ -19,7 +21,7 @@ function offeredVersions(
   return reader.versions({ type: 'group', name: 'all', members }, idsOf(artifactDirectory), which)
 }
 
-/** Undefined when builds are offered no version. */
+/** Returns the newest version that builds can resolve, or undefined if there is none. */
 export async function newestVersion(
   reader: Reader,
   scope: Scope,
@@ -30,8 +32,9 @@ export async function newestVersion(
 }
 
 /**
- * The files of an artifact that cannot be the newest. A proxy's copy needs a version that the
- * metadata lists, or it would stand in for the missing file of an incomplete deploy.
+ * Returns the files whose version cannot count as the newest, because the metadata does not list
+ * it. Incomplete deploys never count for a proxy's copy, which would otherwise replace a file that
+ * such a deploy is missing.
  */
 export async function unlistedFiles(
   reader: Reader,
@@ -43,11 +46,13 @@ export async function unlistedFiles(
   const wantedFor = ({ repository }: VersionFile): WantedVersions =>
     proxies.some(({ name }) => name === repository) ? 'complete' : 'any'
   const unlisted: VersionFile[] = []
-  for (const [which, own] of Map.groupBy(files, wantedFor)) {
+  for (const [which, group] of Map.groupBy(files, wantedFor)) {
     const versions = await offeredVersions(reader, scope, scope.placesOf(artifactDirectory), which)
     if (!versions.ok) return versions
     const offered = new Set(versions.value)
-    for (const file of own) if (!offered.has(file.layout.baseVersion)) unlisted.push(file)
+    for (const file of group) {
+      if (!offered.has(file.layout.baseVersion)) unlisted.push(file)
+    }
   }
   return ok(unlisted)
 }

@@ -1,6 +1,6 @@
 /**
- * Finds files by their paths, as in a raw repository of Nexus. There each file is a component whose
- * name is its path, and whose group is its directory.
+ * Finds files by path, as in a Nexus raw repository. There, each file is a component whose name is
+ * its path and whose group is its directory.
  */
 import { err, ok, type Result } from '../../base/result.ts'
 import { compareText } from '../../base/text.ts'
@@ -14,19 +14,21 @@ import type { ArtifactKey } from '../store/partition-key.ts'
 import { fits, type NexusQuery } from './nexus-query.ts'
 import { hasChecksum, type SearchParts } from './search.ts'
 
-/** `next` is the `after` of the next page. */
+/** A page of results. `next` is the `after` value for the next page. */
 export type FilePage = {
   readonly files: readonly RepositoryFile[]
   readonly next: string | undefined
 }
 
-/** A page begins after the file with the sort key `after`, which is empty for the first page. */
+/** The range of a page. It starts after the sort key `after`, which is empty for the first page. */
 export type FileRange = { readonly after: string; readonly limit: number }
 
-/** Reading this many takes about a second. A page ends there, even if it is empty. */
+/**
+ * Maximum directories read for one page, about a second's work. The page ends there even if empty.
+ */
 const DIRECTORIES_PER_PAGE_MAX = 5_000
 
-/** Joins the parts of a sort key, and sorts before every character of a path. */
+/** The separator within a sort key. It sorts before every character of a path. */
 const SEPARATOR = '\t'
 
 const TOO_MANY_TO_SORT = refusal(
@@ -40,19 +42,19 @@ export async function findFiles(
   query: NexusQuery,
   range: FileRange,
 ): Promise<Result<FilePage, Refusal>> {
-  // A repository with a version policy is a Maven repository. Its cleanup scripts expect versions.
+  // Skip Maven repositories (those with a version policy): their cleanup scripts expect versions.
   const searched = members.filter(({ versions }) => versions === 'any' || query.rawFiles === 'all')
   if (query.rawFiles === 'none' || searched.length === 0) return ok({ files: [], next: undefined })
   const scope = new Scope(principal, searched)
   const page = new PageBuilder(query, range)
-  const path = withoutRoot(query.artifactId)
+  const path = withoutLeadingSlash(query.artifactId)
   const stopped = path.includes('*')
     ? await searchDirectories(parts, scope, query, page)
     : await searchPath(parts, scope, path, page)
   return stopped.ok ? ok(page.finish(stopped.value)) : stopped
 }
 
-/** Needs no index, so a script finds its upload immediately. */
+/** Looks up an exact path. It bypasses the index, so a script finds its upload immediately. */
 async function searchPath(
   parts: SearchParts,
   scope: Scope,
@@ -69,7 +71,10 @@ async function searchPath(
   return ok(undefined)
 }
 
-/** Returns the sort key at which the search stopped, if it did not read all directories. */
+/**
+ * Offers the files of all matching directories to `page`. Returns the sort key at which the search
+ * stopped, if it reached the directory limit.
+ */
 async function searchDirectories(
   parts: SearchParts,
   scope: Scope,
@@ -80,10 +85,10 @@ async function searchDirectories(
   if (!all.ok) return all
   const isSorted = query.sort !== undefined
   if (isSorted && all.value.length > DIRECTORIES_PER_PAGE_MAX) return err(TOO_MANY_TO_SORT)
-  const left = all.value.filter(
+  const remaining = all.value.filter(
     ([key]) => isSorted || key > page.after || page.after.startsWith(key),
   )
-  for (const [count, [key, directory]] of left.entries()) {
+  for (const [count, [key, directory]] of remaining.entries()) {
     if (count === DIRECTORIES_PER_PAGE_MAX) return ok(key)
     for await (const found of filesWith(parts, scope, directory)) {
       if (!found.ok) return found
@@ -94,18 +99,20 @@ async function searchDirectories(
   return ok(undefined)
 }
 
-/** Lists the directories in which matching files can be stored, ascending by their sort keys. */
+/** Lists the directories that may contain matching files, in sort key order. */
 async function directoriesFor(
   { catalog, refresh }: SearchParts,
   scope: Scope,
   query: NexusQuery,
 ): Promise<Result<readonly (readonly [string, ArtifactKey])[], Refusal>> {
   await refresh()
+  const isSearched = (line: ArtifactKey & { readonly versions: number }) => {
+    if (line.versions === 0) return scope.seesLooseFiles(line)
+    return query.rawFiles === 'all' && scope.sees(line)
+  }
   const lines = await catalog.select(
     (line) =>
-      (line.versions === 0
-        ? scope.seesLooseFiles(line)
-        : query.rawFiles === 'all' && scope.sees(line)) &&
+      isSearched(line) &&
       canContain(line.artifactDirectory, query.artifactId) &&
       canContain(line.artifactDirectory, query.groupId),
   )
@@ -114,9 +121,9 @@ async function directoriesFor(
   return ok([...byKey].sort(([a], [b]) => compareText(a, b)))
 }
 
-/** Compares a directory with the part of a pattern before its first star. */
+/** Reports whether a directory may hold matches, judging by the pattern up to its first `*`. */
 function canContain(directory: string, pattern: string): boolean {
-  const [start = ''] = withoutRoot(pattern).split('*')
+  const [start = ''] = withoutLeadingSlash(pattern).split('*')
   return directory.startsWith(start) || start.startsWith(directory)
 }
 
@@ -124,18 +131,22 @@ function directoryKeyOf({ artifactDirectory, repository }: ArtifactKey): string 
   return [artifactDirectory, repository, ''].join(SEPARATOR)
 }
 
-/** Since 3.71, Nexus begins the names of raw files with a slash. Scripts use both forms. */
-function withoutRoot(pattern: string): string {
+/** Strips a leading slash. Nexus adds one to raw file names since 3.71; scripts use both forms. */
+function withoutLeadingSlash(pattern: string): string {
   return pattern.replace(/^\//, '')
 }
 
-/** Keeps the first matching files of a page, in whichever order they are offered. */
+/**
+ * Collects the first matching files of a page, regardless of the order in which they are offered.
+ */
 class PageBuilder {
   readonly after: string
   readonly #query: NexusQuery
   readonly #limit: number
-  /** At most one more than the limit, which shows that there is a next page. */
-  readonly #first: { readonly key: string; readonly file: RepositoryFile }[] = []
+  /**
+   * The first matches in sort order. One match beyond the limit shows that there is a next page.
+   */
+  readonly #matches: { readonly key: string; readonly file: RepositoryFile }[] = []
 
   constructor(query: NexusQuery, { after, limit }: FileRange) {
     this.#query = query
@@ -144,7 +155,7 @@ class PageBuilder {
   }
 
   get isFull(): boolean {
-    return this.#first.length > this.#limit
+    return this.#matches.length > this.#limit
   }
 
   offer(file: RepositoryFile): void {
@@ -152,19 +163,20 @@ class PageBuilder {
     const key = sortKeyOf(file, this.#query)
     const sign = this.#query.isDescending ? -1 : 1
     if (this.after !== '' && sign * compareText(key, this.after) <= 0) return
-    const place = this.#first.findLastIndex((other) => sign * compareText(other.key, key) < 0) + 1
-    this.#first.splice(place, 0, { key, file })
-    this.#first.splice(this.#limit + 1)
+    const insertAt =
+      this.#matches.findLastIndex((other) => sign * compareText(other.key, key) < 0) + 1
+    this.#matches.splice(insertAt, 0, { key, file })
+    this.#matches.splice(this.#limit + 1)
   }
 
   finish(stoppedAt: string | undefined): FilePage {
-    const shown = this.#first.slice(0, this.#limit)
+    const shown = this.#matches.slice(0, this.#limit)
     const next = this.isFull ? (shown.at(-1)?.key ?? this.after) : stoppedAt
     return { files: shown.map(({ file }) => file), next }
   }
 }
 
-/** Raw files have no version, so `sort=version` sorts them by name. */
+/** Returns a file's sort key. Raw files have no version, so `sort=version` sorts them by name. */
 function sortKeyOf({ repository, layout }: RepositoryFile, { sort }: NexusQuery): string {
   const { path, artifactDirectory } = layout
   if (sort === undefined) return directoryKeyOf({ artifactDirectory, repository }) + path
@@ -174,15 +186,16 @@ function sortKeyOf({ repository, layout }: RepositoryFile, { sort }: NexusQuery)
 
 function isMatching(file: RepositoryFile, query: NexusQuery): boolean {
   const { kind, path } = file.layout
+  const countsAsRaw = kind === 'other' || (kind === 'artifact' && query.rawFiles === 'all')
   return (
-    (kind === 'other' || (kind === 'artifact' && query.rawFiles === 'all')) &&
-    fitsPath(query.artifactId, path) &&
-    fitsPath(query.groupId, parentOf(path)) &&
+    countsAsRaw &&
+    matchesPath(query.artifactId, path) &&
+    matchesPath(query.groupId, parentOf(path)) &&
     query.words.every((word) => `/${path}`.toLowerCase().includes(word)) &&
     query.checksums.every((hex) => hasChecksum(file, hex))
   )
 }
 
-function fitsPath(pattern: string, path: string): boolean {
+function matchesPath(pattern: string, path: string): boolean {
   return fits(pattern, path) || fits(pattern, `/${path}`)
 }

@@ -1,27 +1,27 @@
-/** The parameters of the search in the REST API of Sonatype Nexus. Pure. */
+/** Parses the search parameters of Sonatype Nexus's REST API. */
 import { ownValue } from '../../base/own-value.ts'
 import { ok, type Result } from '../../base/result.ts'
 import { invalid, type Refusal } from '../model/refusal.ts'
 
-/** Ids, versions, extension and classifier are patterns, in which `*` stands for any text. */
+/** A parsed search. Ids, versions, extension and classifier are patterns; `*` matches any text. */
 export type NexusQuery = {
   readonly repository: string | undefined
-  /** In lower case. */
+  /** The keywords, in lowercase. */
   readonly words: readonly string[]
   readonly groupId: string
   readonly artifactId: string
-  /** For a SNAPSHOT this is a build, or the base version. */
+  /** The version. For a SNAPSHOT it matches either a timestamped build or the base version. */
   readonly version: string
   readonly baseVersion: string
   readonly extension: string
-  /** Empty for files without one. Undefined if it was not given. */
+  /** The classifier. '' matches files without a classifier, and undefined matches all files. */
   readonly classifier: string | undefined
   readonly isSnapshot: boolean | undefined
-  /** SHA-1 or SHA-256, in lower case. */
+  /** SHA-1 or SHA-256 checksums, in lowercase. */
   readonly checksums: readonly string[]
   /** Whether versions in Maven's layout are searched by their coordinates. */
   readonly isMaven: boolean
-  /** Which files are searched by their paths, as in a raw repository of Nexus. */
+  /** The files that are searched by path, as in a Nexus raw repository. */
   readonly rawFiles: 'all' | 'outside-layout' | 'none'
   readonly sort: (typeof SORTS)[number] | undefined
   readonly isDescending: boolean
@@ -54,10 +54,13 @@ const PARAMETERS = [
   'continuationToken',
 ]
 
-/** Each word is looked for in every artifact. */
+/** Maximum number of keywords. Each is matched against every artifact. */
 const WORDS_MAX = 12
 
-/** An unknown parameter is refused, and so is a second value of one: ignored, it would find other files. */
+/**
+ * Parses a query. Rejects unknown parameters and conflicting values for one parameter, because
+ * ignoring them would return the wrong files.
+ */
 export function parseNexusQuery(
   parameters: readonly (readonly [string, string])[],
 ): Result<NexusQuery, Refusal> {
@@ -80,10 +83,12 @@ export function parseNexusQuery(
   const text = (name: string) => given.get(name) || undefined
   const sort = SORTS.find((each) => each === text('sort'))
   if (sort !== text('sort')) return invalid(`'sort' must be one of ${SORTS.join(', ')}.`)
-  const direction = text('direction')?.toLowerCase() ?? (sort === 'version' ? 'desc' : 'asc')
+  const defaultDirection = sort === 'version' ? 'desc' : 'asc'
+  const direction = text('direction')?.toLowerCase() ?? defaultDirection
   if (!/^(?:asc|desc)$/.test(direction)) return invalid("'direction' must be asc or desc.")
-  if (!/^(?:[0-9a-f]{40})?$/i.test(text('sha1') ?? ''))
+  if (!/^(?:[0-9a-f]{40})?$/i.test(text('sha1') ?? '')) {
     return invalid('A SHA-1 must have 40 hex digits.')
+  }
   if (!/^(?:[0-9a-f]{64})?$/i.test(text('sha256') ?? '')) {
     return invalid('A SHA-256 must have 64 hex digits.')
   }
@@ -106,7 +111,10 @@ export function parseNexusQuery(
   })
 }
 
-/** Repositories have no format here, so without `format` the other parameters decide. */
+/**
+ * Chooses between a Maven search and a raw search. Aether's repositories have no format, so without
+ * the `format` parameter the other parameters decide.
+ */
 function formatsOf(
   parameters: readonly (readonly [string, string])[],
   given: ReadonlyMap<string, string>,
@@ -114,8 +122,10 @@ function formatsOf(
   const format = given.get('format') || undefined
   const isMaven = /^maven2?$/.test(format ?? 'maven2')
   const needsCoordinates = parameters.some(([name, value]) => COORDINATE.test(name) && value !== '')
-  if (needsCoordinates || (format ?? 'raw') !== 'raw') return { isMaven, rawFiles: 'none' }
-  const [group = '', name = ''] = [given.get('group'), given.get('name')]
+  const allowsRaw = format === undefined || format === 'raw'
+  if (needsCoordinates || !allowsRaw) return { isMaven, rawFiles: 'none' }
+  const group = given.get('group') ?? ''
+  const name = given.get('name') ?? ''
   const isPath = format === 'raw' || `${group}${name}`.includes('/')
   if (isPath) return { isMaven: false, rawFiles: 'all' }
   return { isMaven, rawFiles: FILE_PATTERN.test(name) ? 'all' : 'outside-layout' }
@@ -124,10 +134,13 @@ function formatsOf(
 /** The parameters that no raw file matches. */
 const COORDINATE = /^(?:version$|prerelease$|maven\.)/
 
-/** A name such as `*.zip`. A raw file's path can fit Maven's layout: `tools/cli/1.0/cli-1.0.zip`. */
+/**
+ * A file name such as `*.zip`. It is searched inside Maven's layout too, because a raw file's path
+ * can match that layout: `tools/cli/1.0/cli-1.0.zip`.
+ */
 const FILE_PATTERN = /\.\w+$/
 
-/** Takes linear time, whatever the number of stars. */
+/** Reports whether the text matches a wildcard pattern, in linear time for any number of `*`. */
 export function fits(pattern: string, text: string): boolean {
   if (pattern === '*') return true
   const [first = '', ...parts] = pattern.split('*')

@@ -1,4 +1,4 @@
-/** Finds components as Nexus has them: the files of one version, or of one build of a SNAPSHOT. */
+/** Finds components in Nexus's sense: the files of one version, or of one SNAPSHOT build. */
 import { err, ok, type Result } from '../../base/result.ts'
 import { compareText } from '../../base/text.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
@@ -20,15 +20,15 @@ import { fits, type NexusQuery } from './nexus-query.ts'
 import { rankByWords, withChecksum } from './ranking.ts'
 import { hasChecksum, type SearchParts } from './search.ts'
 
-/** `matching` is never empty. */
+/** A component's files. `matching` has the files that match the query, and is never empty. */
 export type Component = {
   readonly files: readonly VersionFile[]
   readonly matching: readonly VersionFile[]
-  /** The query asks for the newest, and the metadata does not list this version. */
+  /** Set if the query sorts by version, and the metadata does not list this version. */
   readonly isUnlisted?: true
 }
 
-/** Where a page begins: at a batch of artifacts, after so many of its components. */
+/** The start of a page: a batch of artifacts, and the number of its components to skip. */
 export type Position = readonly [batch: string, skipped: number]
 
 type ComponentPage = {
@@ -38,16 +38,16 @@ type ComponentPage = {
 
 export type SearchPage = ComponentPage & { readonly rawFiles: readonly RepositoryFile[] }
 
-/** Begins the position of a page of raw files. No batch name has a slash. */
-const RAW = '/'
+/** Prefix that marks a position among the raw files. Batch names never contain a slash. */
+const RAW_PREFIX = '/'
 
-/** A page is as long as in Nexus. */
+/** Page size, the same as in Nexus. */
 const PAGE_COMPONENTS = 50
 
-/** A page ends after reading so many artifacts, even if it is empty. */
+/** Maximum number of artifacts read for one page. The page ends there even if it is empty. */
 const ARTIFACTS_PER_PAGE_MAX = 500
 
-/** To be sorted by version, all their versions are held in memory. */
+/** Maximum number of artifacts for `sort=version`, which holds all their versions in memory. */
 const SORTED_ARTIFACTS_MAX = 200
 
 /** Finds Maven components first, and then raw files. */
@@ -58,30 +58,34 @@ export async function findPage(
   position: Position = ['', 0],
 ): Promise<Result<SearchPage, Refusal>> {
   const [first] = position
-  const isRaw = first.startsWith(RAW)
+  const isRaw = first.startsWith(RAW_PREFIX)
   const found = isRaw
     ? ok({ components: [], next: undefined })
     : await findComponents(parts, scope, query, position)
   if (!found.ok) return found
   const { components, next } = found.value
-  // The index has no checksums of raw files, so scanners would pay for reading all their records.
+  // Skip raw files after a checksum match. Their checksums are not indexed, so each request from a
+  // scanner would read all their records.
   const isIdentified = query.checksums.length > 0 && components.length > 0
   if (next !== undefined || isIdentified) return ok({ components, rawFiles: [], next })
-  const after = isRaw ? first.slice(RAW.length) : ''
+  const after = isRaw ? first.slice(RAW_PREFIX.length) : ''
   const raw = await findFiles(parts, scope, query, {
     after,
     limit: PAGE_COMPONENTS - components.length,
   })
   if (!raw.ok) return raw
-  const rest = raw.value.next
+  const nextRawKey = raw.value.next
   return ok({
     components,
     rawFiles: raw.value.files,
-    next: rest === undefined ? undefined : [RAW + rest, 0],
+    next: nextRawKey === undefined ? undefined : [RAW_PREFIX + nextRawKey, 0],
   })
 }
 
-/** Blocked files are found only by their checksums, with which scanners identify them. */
+/**
+ * Finds a page of Maven components. Blocked files are found only by checksum, which is how scanners
+ * identify them.
+ */
 async function findComponents(
   parts: SearchParts,
   scope: Scope,
@@ -102,7 +106,7 @@ async function findComponents(
   for (const [count, [name, batch]] of batches.entries()) {
     if (count === ARTIFACTS_PER_PAGE_MAX) return ok({ components, next: [name, 0] })
     const found = await componentsOf(parts, batch, query)
-    const all = found.ok ? await inOrder(parts, scope, found.value, query) : found
+    const all = found.ok ? await sortByVersion(parts, scope, found.value, query) : found
     if (!all.ok) return all
     const start = name === first ? skipped : 0
     const end = start + PAGE_COMPONENTS - components.length
@@ -112,7 +116,7 @@ async function findComponents(
   return ok({ components, next: undefined })
 }
 
-/** If a candidate has a version, only that one can match. */
+/** An artifact that may match. If `version` is set, only that version can match. */
 type Candidate = ArtifactKey & { readonly version?: string | undefined }
 
 async function candidatesOf(
@@ -122,8 +126,9 @@ async function candidatesOf(
 ): Promise<Result<readonly Candidate[], Refusal>> {
   const { groupId, artifactId, words, checksums } = query
   const version = namedVersion(query)
-  const isWhole = parseArtifactSelector(`${groupId}:${artifactId}`)
-  if (isWhole.ok && isWhole.value.version === undefined && words.length === 0) {
+  const selector = parseArtifactSelector(`${groupId}:${artifactId}`)
+  const namesOneArtifact = selector.ok && selector.value.version === undefined
+  if (namesOneArtifact && words.length === 0) {
     const { artifactDirectory, repositories } = scope.placesOf(artifactDirectoryOf(query))
     return ok(repositories.map((repository) => ({ repository, artifactDirectory, version })))
   }
@@ -133,7 +138,7 @@ async function candidatesOf(
     const postings = await withChecksum(space, scope, checksum)
     if (!postings.ok) return postings
     const wanted = postings.value.filter(({ artifactDirectory }) =>
-      hasIds(query, artifactDirectory),
+      matchesIds(query, artifactDirectory),
     )
     return ok(
       wanted.map(({ repository, artifactDirectory, detail }) => ({
@@ -147,7 +152,7 @@ async function candidatesOf(
     (line) =>
       line.versions > 0 &&
       rankByWords(line, words) !== undefined &&
-      hasIds(query, line.artifactDirectory) &&
+      matchesIds(query, line.artifactDirectory) &&
       scope.sees(line),
   )
   if (!lines.ok) return lines
@@ -165,12 +170,12 @@ function namedVersion(query: NexusQuery): string | undefined {
   return named && baseVersionOf(named)
 }
 
-function hasIds(query: NexusQuery, artifactDirectory: string): boolean {
+function matchesIds(query: NexusQuery, artifactDirectory: string): boolean {
   const { groupId, artifactId } = idsOf(artifactDirectory)
   return fits(query.groupId, groupId) && fits(query.artifactId, artifactId)
 }
 
-/** Batches follow each other in the order of these names. */
+/** Returns the name of a candidate's batch. Batches are sorted by name. */
 function batchOf(
   { repository, artifactDirectory }: Candidate,
   { sort = 'group' }: NexusQuery,
@@ -185,7 +190,7 @@ function batchOf(
   return names[sort].join(' ')
 }
 
-/** The highest version first. */
+/** Returns the matching components of a batch, highest version first. */
 async function componentsOf(
   { store, policy }: SearchParts,
   batch: readonly Candidate[],
@@ -201,8 +206,9 @@ async function componentsOf(
     )
     if (!versions.ok) return versions
     for (const files of versions.value.values()) {
-      if (showsBlocked) found.push(files)
-      else if (blockOnVersion(policy, files) === undefined) {
+      if (showsBlocked) {
+        found.push(files)
+      } else if (blockOnVersion(policy, files) === undefined) {
         found.push(files.filter((file) => blockOnFile(policy, file) === undefined))
       }
     }
@@ -219,8 +225,8 @@ async function componentsOf(
   return ok(components)
 }
 
-/** With `sort=version`, versions that the metadata does not list rank below all others. */
-async function inOrder(
+/** Orders components for `sort=version`. Versions that the metadata does not list rank lowest. */
+async function sortByVersion(
   { reader }: SearchParts,
   scope: Scope,
   descending: readonly Component[],
@@ -230,8 +236,11 @@ async function inOrder(
   const isExact = namedVersion(query) !== undefined || query.checksums.length > 0
   const files = isExact ? [] : descending.flatMap(({ matching }) => matching)
   const unlisted = new Set<VersionFile | undefined>()
-  for (const [artifactDirectory, own] of Map.groupBy(files, (it) => it.layout.artifactDirectory)) {
-    const found = await unlistedFiles(reader, scope, artifactDirectory, own)
+  for (const [artifactDirectory, artifactFiles] of Map.groupBy(
+    files,
+    (it) => it.layout.artifactDirectory,
+  )) {
+    const found = await unlistedFiles(reader, scope, artifactDirectory, artifactFiles)
     if (!found.ok) return found
     for (const file of found.value) unlisted.add(file)
   }
@@ -244,12 +253,14 @@ async function inOrder(
 
 function isMatching(file: VersionFile, query: NexusQuery): boolean {
   const { baseVersion, fileVersion, snapshot, coordinates } = file.layout
+  const isSnapshotFile = snapshot !== undefined
+  const matchesSnapshot = query.isSnapshot === undefined || query.isSnapshot === isSnapshotFile
   return (
     (fits(query.version, fileVersion) || fits(query.version, baseVersion)) &&
     fits(query.baseVersion, baseVersion) &&
     fits(query.extension, coordinates.extension) &&
     fits(query.classifier ?? '*', coordinates.classifier ?? '') &&
-    query.isSnapshot !== (snapshot === undefined) &&
+    matchesSnapshot &&
     query.checksums.every((hex) => hasChecksum(file, hex))
   )
 }

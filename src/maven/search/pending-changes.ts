@@ -1,4 +1,4 @@
-/** The artifacts that this node has changed and not yet indexed. Pure. */
+/** Tracks the artifacts that this node has changed but not yet indexed. */
 import type { MapOperation } from '../../base/port.ts'
 import { UNINDEXED } from '../policy/access/scope.ts'
 import { isStageName } from '../repositories/stage-store.ts'
@@ -6,33 +6,33 @@ import { type PartitionKey, parsePartitionKey, partitionKeyOf } from '../store/p
 import { isFileKey } from '../store/record.ts'
 import type { UpdateRequest } from './artifact-update.ts'
 
-/** Some 300 bytes each. Beyond that a sweep finds what was changed. */
+/** Maximum number of tracked artifacts, about 300 bytes each. A sweep finds any further changes. */
 const ARTIFACTS_MAX = 20_000
 
-/** With more changed versions, one scan of the whole artifact is cheaper. */
+/** Maximum number of tracked versions per artifact. Beyond it, scanning the artifact is cheaper. */
 const VERSIONS_MAX = 20
 
 export class PendingChanges {
-  /** Versions by partition key, the latest change last. Undefined stands for all versions. */
+  /** Changed versions by partition key, most recent change last. Undefined means all versions. */
   readonly #changed = new Map<PartitionKey, Set<string> | undefined>()
-  /** Changes were dropped. */
+  /** Whether changes were dropped because the limit was reached. */
   hasOverflowed = false
 
   get size(): number {
     return this.#changed.size
   }
 
-  /** Notes a write to the records, and returns whether it concerns the index. */
+  /** Records a write to an artifact's records, and reports whether it affects the index. */
   note(partitionKey: PartitionKey, operations: readonly MapOperation[]): boolean {
     const { repository, artifactDirectory } = parsePartitionKey(partitionKey)
     if (repository === UNINDEXED || isStageName(repository)) return false
-    const paths = operations.filter((it) => it.kind !== 'check' && isFileKey(it.sortKey))
-    for (const { sortKey } of paths) {
+    const fileWrites = operations.filter((it) => it.kind !== 'check' && isFileKey(it.sortKey))
+    for (const { sortKey } of fileWrites) {
       const start = artifactDirectory.length + 1
       const end = sortKey.indexOf('/', start)
       this.#add(partitionKey, end < 0 ? undefined : [sortKey.slice(start, end)])
     }
-    return paths.length > 0
+    return fileWrites.length > 0
   }
 
   has(partitionKey: PartitionKey): boolean {
@@ -43,7 +43,7 @@ export class PendingChanges {
     this.#add(partitionKeyOf(repository, artifactDirectory), versions)
   }
 
-  /** Removes and returns the artifacts that were changed first, or last. */
+  /** Removes and returns the `count` least or most recently changed artifacts. */
   take(count: number, end: 'oldest' | 'newest'): UpdateRequest[] {
     const all = [...this.#changed.keys()]
     const keys = end === 'oldest' ? all.slice(0, count) : all.slice(-count)
@@ -57,12 +57,15 @@ export class PendingChanges {
 
   #add(key: PartitionKey, added: readonly string[] | undefined): void {
     const versions = this.#changed.has(key) ? this.#changed.get(key) : new Set<string>()
-    if (!this.#changed.delete(key) && this.size >= ARTIFACTS_MAX) {
+    // Deleting and setting the key moves it to the end of the map.
+    const wasPending = this.#changed.delete(key)
+    if (!wasPending && this.size >= ARTIFACTS_MAX) {
       this.hasOverflowed = true
       return
     }
     for (const version of added ?? []) versions?.add(version)
-    const isFew = added !== undefined && versions !== undefined && versions.size <= VERSIONS_MAX
-    this.#changed.set(key, isFew ? versions : undefined)
+    const tracksVersions =
+      added !== undefined && versions !== undefined && versions.size <= VERSIONS_MAX
+    this.#changed.set(key, tracksVersions ? versions : undefined)
   }
 }

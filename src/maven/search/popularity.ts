@@ -1,4 +1,4 @@
-/** How much each artifact is used, by which a search orders equally good matches. */
+/** Scores artifacts by their downloads. A search uses the scores to order equally good matches. */
 import { RECENT_DAYS } from '../../api-types/contents-text.ts'
 import type { Pace } from '../../base/pace.ts'
 import type { DownloadStore } from '../policy/usage/download-store.ts'
@@ -13,28 +13,31 @@ export type PopularityParts = {
   readonly sleep: (ms: number) => Promise<void>
 }
 
-/** Returns a higher number for an artifact that builds use more, and 0 for an unused one. */
+/** Returns an artifact's score, which grows with its use by builds and is 0 if it is unused. */
 export type UseOf = (artifact: ArtifactKey) => number
 
 /**
- * The scores are kept this long for each record that was read for them: 20 seconds for a thousand
- * versions, and half an hour for 100,000. Reading a record takes about a thousandth of that.
+ * Cache lifetime of the scores per record that was read: 20 seconds for a thousand versions, and
+ * half an hour for 100,000. Reading the records takes about a thousandth of that time.
  */
-const KEPT_MS_PER_RECORD = 20
+const TTL_MS_PER_RECORD = 20
 
-/** A search waits no longer for new scores. It then uses the previous scores. */
+/** Maximum time that a search waits for new scores before it uses the previous scores. */
 const WAIT_MS = 250
 
-/** Builds read many POMs that they do not use, such as parents and the losers of conflicts. */
+/**
+ * Weight of a POM download. Builds read many POMs whose artifacts they do not use, such as parents
+ * and versions that lose a conflict.
+ */
 const POM_WEIGHT = 0.01
 
 const DAY_MS = 24 * 60 * 60_000
 
-/** Sums up the recent downloads when somebody searches. */
+/** Sums up recent downloads on demand, and caches the scores. */
 export class Popularity {
   readonly #parts: PopularityParts
   #scores: ReadonlyMap<string, number> = new Map()
-  #keptUntilMs = 0
+  #expiresMs = 0
   #reading: Promise<void> | undefined
 
   constructor(parts: PopularityParts) {
@@ -43,7 +46,7 @@ export class Popularity {
 
   async current(): Promise<UseOf> {
     const { store, sleep } = this.#parts
-    if (this.#reading === undefined && store.nowMs() >= this.#keptUntilMs) {
+    if (this.#reading === undefined && store.nowMs() >= this.#expiresMs) {
       this.#reading = this.#read().finally(() => {
         this.#reading = undefined
       })
@@ -53,7 +56,9 @@ export class Popularity {
     return (artifact) => scores.get(keyOf(artifact)) ?? 0
   }
 
-  /** Keeps the previous scores if the counts cannot be read, since they only affect the order. */
+  /**
+   * Recomputes the scores. Keeps the old scores after an error, since they only affect the order.
+   */
   async #read(): Promise<void> {
     const { store, downloads, pace } = this.#parts
     const firstDay = dayOf(store.nowMs() - RECENT_DAYS * DAY_MS)
@@ -69,7 +74,7 @@ export class Popularity {
       await pace.pause()
     }
     this.#scores = scores
-    this.#keptUntilMs = store.nowMs() + records * KEPT_MS_PER_RECORD
+    this.#expiresMs = store.nowMs() + records * TTL_MS_PER_RECORD
   }
 }
 

@@ -1,4 +1,4 @@
-/** Reads what people type or paste into a search. Pure. */
+/** Parses the text that users type or paste into a search. */
 import { parseLayout } from '../model/layout.ts'
 import { baseVersionOf } from '../model/version.ts'
 
@@ -6,32 +6,34 @@ export type Query =
   | { readonly kind: 'checksum'; readonly hex: string }
   | ({ readonly kind: 'coordinates' } & WantedArtifact)
   | {
-      /** `class`: it looks like a class, so classes come first. */
+      /** `class` means that the text looks like a class name, so class matches rank first. */
       readonly kind: 'words' | 'class'
-      /** In lower case. */
+      /** The search words, in lowercase. */
       readonly words: readonly string[]
       readonly className: WantedClass | undefined
     }
 
-/** Either id may be incomplete or empty. */
+/** The coordinates to search for. Either id may be incomplete or empty. */
 export type WantedArtifact = {
   readonly groupId: string
   readonly artifactId: string
   readonly version: string | undefined
 }
 
-/** In lower case: the beginning of the simple name, and a part of the package. */
+/**
+ * The class to search for, in lowercase: a prefix of its simple name, and a part of its package.
+ */
 export type WantedClass = { readonly name: string; readonly inPackage: string }
 
-/** Each word is looked for in every artifact. */
+/** Maximum number of words. Each is matched against every artifact. */
 const WORDS_MAX = 12
 
-/** Shorter beginnings match thousands of classes. */
+/** Minimum length of a class name prefix. A shorter prefix matches thousands of classes. */
 const CLASS_LENGTH_MIN = 3
 
-/** Takes any text: what is nothing else is words. */
+/** Parses any text. Text that is no checksum, class name or coordinates becomes a word search. */
 export function parseQuery(given: string): Query {
-  // Typographic quotes count as plain ones.
+  // Treat typographic quotes as plain quotes.
   const text = given
     .replace(/\*+/g, '*')
     .replace(/[\u201c\u201d]/g, '"')
@@ -40,29 +42,31 @@ export function parseQuery(given: string): Query {
     .trim()
   const [, hex] = CHECKSUM.exec(text) ?? []
   if (hex !== undefined) return { kind: 'checksum', hex: hex.toLowerCase() }
-  const named = classIn(text)
-  const artifact = named === undefined ? artifactIn(text) : undefined
+  const topLevelClass = extractClass(text)
+  const artifact = topLevelClass === undefined ? parseCoordinates(text) : undefined
   if (artifact !== undefined) return { kind: 'coordinates', ...artifact }
-  const words = (named ?? text)
+  const words = (topLevelClass ?? text)
     .toLowerCase()
     .split(/[\s:/,;"']+/)
     .filter((word) => word !== '')
     .slice(0, WORDS_MAX)
-  const className = wantedClass(named ?? text)
-  return { kind: named !== undefined && className ? 'class' : 'words', words, className }
+  const className = wantedClass(topLevelClass ?? text)
+  const isClass = topLevelClass !== undefined && className !== undefined
+  return { kind: isClass ? 'class' : 'words', words, className }
 }
 
-/** Also as `sha256:…`, and as a line of `sha1sum`. */
+/** A SHA-1 or SHA-256, also with a prefix such as `sha256:`, or as a line of `sha1sum` output. */
 const CHECKSUM = /^(?:sha-?(?:1|256)\s?[:=]?\s?)?([0-9a-f]{64}|[0-9a-f]{40})(?:\s+\S+)?$/i
 
-/** The top-level class of a name, an import, a class file or an error of the class loader. */
-function classIn(text: string): string | undefined {
+/** Extracts the top-level class from a class name, import, class file or class loader error. */
+function extractClass(text: string): string | undefined {
   const [, missing] = /(?:ClassNotFoundException|NoClassDefFoundError): +(\S+)/.exec(text) ?? []
   const name = (missing ?? text).replace(/^import +(?:static +)?/, '').replaceAll('/', '.')
-  return /^((?:[\p{Ll}_][\p{L}\d_]*\.)*\p{Lu}[\p{L}\d_]*)(?:[.$#][\p{L}\d_.$*]*)?;?$/u.exec(
-    name,
-  )?.[1]
+  return CLASS_NAME.exec(name)?.[1]
 }
+
+/** A class name with an optional package. A member or nested class after it is not captured. */
+const CLASS_NAME = /^((?:[\p{Ll}_][\p{L}\d_]*\.)*\p{Lu}[\p{L}\d_]*)(?:[.$#][\p{L}\d_.$*]*)?;?$/u
 
 function wantedClass(text: string): WantedClass | undefined {
   const dot = text.lastIndexOf('.')
@@ -72,71 +76,72 @@ function wantedClass(text: string): WantedClass | undefined {
   return { name, inPackage: text.slice(0, Math.max(0, dot)).toLowerCase() }
 }
 
-/** The first notation that fits counts. */
+/** The parsers for each notation of coordinates. The first that matches wins. */
 const NOTATIONS = [
-  inXml,
-  inPackageUrl,
-  inSbt,
-  inNamedFields,
-  inNameAndVersion,
-  inColons,
-  inPath,
-  inFileName,
+  parseXml,
+  parsePackageUrl,
+  parseSbt,
+  parseNamedFields,
+  parseNameAndVersion,
+  parseColonNotation,
+  parsePath,
+  parseFileName,
 ]
 
-function artifactIn(text: string): WantedArtifact | undefined {
-  for (const read of NOTATIONS) {
-    const [groupId = '', artifactId = '', version] = read(text) ?? []
+function parseCoordinates(text: string): WantedArtifact | undefined {
+  for (const parse of NOTATIONS) {
+    const [groupId = '', artifactId = '', version] = parse(text) ?? []
     if (groupId === '' && artifactId === '') continue
-    // A property, a range or a placeholder stands for no version that could be looked up.
+    // Ignore a property, range or placeholder, since it names no version to look up.
     const isLiteral = version !== undefined && /^\w[\w.+-]{0,200}(?<!\+)$/.test(version)
     return { groupId, artifactId, version: isLiteral ? baseVersionOf(version) : undefined }
   }
   return undefined
 }
 
-/** GroupId, artifactId and version. */
-type Parts = readonly (string | undefined)[] | undefined
+/** The groupId, artifactId and version, or undefined if the notation does not match. */
+type ParsedCoordinates = readonly (string | undefined)[] | undefined
 
-/** Maven's `<dependency>`, `<plugin>` or `<parent>`. */
-function inXml(text: string): Parts {
-  const own = text.replace(/<exclusions>.*?(?:<\/exclusions>|$)/gs, '')
+/** Parses Maven's `<dependency>`, `<plugin>` or `<parent>`. */
+function parseXml(text: string): ParsedCoordinates {
+  const withoutExclusions = text.replace(/<exclusions>.*?(?:<\/exclusions>|$)/gs, '')
   return ['groupId', 'artifactId', 'version'].map(
-    (name) => new RegExp(`<${name}>\\s*([^<\\s$]+)\\s*<`).exec(own)?.[1],
+    (name) => new RegExp(`<${name}>\\s*([^<\\s$]+)\\s*<`).exec(withoutExclusions)?.[1],
   )
 }
 
-function inPackageUrl(text: string): Parts {
+function parsePackageUrl(text: string): ParsedCoordinates {
   const found = /pkg:maven\/([\w.-]+)\/([\w.-]*)(?:@([^?#\s"']+))?/i.exec(text)
   return found ? [found[1], found[2], found[3]?.replace(/%2b/gi, '+')] : undefined
 }
 
-/** With `%%` the artifactId lacks the version of Scala, and is found as the beginning of one. */
-function inSbt(text: string): Parts {
+/** Parses sbt's notation. With `%%` the artifactId has no Scala suffix, and matches as a prefix. */
+function parseSbt(text: string): ParsedCoordinates {
   return /"([\w.-]+)"\s*%{1,3}\s*"([\w.-]+)"(?:\s*%\s*"([^"]+)")?/.exec(text)?.slice(1)
 }
 
-/** Gradle's `group: 'g', name: 'a'`, its version catalogs, Ivy and Grape. */
-function inNamedFields(text: string): Parts {
+/** Parses named fields: Gradle's `group: 'g', name: 'a'`, version catalogs, Ivy and Grape. */
+function parseNamedFields(text: string): ParsedCoordinates {
   const field = (names: string) =>
     new RegExp(`\\b(?:${names})\\s*[:=]\\s*["']([^"']+)["']`).exec(text)?.[1]
-  const [name, version] = [field('name|module|artifact'), field('version|rev')]
+  const name = field('name|module|artifact')
+  const version = field('version|rev')
   if (name?.includes(':')) return [...name.split(':', 2), version]
   const group = field('group|org')
   return group === undefined || name === undefined ? undefined : [group, name, version]
 }
 
-/** `log4j-core:2.14.1`. After a dotted name, `2` or `3d` is the beginning of an artifactId. */
-function inNameAndVersion(text: string): Parts {
+/** Parses `log4j-core:2.14.1`. After a dotted name, `2` or `3d` starts an artifactId instead. */
+function parseNameAndVersion(text: string): ParsedCoordinates {
   const found = /^([\w.-]+):(\d+\.[\w.+-]*)$/.exec(text) ?? /^([\w-]+):(\d[\w+-]*)$/.exec(text)
   return found ? ['', found[1], found[2]?.replace(/\.$/, '')] : undefined
 }
 
-/** Between the artifactId and the version, these are Maven's order: `g:a:jar:1.0:compile`. */
+/** The types that may precede the version in Maven's notation, as in `g:a:jar:1.0:compile`. */
 const TYPES = /^(?:jar|pom|war|ear|aar|zip|bundle|test-jar|maven-plugin|tar\.gz)$/
 
-/** `g:a:v` in all its forms: alone, in quotes, or in a line of a build's output. */
-function inColons(text: string): Parts {
+/** Parses `g:a:v`, whether alone, in quotes, or within a line of build output. */
+function parseColonNotation(text: string): ParsedCoordinates {
   const found =
     /["']([\w.-]+:[\w.:-][^\s"']*)["']/.exec(text) ??
     /(?<![\w.-])([\w.-]+:[\w.:-][^\s"'(),]*)/.exec(text) ??
@@ -147,8 +152,8 @@ function inColons(text: string): Parts {
   return [groupId, artifactId, version?.replace(/\.$/, '')]
 }
 
-/** The URL of a file in a repository, or its path in `~/.m2`. */
-function inPath(text: string): Parts {
+/** Parses a file's URL in a repository, or its path in `~/.m2`. */
+function parsePath(text: string): ParsedCoordinates {
   const path = text.replaceAll('\\', '/').replace(REPOSITORY_ROOT, '')
   const layout = /^\S{1,1024}$/.test(path) ? parseLayout(path) : undefined
   if (layout?.kind !== 'artifact') return undefined
@@ -157,7 +162,7 @@ function inPath(text: string): Parts {
 
 const REPOSITORY_ROOT = /^.*?(?:\.m2\/repository|\/repository\/[^/]+|\/maven2)\/|^\//
 
-function inFileName(text: string): Parts {
+function parseFileName(text: string): ParsedCoordinates {
   const [, name, version] = /^([\w.-]{1,200}?)-(\d[\w.+-]*)\.(?:jar|pom|war|aar)$/.exec(text) ?? []
   return ['', name, version?.replace(/-(?:sources|javadoc|tests)$/, '')]
 }

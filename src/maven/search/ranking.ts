@@ -1,4 +1,4 @@
-/** Which artifacts a query finds in the index, the best first. */
+/** Matches a query against the index, and ranks the artifacts that it finds. */
 import type { MapSpace } from '../../base/port.ts'
 import { ok, type Result } from '../../base/result.ts'
 import { compareText } from '../../base/text.ts'
@@ -9,33 +9,33 @@ import { simpleNameOf } from './class-list.ts'
 import { checksumTerm, classTerm, type Posting, postingsOf } from './index-store.ts'
 import type { WantedArtifact, WantedClass } from './query.ts'
 
-/** A lower rank is better. */
+/** An artifact that matches a query. A lower `rank` is better. */
 export type Match = {
   readonly artifactDirectory: string
   readonly rank: number
-  /** Orders matches of the same rank: more use is better. */
+  /** The popularity score, which orders matches of the same rank. Higher is better. */
   readonly use?: number
-  /** The version that was asked for, or that has the checksum. */
+  /** The version that the query names, or that has the checksum. */
   readonly version?: string | undefined
-  /** Those that match, and the repository that has them. */
+  /** The matching classes, and the repository that has them. */
   readonly classes?: { readonly repository: string; readonly names: readonly string[] }
 }
 
 /**
- * The best match of each of the `count` best artifacts. The start page and one letter match all
- * artifacts, which would take long to keep and to sort.
+ * Keeps the `count` best artifacts, each with its best match. The start page and one-letter queries
+ * match all artifacts, which would be slow to collect and sort.
  */
 export class BestMatches {
   readonly #count: number
   #kept = new Map<string, Match>()
-  /** At least `count` artifacts are as good as this one. */
+  /** The cutoff for new matches. At least `count` artifacts are as good as this match. */
   #worst: Match | undefined
 
   constructor(count: number) {
     this.#count = count
   }
 
-  /** How many artifacts match; exact up to `count`. */
+  /** The number of matching artifacts. It is exact only up to `count`. */
   get size(): number {
     return this.#kept.size
   }
@@ -64,20 +64,23 @@ function compareMatches(a: Match, b: Match): number {
   )
 }
 
-/** The last word is most likely the artifact's name. Undefined when a word is missing. */
+/**
+ * Ranks a catalog line for a word search, or returns undefined if a word does not match. The last
+ * word is most likely the artifactId, so the ranks are:
+ * - 0 to 2: the artifactId equals, starts with, or contains the last word.
+ * - 3: all words are in the ids.
+ * - 4: some words are only in the name or description.
+ */
 export function rankByWords(
   line: StoredCatalogEntry,
   words: readonly string[],
 ): number | undefined {
   const { groupText, artifactText, proseText } = line
-  const isInIds = (word: string) =>
-    (word.includes('*') &&
-      (matchesGlob(artifactText, word) ||
-        matchesGlob(groupText, word) ||
-        matchesGlob(`${groupText}.`, word))) ||
-    artifactText.includes(word) ||
-    groupText.includes(word) ||
-    (word.includes('.') && `${groupText}.${artifactText}`.includes(word))
+  const isInIds = (word: string) => {
+    if (word.includes('*') && idsMatchGlob(line, word)) return true
+    if (artifactText.includes(word) || groupText.includes(word)) return true
+    return word.includes('.') && `${groupText}.${artifactText}`.includes(word)
+  }
   if (!words.every(isInIds)) {
     return words.every((word) => proseText.includes(word) || isInIds(word)) ? 4 : undefined
   }
@@ -87,17 +90,28 @@ export function rankByWords(
   return artifactText.includes(last) ? 2 : 3
 }
 
-/** The ids are in lower case. With a version the artifactId is whole, but for Scala's suffix. */
+function idsMatchGlob({ groupText, artifactText }: StoredCatalogEntry, pattern: string): boolean {
+  return (
+    matchesGlob(artifactText, pattern) ||
+    matchesGlob(groupText, pattern) ||
+    matchesGlob(`${groupText}.`, pattern)
+  )
+}
+
+/**
+ * Ranks a catalog line for coordinates with lowercase ids, or returns undefined if it does not
+ * match. If a version is given, the artifactId must match fully, apart from a Scala suffix.
+ */
 export function rankByIds(line: StoredCatalogEntry, wanted: WantedArtifact): number | undefined {
   const { groupId, artifactId, version } = wanted
   const { groupText, artifactText } = line
   if (!matchesId(groupText, groupId) || !matchesId(artifactText, artifactId)) return undefined
-  const ofGroup = groupText === groupId ? 0 : 3
-  if (artifactText === artifactId || artifactId.includes('*')) return ofGroup
+  const groupRank = groupText === groupId ? 0 : 3
+  if (artifactText === artifactId || artifactId.includes('*')) return groupRank
   if (version !== undefined) {
-    return artifactText.startsWith(`${artifactId}_`) ? ofGroup + 1 : undefined
+    return artifactText.startsWith(`${artifactId}_`) ? groupRank + 1 : undefined
   }
-  return ofGroup + (artifactText.startsWith(artifactId) ? 1 : 2)
+  return groupRank + (artifactText.startsWith(artifactId) ? 1 : 2)
 }
 
 function matchesId(id: string, wanted: string): boolean {
@@ -118,16 +132,16 @@ function matchesGlob(text: string, pattern: string): boolean {
   return text.slice(end).endsWith(last)
 }
 
-/** Ranks that place classes among the matches of words. */
+/** The ranks of class matches by query kind, on the scale of `rankByWords`. */
 const CLASS_RANKS = {
-  class: { whole: 0.5, beginning: 1.5 },
-  words: { whole: 3.5, beginning: 5 },
+  class: { exact: 0.5, prefix: 1.5 },
+  words: { exact: 3.5, prefix: 5 },
 }
 
-/** A lookup ends after so many postings, which take some 20 ms. Whole names come first. */
+/** Maximum number of postings per lookup, about 20 ms of work. Exact names are read first. */
 const POSTINGS_MAX = 2_000
 
-/** The artifacts with a class whose name begins as wanted. */
+/** Finds the artifacts that contain a class whose simple name starts with `name`. */
 export async function matchClasses(
   space: MapSpace,
   scope: Scope,
@@ -138,12 +152,14 @@ export async function matchClasses(
   let count = 0
   for await (const posting of postingsOf(space, classTerm(name))) {
     if (!posting.ok) return posting
-    if (++count > POSTINGS_MAX || found.size > limit) break
+    count += 1
+    if (count > POSTINGS_MAX || found.size > limit) break
     const { artifactDirectory, repository, detail: className } = posting.value
     const simpleName = simpleNameOf(className)
     const packageName = className.slice(0, -simpleName.length).toLowerCase()
     if (!packageName.includes(inPackage) || !scope.sees(posting.value)) continue
-    const rank = CLASS_RANKS[kind][simpleName.toLowerCase() === name ? 'whole' : 'beginning']
+    const isExact = simpleName.toLowerCase() === name
+    const rank = isExact ? CLASS_RANKS[kind].exact : CLASS_RANKS[kind].prefix
     const known = found.get(artifactDirectory) ?? {
       artifactDirectory,
       rank,
@@ -157,7 +173,10 @@ export async function matchClasses(
   return ok([...found.values()])
 }
 
-/** The versions that may have a file with this SHA-1 or SHA-256; `detail` is the version. */
+/**
+ * Returns the postings of versions that may have a file with this SHA-1 or SHA-256. Their `detail`
+ * is the version.
+ */
 export async function withChecksum(
   space: MapSpace,
   scope: Scope,
@@ -167,7 +186,7 @@ export async function withChecksum(
   for await (const posting of postingsOf(space, `${checksumTerm(hex)}:`)) {
     if (!posting.ok) return posting
     if (scope.sees(posting.value)) found.push(posting.value)
-    // The same empty jar is deployed with thousands of versions.
+    // The same empty jar may be deployed with thousands of versions.
     if (found.length === POSTINGS_MAX) break
   }
   return ok(found)

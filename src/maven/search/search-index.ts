@@ -1,4 +1,4 @@
-/** Keeps the search index complete: changes on all nodes, and sweeps over all records. */
+/** Keeps the search index complete, by indexing each node's changes and by sweeping all records. */
 import type { Jobs } from '../../base/jobs.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { IndexerReport, InlineContext } from '../../slice/index.ts'
@@ -21,12 +21,14 @@ export type SearchIndexParts = IndexerParts &
     readonly context: Pick<InlineContext, 'cluster' | 'hosting'>
   }
 
-/** Whether a sweep is due is checked after the start, then hourly, and while people search. */
+/**
+ * Timing of the checks for a due sweep: after startup, then hourly, and more often during searches.
+ */
 const FIRST_CHECK_MS = 10_000
 const CHECK_INTERVAL_MS = 60 * 60_000
 const SEARCH_CHECK_INTERVAL_MS = 5_000
 
-/** The longest that a search waits for the index. It then says that indexing goes on. */
+/** Maximum time that a search waits for indexing. It then reports that indexing is in progress. */
 const WAIT_MS = 1_000
 
 const NO_STATE: SweepState = { writers: [] }
@@ -43,11 +45,11 @@ export class SearchIndex {
   readonly #state: JsonEntry<SweepState>
   #checking: Promise<Result<unknown, Refusal>> | undefined
   /**
-   * Searches that come together wait for the same check, and for a sweep only if it is the first.
+   * The sweep check that concurrent searches share. They wait for a sweep only if it is the first.
    */
   #searchCheck: Promise<void> | undefined
   #checkedMs = 0
-  #sweeps = 0
+  #runningSweeps = 0
   #isWriter = false
   #isClosed = false
 
@@ -57,10 +59,11 @@ export class SearchIndex {
     this.#state = new JsonEntry(parts.store, parts.space, 'state', 'sweep')
   }
 
-  /** Follows the writes of this node until `close`. */
+  /** Starts indexing this node's writes, until `close`. */
   open(): void {
     this.#parts.store.onChanged = (partitionKey, operations) => {
-      if (!this.#indexer.note(partitionKey, operations) || this.#isWriter) return
+      const affectsIndex = this.#indexer.note(partitionKey, operations)
+      if (!affectsIndex || this.#isWriter) return
       this.#isWriter = true
       this.#register().catch(this.#logFailure)
     }
@@ -68,52 +71,54 @@ export class SearchIndex {
       name: 'search-index',
       intervalMs: CHECK_INTERVAL_MS,
       run: () => this.#check(),
-      failure: FAILED,
+      failure: FAILURE_MESSAGE,
       backOff: { firstMs: 60_000, maxMs: CHECK_INTERVAL_MS },
     })
     job.start(FIRST_CHECK_MS)
   }
 
-  /** What is not indexed by then is left to the next sweep. */
+  /**
+   * Stops indexing after a brief attempt to catch up. Remaining changes are left to the next sweep.
+   */
   async close(): Promise<void> {
     const { store, serverId } = this.#parts
     this.#isClosed = true
     store.onChanged = undefined
-    const leave = async () => {
+    const unregister = async () => {
       await this.#indexer.catchUp()
       if (this.#indexer.isBehind || this.#indexer.pending.hasOverflowed) return
       await this.#state.update(
         (state) => state && { ...state, writers: state.writers.filter((it) => it !== serverId) },
       )
     }
-    if (this.#isWriter) await this.#awhile(leave().catch(this.#logFailure))
+    if (this.#isWriter) await this.#waitBriefly(unregister().catch(this.#logFailure))
     this.#indexer.close()
   }
 
-  /** Has all nodes index their latest changes. Resolves with whether indexing goes on. */
+  /** Makes all nodes index their latest changes. Resolves with whether any is still indexing. */
   async refresh(): Promise<boolean> {
     const isDue = this.#parts.store.nowMs() - this.#checkedMs >= SEARCH_CHECK_INTERVAL_MS
     if (isDue && this.#checking === undefined) {
-      const { promise: isRepeated, resolve } = Promise.withResolvers<void>()
-      this.#searchCheck = this.#awhile(
-        Promise.race([this.#check(resolve).catch(this.#logFailure), isRepeated]),
+      const { promise: repeatStarted, resolve } = Promise.withResolvers<void>()
+      this.#searchCheck = this.#waitBriefly(
+        Promise.race([this.#check(resolve).catch(this.#logFailure), repeatStarted]),
       )
     }
     await this.#searchCheck
-    const { reports } = await this.#askAll()
+    const { reports } = await this.#catchUpAllNodes()
     return reports.some(({ isIndexing }) => isIndexing)
   }
 
-  /** This node's part of `refresh`. */
+  /** Indexes this node's latest changes. It is each node's part of `refresh`. */
   async catchUp(): Promise<IndexerReport> {
-    await this.#awhile(this.#indexer.catchUp())
-    const isIndexing = this.#indexer.isBehind || this.#sweeps > 0
+    await this.#waitBriefly(this.#indexer.catchUp())
+    const isIndexing = this.#indexer.isBehind || this.#runningSweeps > 0
     return { serverId: this.#parts.serverId, isIndexing }
   }
 
-  /** Compares the index with the records of all repositories. Resolves with their artifacts. */
+  /** Compares the index with the records of all repositories. Resolves with the artifact count. */
   async sweep(sweep: Sweep): Promise<Result<number, Refusal>> {
-    this.#sweeps += 1
+    this.#runningSweeps += 1
     try {
       let count = 0
       for await (const batch of this.#batches(sweep.isRebuilt)) {
@@ -124,7 +129,7 @@ export class SearchIndex {
       }
       return ok(count)
     } finally {
-      this.#sweeps -= 1
+      this.#runningSweeps -= 1
     }
   }
 
@@ -154,7 +159,10 @@ export class SearchIndex {
     return found.filter(Boolean).length
   }
 
-  /** `onRepeated` is called when a sweep begins over records that were swept before. */
+  /**
+   * Runs a sweep if one is due, or joins the running check. `onRepeated` is called when a sweep
+   * starts over records that were swept before.
+   */
   #check(onRepeated?: () => void): Promise<Result<unknown, Refusal>> {
     this.#checking ??= this.#sweepIfDue(onRepeated).finally(() => {
       this.#checking = undefined
@@ -163,7 +171,7 @@ export class SearchIndex {
     return this.#checking
   }
 
-  /** After a failure the state is still due for the next check. */
+  /** Claims and runs a sweep if one is due. A failed sweep stays due for the next check. */
   async #sweepIfDue(onRepeated?: () => void): Promise<Result<unknown, Refusal>> {
     const { serverId } = this.#parts
     const claimed = await this.#claim()
@@ -182,14 +190,14 @@ export class SearchIndex {
 
   async #claim(): Promise<Result<'first' | 'repeated' | undefined, Refusal>> {
     const { serverId: self, store, context } = this.#parts
-    // Others may have taken this node for dead.
+    // Register again, since other nodes may have presumed this node dead.
     if (this.#isWriter) await this.#register()
-    // Read before the nodes are asked, so that one which starts meanwhile is not taken for dead.
+    // Read before querying the nodes, so that a node that starts meanwhile is not presumed dead.
     const before = await this.#state.read()
     const restore = (await context.hosting?.restoreState()) ?? ok(undefined)
     if (!before.ok) return before
     if (!restore.ok) return err(refusal('unavailable', restore.error.reason))
-    const { reports, hasSilentNodes } = await this.#askAll()
+    const { reports, hasSilentNodes } = await this.#catchUpAllNodes()
     const claimed = claimSweep(before.value ?? NO_STATE, {
       self,
       nowMs: store.nowMs(),
@@ -205,10 +213,11 @@ export class SearchIndex {
     if (!after.ok) return after
     if (after.value !== claimed) return ok(undefined)
     const last = before.value?.sweep
-    return ok(last?.isDone && last.restore === restore.value ? 'repeated' : 'first')
+    const wasSwept = last?.isDone && last.restore === restore.value
+    return ok(wasSwept ? 'repeated' : 'first')
   }
 
-  /** If this node dies with changes that are not indexed, its name in the state causes a sweep. */
+  /** Lists this node as a writer, so that a sweep follows if it dies with unindexed changes. */
   async #register(): Promise<void> {
     const { serverId } = this.#parts
     await this.#state.update((state = NO_STATE) =>
@@ -218,21 +227,21 @@ export class SearchIndex {
     )
   }
 
-  async #askAll() {
+  async #catchUpAllNodes() {
     const { cluster, hosting } = this.#parts.context
-    // A node of release 0.2.0 has neither.
+    // A 0.2.0 node has neither `hosting` nor `indexerReports`.
     if (hosting === undefined) return { reports: [await this.catchUp()], hasSilentNodes: true }
     return cluster.indexerReports()
   }
 
-  async #awhile(work: Promise<unknown>): Promise<void> {
+  async #waitBriefly(work: Promise<unknown>): Promise<void> {
     await Promise.race([work, this.#parts.sleep(WAIT_MS)])
   }
 
   readonly #logFailure = (cause: unknown): void => {
-    if (!this.#isClosed) this.#parts.log.error({ err: cause }, FAILED)
+    if (!this.#isClosed) this.#parts.log.error({ err: cause }, FAILURE_MESSAGE)
   }
 }
 
-const FAILED = 'the search index has failed'
+const FAILURE_MESSAGE = 'the search index has failed'
 const CANCELLED = storeRefusal({ kind: 'unavailable', reason: 'Indexing was stopped' })

@@ -1,4 +1,4 @@
-/** Updates the search index, with the POMs that several artifacts share. */
+/** The `Updater` of the search index. It caches the POMs that several artifacts share. */
 import type { Result } from '../../base/result.ts'
 import { StoredPoms } from '../dependencies/stored-poms.ts'
 import type { Refusal } from '../model/refusal.ts'
@@ -14,7 +14,7 @@ export type SearchUpdaterParts = WriterParts &
     readonly jars: JarReader
   }
 
-/** Modules share parents and BOMs, which are parsed once for so many artifacts. */
+/** Number of updates after which the POM cache is cleared. Modules share parents and BOMs. */
 const POM_USES_MAX = 64
 
 export class SearchUpdater implements Updater {
@@ -38,12 +38,16 @@ export class SearchUpdater implements Updater {
     if (this.#poms.size > 0) this.#poms.clear()
   }
 
-  /** Parents and BOMs may be in any repository. Postings name those, and readers' rights apply. */
+  /**
+   * Returns the POM cache for a repository. Parents and BOMs may come from any repository. Postings
+   * name those repositories, so that the reader's permissions can be checked.
+   */
   #pomsFor(repository: string): StoredPoms {
     const { store, repositories } = this.#parts
-    if (++this.#pomUses % POM_USES_MAX === 0) this.#poms.clear()
-    const known = this.#poms.get(repository)
-    if (known !== undefined) return known
+    this.#pomUses += 1
+    if (this.#pomUses % POM_USES_MAX === 0) this.#poms.clear()
+    const cached = this.#poms.get(repository)
+    if (cached !== undefined) return cached
     const all = [...repositories.hosted(), ...repositories.proxies()].map(({ name }) => name)
     const poms = new StoredPoms(store, () => [...new Set([repository, ...all])])
     this.#poms.set(repository, poms)

@@ -1,4 +1,4 @@
-/** Finds artifacts in the index, and checks each against its records. Asks no upstream. */
+/** Finds artifacts in the index, and checks each against its records. Never queries an upstream. */
 import type { SearchAnswer, SearchHit } from '../../api-types/catalog.ts'
 import type { MapSpace } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
@@ -41,17 +41,19 @@ export type SearchParts = {
   readonly catalog: Catalog
   readonly popularity: Popularity
   readonly policy: DownloadPolicy
-  /** Brings the index up to date, and resolves with whether indexing goes on. */
+  /** Brings the index up to date, and resolves with whether indexing is still in progress. */
   readonly refresh: () => Promise<boolean>
 }
 
-/** One hit names at most so many classes. */
+/** Maximum number of class names in one hit. */
 const CLASSES_MAX = 5
 
-/** Matches that are gone do not count, but a search reads the records of no more than these. */
+/**
+ * Number of extra matches that a search may check, to replace matches that turn out to be deleted.
+ */
 const SPARE_MATCHES = 50
 
-/** An empty text finds the artifacts that were updated last. */
+/** Searches for artifacts. An empty text finds the most recently updated artifacts. */
 export async function search(
   parts: SearchParts,
   scope: Scope,
@@ -61,16 +63,16 @@ export async function search(
   const [isIndexing] = await Promise.all([parts.refresh(), parts.catalog.preload()])
   const found = await matchesOf(parts, scope, query, limit)
   if (!found.ok) return found
-  const left = found.value.slice(0, limit + SPARE_MATCHES)
-  const artifactDirectories = new Set(left.map(({ artifactDirectory }) => artifactDirectory))
+  const remaining = found.value.slice(0, limit + SPARE_MATCHES)
+  const artifactDirectories = new Set(remaining.map(({ artifactDirectory }) => artifactDirectory))
   const lines = await parts.catalog.select(
     (it) => artifactDirectories.has(it.artifactDirectory) && isVisible(scope, it),
   )
   if (!lines.ok) return lines
   const linesOf = Map.groupBy(lines.value, ({ artifactDirectory }) => artifactDirectory)
   const hits: SearchHit[] = []
-  while (hits.length < limit && left.length > 0) {
-    const reads = left.splice(0, limit - hits.length).map((match) => {
+  while (hits.length < limit && remaining.length > 0) {
+    const reads = remaining.splice(0, limit - hits.length).map((match) => {
       return hitOf(parts, scope, {
         query,
         match,
@@ -82,7 +84,7 @@ export async function search(
       if (hit.value !== undefined) hits.push(hit.value)
     }
   }
-  const hasMore = left.length > 0 || found.value.length > limit + SPARE_MATCHES
+  const hasMore = remaining.length > 0 || found.value.length > limit + SPARE_MATCHES
   return ok({ kind: query.kind, hits, hasMore, isIndexing })
 }
 
@@ -90,7 +92,7 @@ function isVisible(scope: Scope, line: StoredCatalogEntry): boolean {
   return line.versions > 0 && scope.sees(line)
 }
 
-/** The best first. */
+/** Returns the matches for a query, best first. */
 async function matchesOf(
   { space, catalog, popularity }: SearchParts,
   scope: Scope,
@@ -118,18 +120,26 @@ async function matchesOf(
   const version = query.kind === 'coordinates' ? query.version : undefined
   const rankOf = rankerFor(query)
   const isByTime = query.kind !== 'coordinates' && query.words.length === 0
-  const useOf = isByTime ? () => 0 : await popularity.current()
+  const popularityOf = isByTime ? () => 0 : await popularity.current()
   const listed = await catalog.forEach((entry) => {
     const rank = rankOf(entry)
     if (rank === undefined || !isVisible(scope, entry)) return
-    best.offer({ artifactDirectory: entry.artifactDirectory, rank, use: useOf(entry), version })
+    best.offer({
+      artifactDirectory: entry.artifactDirectory,
+      rank,
+      use: popularityOf(entry),
+      version,
+    })
   })
   if (!listed.ok) return listed
   if (query.kind === 'coordinates') {
-    // Whole coordinates need no index.
-    const isWhole = parseArtifactSelector(`${query.groupId}:${query.artifactId}`).ok
-    if (isWhole) best.offer({ artifactDirectory: artifactDirectoryOf(query), rank: -1, version })
-  } else if (query.className !== undefined && (query.kind === 'class' || best.size < limit)) {
+    // Complete coordinates are looked up directly, even if they are not indexed yet.
+    const isComplete = parseArtifactSelector(`${query.groupId}:${query.artifactId}`).ok
+    if (isComplete) best.offer({ artifactDirectory: artifactDirectoryOf(query), rank: -1, version })
+    return ok(best.sorted())
+  }
+  const wantsClasses = query.kind === 'class' || best.size < limit
+  if (query.className !== undefined && wantsClasses) {
     const classes = await matchClasses(space, scope, query.className, { kind: query.kind, limit })
     if (!classes.ok) return classes
     for (const match of classes.value) best.offer(match)
@@ -141,25 +151,27 @@ function rankerFor(
   query: Exclude<Query, { kind: 'checksum' }>,
 ): (line: StoredCatalogEntry) => number | undefined {
   if (query.kind === 'coordinates') {
-    const [groupId, artifactId] = [query.groupId.toLowerCase(), query.artifactId.toLowerCase()]
+    const groupId = query.groupId.toLowerCase()
+    const artifactId = query.artifactId.toLowerCase()
     const wanted = { groupId, artifactId, version: query.version }
     return (line) => rankByIds(line, wanted)
   }
   const { words } = query
-  return words.length === 0 ? (line) => -line.updatedMs : (line) => rankByWords(line, words)
+  if (words.length === 0) return (line) => -line.updatedMs
+  return (line) => rankByWords(line, words)
 }
 
-type Found = {
+type MatchWithLines = {
   readonly query: Query
   readonly match: Match
   readonly lines: readonly StoredCatalogEntry[]
 }
 
-/** Undefined when the records have nothing of it. */
+/** Builds the hit for a match from its records. Returns undefined if the match is stale. */
 async function hitOf(
   parts: SearchParts,
   scope: Scope,
-  found: Found,
+  found: MatchWithLines,
 ): Promise<Result<SearchHit | undefined, Refusal>> {
   const { query, match, lines } = found
   const { artifactDirectory, classes } = match
@@ -168,16 +180,17 @@ async function hitOf(
     : ok(match.version)
   if (!named.ok) return named
   const chosen = await chooseVersion(parts, scope, found, named.value)
-  if (!chosen.ok || chosen.value === undefined) return chosen.ok ? ok(undefined) : chosen
+  if (!chosen.ok) return chosen
+  if (chosen.value === undefined) return ok(undefined)
   const { version, files } = chosen.value
   const file =
     query.kind === 'checksum' ? files.find((it) => hasChecksum(it, query.hex)) : undefined
-  const isStale =
-    query.kind === 'checksum' ? file === undefined : classes && version !== named.value
+  const isClassStale = classes !== undefined && version !== named.value
+  const isStale = query.kind === 'checksum' ? file === undefined : isClassStale
   if (isStale) return ok(undefined)
   const count = await countVersions(parts.space, scope, lines)
   if (!count.ok) return count
-  const about = lines.find((line) => line.latest === version) ?? lines[0]
+  const catalogLine = lines.find((line) => line.latest === version) ?? lines[0]
   const holders = new Set([...lines, ...files].map(({ repository }) => repository))
   const times = [...lines.map((it) => it.updatedMs), files[0]?.stored.record.timeMs ?? 0]
   return ok({
@@ -187,8 +200,8 @@ async function hitOf(
     repositories: scope
       .placesOf(artifactDirectory)
       .repositories.filter((name) => holders.has(name)),
-    name: about?.name || undefined,
-    description: about?.description || undefined,
+    name: catalogLine?.name || undefined,
+    description: catalogLine?.description || undefined,
     updatedMs: Math.max(...times),
     blocked: file ? blockOnFile(parts.policy, file) : blockOnVersion(parts.policy, files),
     missingVersion: match.version === version ? undefined : match.version,
@@ -202,17 +215,18 @@ export function hasChecksum({ stored }: Pick<VersionFile, 'stored'>, hex: string
   return stored.record.sums.sha1 === hex || stored.record.sums.sha256 === hex
 }
 
-/** The version `named`, or else the newest. */
+/** Reads the version to show: `named` if it exists, otherwise the newest. */
 async function chooseVersion(
   { store, policy, reader }: SearchParts,
   scope: Scope,
-  { match: { artifactDirectory }, lines }: Found,
+  { match: { artifactDirectory }, lines }: MatchWithLines,
   named: string | undefined,
 ): Promise<Result<{ version: string; files: readonly VersionFile[] } | undefined, Refusal>> {
   const all = scope.placesOf(artifactDirectory)
   const listed =
     lines.length === 0 ? all : { artifactDirectory, repositories: lines.map((it) => it.repository) }
-  for (const choose of [async () => ok(named), () => newestVersion(reader, scope, listed)]) {
+  const choices = [async () => ok(named), () => newestVersion(reader, scope, listed)]
+  for (const choose of choices) {
     const chosen = await choose()
     if (!chosen.ok) return chosen
     const version = chosen.value
@@ -225,9 +239,8 @@ async function chooseVersion(
   const versions = await readVersions(store, all)
   if (!versions.ok) return versions
   const version = latestUsable(policy, versions.value)
-  return ok(
-    version === undefined ? undefined : { version, files: versions.value.get(version) ?? [] },
-  )
+  if (version === undefined) return ok(undefined)
+  return ok({ version, files: versions.value.get(version) ?? [] })
 }
 
 async function versionWithClass(
@@ -242,7 +255,7 @@ async function versionWithClass(
   return packed.ok ? ok(versionOfClass(packed.value?.value, name)) : err(storeRefusal(packed.error))
 }
 
-/** A version that several repositories have counts once. */
+/** Counts an artifact's versions. A version that is in several repositories counts once. */
 async function countVersions(
   space: MapSpace,
   scope: Scope,

@@ -1,10 +1,10 @@
 /**
- * A script for Javadoc pages, which stands in for two things that their sandbox forbids. It runs
- * inside that sandbox, and so has no more rights than the page.
+ * A script for Javadoc pages that emulates two features that their sandbox forbids. It runs inside
+ * the sandbox, so it has no more permissions than the page.
  *
- * - Dokka's scripts end at their first use of `localStorage`. They get one that lasts for the page.
- * - With the frames of JDK 8, a link cannot navigate a neighbouring frame or the top page. It sends
- *   its address to the top page, which can.
+ * - Dokka's scripts crash at their first use of `localStorage`. They get an in-memory replacement.
+ * - In JDK 8's framesets, a link cannot navigate a sibling frame or the top page. The link's
+ *   address is posted to the top page, which navigates instead.
  */
 import { concat, utf8 } from '../../../base/bytes.ts'
 
@@ -34,30 +34,39 @@ addEventListener('message', ({ source, data }) => {
 })
 </script>`)
 
-/** The script must precede those of the page, and follow its document type and its charset. */
-const PLACE = /<script|<\/head|<body|<frameset/i
+/** The insertion point: before the page's own scripts, but after its doctype and its charset. */
+const INSERTION_POINT = /<script|<\/head|<body|<frameset/i
 
-/** Far more than the head of any generated page. Without a place in it, the script comes last. */
+/**
+ * Limit of the search for the insertion point, far more than the head of any generated page. If
+ * there is no match, the script is appended.
+ */
 const SEARCHED_BYTES_MAX = 64 * 1_024
 
-/** The page with `SANDBOX_SCRIPT` in it, once. */
+/** Yields the page with `SANDBOX_SCRIPT` inserted once. */
 export async function* withSandboxScript(
   page: AsyncIterable<Uint8Array>,
 ): AsyncGenerator<Uint8Array> {
-  let held: Uint8Array | undefined = new Uint8Array(0)
+  let buffered: Uint8Array | undefined = new Uint8Array(0)
   let isInserted = false
   for await (const piece of page) {
-    if (held === undefined) {
+    if (buffered === undefined) {
       yield piece
       continue
     }
-    const start: Uint8Array = concat([held, piece])
-    // One character for each byte, whatever the page's encoding.
-    const at = new TextDecoder('latin1').decode(start).search(PLACE)
-    isInserted = at >= 0
-    held = isInserted || start.length > SEARCHED_BYTES_MAX ? undefined : start
-    if (isInserted) yield concat([start.subarray(0, at), SANDBOX_SCRIPT, start.subarray(at)])
-    else if (held === undefined) yield start
+    const start: Uint8Array = concat([buffered, piece])
+    // Latin-1 yields one character per byte, so the index is a byte offset in any encoding.
+    const at = new TextDecoder('latin1').decode(start).search(INSERTION_POINT)
+    if (at >= 0) {
+      isInserted = true
+      buffered = undefined
+      yield concat([start.subarray(0, at), SANDBOX_SCRIPT, start.subarray(at)])
+    } else if (start.length > SEARCHED_BYTES_MAX) {
+      buffered = undefined
+      yield start
+    } else {
+      buffered = start
+    }
   }
-  if (!isInserted) yield concat([held ?? new Uint8Array(0), SANDBOX_SCRIPT])
+  if (!isInserted) yield concat([buffered ?? new Uint8Array(0), SANDBOX_SCRIPT])
 }

@@ -1,4 +1,4 @@
-/** Reads inside a stored jar, without reading all of it. */
+/** Reads the entries of a stored jar without reading the whole jar. */
 import type { BlobStore, ByteRange } from '../../../base/port.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { Semaphore } from '../../../base/semaphore.ts'
@@ -21,27 +21,29 @@ export type StoredJar = {
   readonly entries: ReadonlyMap<string, ZipEntry>
 }
 
-/** The largest SDKs that come as one jar. */
+/** Limits of a jar's zip directory, sized for the largest SDKs that ship as a single jar. */
 const ENTRIES_MAX = 150_000
 const DIRECTORY_BYTES_MAX = 16 * 1_024 * 1_024
 
-const READS_AT_ONCE = 2
+const CONCURRENT_READS_MAX = 2
 const READS_WAITING_MAX = 128
 
 /**
- * The directory is about a tenth of a jar. It is worth getting with the first read, since a second
- * one brings the whole jar into the blob cache.
+ * Share of the jar that the first read fetches. It should cover the zip directory, which is about a
+ * tenth of a jar, because a second read loads the whole jar into the blob cache.
  */
 const FIRST_READ_SHARE = 1 / 6
 const FIRST_READ_BYTES_MAX = 2 * 1_024 * 1_024
 
 type JarFile = { readonly place: RecordKey; readonly stored: StoredFile }
 
-/** Reads the directories of jars, a few at a time. Pages and the search index share one. */
+/**
+ * Reads the zip directories of jars, a few at a time. Web pages and indexing share one instance.
+ */
 export class JarReader {
   readonly #store: ArtifactStore
   readonly #sleep: (ms: number) => Promise<void>
-  readonly #reads = new Semaphore(READS_AT_ONCE, READS_WAITING_MAX)
+  readonly #reads = new Semaphore(CONCURRENT_READS_MAX, READS_WAITING_MAX)
 
   constructor(store: ArtifactStore, sleep: (ms: number) => Promise<void>) {
     this.#store = store
@@ -58,23 +60,25 @@ export class JarReader {
     const source = await store.sourceOf(place, stored)
     if (!source.ok) return source
     const { sizeBytes } = stored.record
-    const share = Math.min(Math.ceil(sizeBytes * FIRST_READ_SHARE), FIRST_READ_BYTES_MAX)
+    const firstReadBytes = Math.min(Math.ceil(sizeBytes * FIRST_READ_SHARE), FIRST_READ_BYTES_MAX)
     const read = await orRefusal(
       readDirectory(zipSourceOf(store.blobs, source.value, sizeBytes), {
         bytesMax: DIRECTORY_BYTES_MAX,
         entriesMax: ENTRIES_MAX,
-        firstReadBytes: share,
+        firstReadBytes,
         pause: () => this.#sleep(0),
       }),
     )
     if (!read.ok) return read
     const entries = read.value
-    if (!entries.ok) return err(refusal('invalid', `${place.path} ${FAULTS[entries.error]}.`))
+    if (!entries.ok) {
+      return err(refusal('invalid', `${place.path} ${ERROR_MESSAGES[entries.error]}.`))
+    }
     return ok({ source: source.value, sizeBytes, entries: new Map(entries.value) })
   }
 }
 
-const FAULTS: Readonly<Record<ZipFault, string>> = {
+const ERROR_MESSAGES: Readonly<Record<ZipFault, string>> = {
   'no-zip': 'is not a jar',
   'too-many': 'has too many entries for the server to open',
   damaged: 'has a damaged list of entries',
@@ -84,7 +88,7 @@ function zipSourceOf(blobs: BlobStore, source: Source, sizeBytes: number): ZipSo
   return { sizeBytes, read: async (range) => orThrow(await bytesOf(blobs, source, range)) }
 }
 
-/** Where the entry's bytes are in the jar, as they are stored. */
+/** Returns the byte range of an entry's data in the jar, before decompression. */
 export async function rangeOfEntry(
   blobs: BlobStore,
   { source, sizeBytes }: StoredJar,

@@ -1,6 +1,6 @@
 /**
- * A sandboxed page sends no credentials when it loads its styles and scripts. So the URL of a jar's
- * contents carries a ticket: a signed permission to read that one jar for a while.
+ * Tickets for browsing a jar. A sandboxed page sends no credentials when it loads its styles and
+ * scripts, so the URL carries a ticket: a signed, expiring permission to read one jar.
  */
 import { createHmac, timingSafeEqual } from 'node:crypto'
 import { utf8 } from '../../../base/bytes.ts'
@@ -23,16 +23,16 @@ export type TicketParts = {
   readonly nowMs: () => number
 }
 
-/** In the control state, which is encrypted at rest. */
+/** Key of the signing secret in the control state, which is encrypted at rest. */
 const TICKET_KEY = 'tickets/key'
 
-/** A revoked token opens the jar for at most this long. */
+/** Ticket lifetime. The holder of a revoked token can read the jar for at most this long. */
 const LIFETIME_MS = 60 * 60_000
 
-/** `~<expiry>.<signature>.<repository>` */
+/** The ticket format: `~<expiry>.<signature>.<repository>`. */
 export const TICKET = /^~([0-9a-z]{1,11})\.([0-9a-f]{32})\.([\w.-]+)$/
 
-/** Relative to the root of the server. */
+/** Returns the URL path of a jar's contents, relative to the server root. */
 export function contentsPath(jar: JarName, ticket?: string): string {
   const names = [jar.classifier, jar.groupId, jar.artifactId, jar.version].map(encodeURIComponent)
   return `${names.join('/')}/${ticket === undefined ? '' : `${ticket}/`}`
@@ -46,25 +46,27 @@ export class Tickets {
     this.#parts = parts
   }
 
-  /** For a caller who may read the jar in this repository. */
+  /** Issues a ticket. The caller must have checked that the user may read the jar there. */
   async issue(jar: JarName, repository: string): Promise<Result<string, Refusal>> {
     const expiry = (this.#parts.nowMs() + LIFETIME_MS).toString(36)
     const signature = await this.#sign(jar, repository, expiry)
     return signature.ok ? ok(`~${expiry}.${signature.value}.${repository}`) : signature
   }
 
-  /** The repository in which the ticket opens the jar; undefined if it is expired or wrong. */
+  /**
+   * Returns the repository for which the ticket is valid, or undefined if it is expired or forged.
+   */
   async verify(jar: JarName, ticket: string): Promise<Result<string | undefined, Refusal>> {
-    const [, expiry = '0', given = '', repository = ''] = TICKET.exec(ticket) ?? []
+    const [, expiry = '0', givenSignature = '', repository = ''] = TICKET.exec(ticket) ?? []
     if (Number.parseInt(expiry, 36) <= this.#parts.nowMs()) return ok(undefined)
     const signature = await this.#sign(jar, repository, expiry)
     if (!signature.ok) return signature
-    return ok(timingSafeEqual(utf8(signature.value), utf8(given)) ? repository : undefined)
+    return ok(timingSafeEqual(utf8(signature.value), utf8(givenSignature)) ? repository : undefined)
   }
 
   async #sign(jar: JarName, repository: string, expiry: string): Promise<Result<string, Refusal>> {
     if (this.#key === undefined) {
-      const key = await this.#readKey()
+      const key = await this.#readOrCreateKey()
       if (!key.ok) return key
       this.#key = key.value
     }
@@ -72,8 +74,11 @@ export class Tickets {
     return ok(createHmac('sha256', utf8(this.#key)).update(signed).digest('hex').slice(0, 32))
   }
 
-  /** Makes it if there is none. If several nodes do so at once, all read the key of the first. */
-  async #readKey(): Promise<Result<string, Refusal>> {
+  /**
+   * Reads the signing secret, and creates it if it is missing. If several nodes create it
+   * concurrently, the first write wins.
+   */
+  async #readOrCreateKey(): Promise<Result<string, Refusal>> {
     const { control, newKey, newRequestId } = this.#parts
     const found = await control.get(TICKET_KEY)
     if (!found.ok) return err(storeRefusal(found.error))
@@ -83,6 +88,6 @@ export class Tickets {
       requestId: newRequestId(),
     })
     const exists = written.ok || written.error.kind === 'conflict'
-    return exists ? this.#readKey() : err(storeRefusal(written.error))
+    return exists ? this.#readOrCreateKey() : err(storeRefusal(written.error))
   }
 }

@@ -1,4 +1,4 @@
-/** What the pages of an artifact and of a version show, from the records. */
+/** Builds the details of an artifact and of a version from the records. */
 import type { ArtifactDetails, Deployment, VersionDetails } from '../../../api-types/catalog.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
@@ -34,13 +34,13 @@ export type DetailsParts = {
   readonly hosting: Hosting | undefined
 }
 
-/** A version with its files, of which there is at least one. */
+/** A version and its files. `files` is never empty. */
 export type FoundVersion = ArtifactSelector & {
   readonly version: string
   readonly files: readonly VersionFile[]
 }
 
-/** A SNAPSHOT of which all builds are kept may have tens of thousands. */
+/** Maximum number of listed files. A SNAPSHOT that keeps all builds may have tens of thousands. */
 const FILES_MAX = 1_000
 
 export function parseArtifact(text: string): Result<ArtifactSelector, Refusal> {
@@ -159,7 +159,7 @@ function describeFile(policy: DownloadPolicy, file: VersionFile): VersionDetails
   }
 }
 
-/** The file that stands for its version. */
+/** Returns the file that represents a version: its newest main file, or else its newest file. */
 function mainFileOf(files: readonly VersionFile[]): VersionFile | undefined {
   const sorted = newestFirst(files)
   return sorted.find(({ layout }) => isMainFile(layout.coordinates)) ?? sorted[0]
@@ -183,7 +183,10 @@ async function pathOfContents(
   return ticket.ok ? ok(contentsPath(jar, ticket.value)) : ticket
 }
 
-/** Like the users of an artifact, these are shown to those who may deploy it. */
+/**
+ * Returns the deployments that run the artifact. Like the list of its users, they are shown only to
+ * principals who may deploy it.
+ */
 async function deploymentsOf(
   { hosting }: DetailsParts,
   { principal }: Scope,

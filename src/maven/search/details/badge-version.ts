@@ -5,7 +5,7 @@ import type { Scope } from '../../policy/access/scope.ts'
 import type { Reader } from '../../read/reader.ts'
 import { latestOf } from '../../read/stored-versions.ts'
 
-/** The latest version that builds can resolve, of an artifact that a hosted repository has. */
+/** Returns the latest version that builds can resolve, if a hosted repository has the artifact. */
 export async function badgeVersion(
   reader: Reader,
   scope: Scope,

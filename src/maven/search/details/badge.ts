@@ -1,17 +1,18 @@
-/** A version badge for READMEs. Pure. */
+/** Renders version badges for READMEs. */
 import { isSnapshot } from '../../model/version.ts'
 
-/** What fits beside a title. */
+/** Maximum length of the label and of the version, so that the badge fits beside a title. */
 const TEXT_LENGTH_MAX = 60
 
 const PADDING = 6
 
-/** White text has a contrast of more than 4.5 on each. */
+/** Background colours. White text has a contrast ratio above 4.5 on each. */
 const COLOURS = { label: '#555', release: '#0b6bb3', snapshot: '#a85400' }
 
-/** An SVG image without scripts, styles or references. */
+/** Renders the badge as an SVG image without scripts, styles or external references. */
 export function renderBadge(label: string, version: string): string {
-  const [left, right] = [partOf(label), partOf(version)]
+  const left = partOf(label)
+  const right = partOf(version)
   const width = left.width + right.width
   const colour = isSnapshot(version) ? COLOURS.snapshot : COLOURS.release
   const textAt = (start: number, part: Part) =>
@@ -41,7 +42,7 @@ function partOf(text: string): Part {
   return { xml, width: Math.ceil(width) + 2 * PADDING }
 }
 
-/** About that of Verdana at 11 px. `textLength` makes up for the rest. */
+/** Estimates a character's width in Verdana at 11 px. SVG's `textLength` corrects the error. */
 function widthOf(character: string): number {
   if (/[ijlI.,:;'|! ]/.test(character)) return 3.6
   if (/[frt()-]/.test(character)) return 4.7

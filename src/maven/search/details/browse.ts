@@ -1,4 +1,4 @@
-/** A directory of all visible repositories, with the sizes and dates of what lies below. */
+/** Lists a directory across all visible repositories, with the sizes and dates of its contents. */
 import type { BrowseEntry, BrowsePage } from '../../../api-types/catalog.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { compareText } from '../../../base/text.ts'
@@ -22,7 +22,7 @@ import { newestVersion } from '../newest-version.ts'
 import type { SearchParts } from '../search.ts'
 import { type Paging, pageOf } from './paging.ts'
 
-/** Directories come from the catalog, versions and files from the records. */
+/** Lists a directory. Subdirectories come from the catalog, versions and files from the records. */
 export async function browse(
   parts: SearchParts,
   scope: Scope,
@@ -33,11 +33,11 @@ export async function browse(
   if (!checked.ok) return err(refusal('invalid', checked.error.detail))
   const isIndexing = await parts.refresh()
   const base = path === '' ? '' : `${path}/`
-  const lines = await parts.catalog.select(
-    (line) =>
-      (line.artifactDirectory.startsWith(base) || line.artifactDirectory === path) &&
-      (line.versions > 0 ? scope.sees(line) : scope.seesLooseFiles(line)),
-  )
+  const lines = await parts.catalog.select((line) => {
+    const isInPath = line.artifactDirectory.startsWith(base) || line.artifactDirectory === path
+    if (!isInPath) return false
+    return line.versions > 0 ? scope.sees(line) : scope.seesLooseFiles(line)
+  })
   if (!lines.ok) return lines
   const withLooseFiles = lines.value.filter(
     (it) => it.artifactDirectory === path && it.versions === 0,
@@ -64,7 +64,10 @@ export async function browse(
   return entries.ok ? ok({ path, entries: entries.value, total, next, isIndexing }) : entries
 }
 
-/** The catalog knows the highest version of an artifact, but not whether builds are offered it. */
+/**
+ * Sets each artifact's version to the newest that builds can resolve. The catalog has only the
+ * highest stored version.
+ */
 async function withNewestVersions(
   { reader }: SearchParts,
   scope: Scope,
@@ -102,13 +105,15 @@ function directoriesOf(
       updatedMs: below.reduce((latest, { updatedMs }) => Math.max(latest, updatedMs), 0),
       repositories: [...new Set(below.map(({ repository }) => repository))].sort(),
     }
-    // A proxy keeps its upstream's metadata beside the versions.
-    const isOfArtifact = (line: StoredCatalogEntry) =>
-      line.artifactDirectory === path &&
-      (line.versions > 0 ||
-        scope.membersFor(path).some((it) => it.name === line.repository && it.type === 'proxy'))
-    // A directory that is both, as com/acme/shop with com.acme.shop:cart, must be entered.
-    if (own.length === 0 || !below.every(isOfArtifact)) {
+    // A proxy's loose files count as part of the artifact: they are its upstream's metadata.
+    const belongsToArtifact = (line: StoredCatalogEntry) => {
+      if (line.artifactDirectory !== path) return false
+      if (line.versions > 0) return true
+      return scope.membersFor(path).some((it) => it.name === line.repository && it.type === 'proxy')
+    }
+    // An artifact that is also a group, like com/acme/shop with com.acme.shop:cart, is shown as a
+    // directory, so that users can enter it.
+    if (own.length === 0 || !below.every(belongsToArtifact)) {
       const count = new Set(artifacts.map(({ artifactDirectory }) => artifactDirectory)).size
       return { ...amounts, kind: 'directory', artifacts: count }
     }
@@ -163,7 +168,8 @@ async function looseFilesOf(
   const entries: BrowseEntry[] = []
   for await (const found of versionsIn(store, repository, artifactDirectory)) {
     if (!found.ok) return found
-    for (const { sortKey, value } of found.value.version === undefined ? found.value.files : []) {
+    if (found.value.version !== undefined) continue
+    for (const { sortKey, value } of found.value.files) {
       const record = decodeRecord(value)
       const isShown = policy.isShown({ repository, layout: parseLayout(sortKey), record })
       if (isShown) entries.push(fileEntry(repository, sortKey, record))

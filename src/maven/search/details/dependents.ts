@@ -1,4 +1,4 @@
-/** The hosted artifacts that depend on an artifact, from the index. */
+/** Looks up in the index which hosted artifacts depend on an artifact. */
 import type { Dependent, Dependents } from '../../../api-types/catalog.ts'
 import { utf8 } from '../../../base/bytes.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
@@ -14,15 +14,16 @@ import { placesIn } from '../version-terms.ts'
 import { parseArtifact } from './artifact-details.ts'
 import { FOREIGN_CURSOR, type Paging } from './paging.ts'
 
-/** Follows the colon, so that a scan goes on behind all postings of an artifact. */
-const BEHIND = ';'
+/** The character after `:`. Appended to a cursor, it makes a scan skip that artifact's postings. */
+const AFTER_COLON = ';'
 
-/** No longer coordinates are indexed, and with these a key stays within its limit. */
+/** Maximum size of indexed coordinates, which keeps a posting's key within the key size limit. */
 const NAME_BYTES_MAX = 400
 
 /**
- * Without a version: those whose latest version depends on any. With one: those of which any
- * version asks for exactly that one.
+ * Lists an artifact's dependents. Without `version`, these are the artifacts whose latest version
+ * depends on any version of it. With `version`, they are the artifacts with any version that
+ * depends on exactly that version.
  */
 export async function listDependents(
   parts: SearchParts,
@@ -40,11 +41,12 @@ export async function listDependents(
   const prefix = `${dependencyTerm(parsed.value.groupId, parsed.value.artifactId, version)}:`
   const highest = new Map<string, Posting>()
   let next: string | undefined
-  for await (const posting of postingsOf(parts.space, prefix, after && prefix + after + BEHIND)) {
+  const startAfter = after && prefix + after + AFTER_COLON
+  for await (const posting of postingsOf(parts.space, prefix, startAfter)) {
     if (!posting.ok) return posting
     if (!scope.sees(posting.value)) continue
     const { artifactDirectory, repository, detail, value } = posting.value
-    // What it inherits from its own group is not among the places.
+    // The posting omits parents in the dependent's own group, so add that group to the check.
     const places = [{ repository, groupId: idsOf(artifactDirectory).groupId }, ...placesIn(value)]
     if (!places.every((place) => scope.principal.may('read', place))) continue
     const key = `${artifactDirectory}:${repository}`
@@ -64,7 +66,7 @@ export async function listDependents(
   return ok({ dependents, next, isIndexing })
 }
 
-/** Undefined when the version is gone. */
+/** Builds a dependent from its posting. Returns undefined if the version has been deleted. */
 async function dependentOf(
   { store, policy }: SearchParts,
   posting: Posting,

@@ -3,7 +3,7 @@ import { type Refusal, refusal } from '../../model/refusal.ts'
 
 export type Paging = { readonly after?: string | undefined; readonly limit: number }
 
-/** One page of a list that is made anew for each request. `next` counts the items up to it. */
+/** Returns one page of a list that is rebuilt for each request. The cursor `next` is an offset. */
 export function pageOf<T>(
   all: readonly T[],
   { after = '0', limit }: Paging,

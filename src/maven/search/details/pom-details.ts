@@ -1,4 +1,6 @@
-/** The licences and dependencies of a version, from the POMs that the caller may read here. */
+/**
+ * Describes a version's licences and dependencies, using the stored POMs that the caller may read.
+ */
 import type { Dependency, PomDetails } from '../../../api-types/catalog.ts'
 import { ok, type Result } from '../../../base/result.ts'
 import type { EffectivePom } from '../../dependencies/effective-poms.ts'
@@ -12,16 +14,18 @@ import { artifactDirectoryOf, type Scope } from '../../policy/access/scope.ts'
 import { blockOnVersion, readVersions } from '../../read/stored-versions.ts'
 import type { DetailsParts, FoundVersion } from './artifact-details.ts'
 
-/** More than any real POM has. Each is looked up. */
+/** Maximum number of dependencies shown, more than any real POM has. Each costs a lookup. */
 const DEPENDENCIES_MAX = 1_000
 
-/** The POMs of bundles that list those of all their parts have a few dozen. */
+/**
+ * Maximum number of licences shown. A bundle that lists its components' licences has a few dozen.
+ */
 const LICENCES_MAX = 100
 
-/** Builds wait behind no more lookups than these. */
-const LOOKUPS_AT_ONCE = 16
+/** Maximum number of concurrent lookups. Build requests queue behind them. */
+const CONCURRENT_LOOKUPS_MAX = 16
 
-/** A name or description is cut to this length. */
+/** Maximum length of a name or description. Longer text is truncated. */
 const PROSE_LENGTH_MAX = 2_000
 
 export async function describePom(
@@ -41,9 +45,11 @@ export async function describePom(
     })
   }
   const dependencies: Dependency[] = []
-  const left = pom.dependencies.slice(0, DEPENDENCIES_MAX)
-  while (left.length > 0) {
-    const lookups = left.splice(0, LOOKUPS_AT_ONCE).map((it) => lookUp(parts, scope, it))
+  const remaining = pom.dependencies.slice(0, DEPENDENCIES_MAX)
+  while (remaining.length > 0) {
+    const lookups = remaining
+      .splice(0, CONCURRENT_LOOKUPS_MAX)
+      .map((it) => lookUp(parts, scope, it))
     for (const dependency of await Promise.all(lookups)) {
       if (!dependency.ok) return dependency
       dependencies.push(dependency.value)
@@ -93,11 +99,11 @@ async function lookUp(
 }
 
 function problemOf({ faults, dependencies, licences }: EffectivePom): string | undefined {
-  const cut = (all: readonly unknown[], countMax: number, what: string) =>
-    all.length > countMax ? [`only the first ${countMax} ${what} are shown`] : []
+  const truncationNote = (all: readonly unknown[], countMax: number, noun: string) =>
+    all.length > countMax ? [`only the first ${countMax} ${noun} are shown`] : []
   const clauses = [
-    ...cut(dependencies, DEPENDENCIES_MAX, 'dependencies'),
-    ...cut(licences, LICENCES_MAX, 'licences'),
+    ...truncationNote(dependencies, DEPENDENCIES_MAX, 'dependencies'),
+    ...truncationNote(licences, LICENCES_MAX, 'licences'),
     ...faults,
   ]
   return clauses.length === 0
@@ -109,7 +115,7 @@ function proseOf(text: string | undefined): string | undefined {
   return text?.replace(/\s+/g, ' ').trim().slice(0, PROSE_LENGTH_MAX).toWellFormed() || undefined
 }
 
-/** A POM may name `javascript:`, which must not become a link. */
+/** Returns the URL if it is HTTP or HTTPS. A `javascript:` URL in a POM must not become a link. */
 function webUrlOf(url: string | undefined): string | undefined {
   return url !== undefined && /^https?:\/\/[^\s{}]{1,2000}$/i.test(url) ? url : undefined
 }
