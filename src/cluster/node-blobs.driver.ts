@@ -28,10 +28,13 @@ export type NodeBlobsOptions = {
   readonly report: Report
 }
 
-/** Longer than the second between two reports, and than the pauses within a build's downloads. */
+/**
+ * Time for which the node counts as busy after a blob was used. It exceeds the one-second report
+ * interval, and the pauses between the downloads of a build.
+ */
 const BUSY_MS = 3_000
 
-/** The blob store of this node, with its copies on other nodes and its background work. */
+/** This node's blob store, including its replication and background maintenance. */
 export class NodeBlobs {
   readonly store: ReturnType<typeof createBlobStore>
   readonly pause: DeletionPause
@@ -39,7 +42,7 @@ export class NodeBlobs {
   readonly #replication: BlobReplication | undefined
   readonly placement: ChunkPlacement
   readonly maintenance: ChunkMaintenance
-  #usedMs = Number.NEGATIVE_INFINITY
+  #lastUsedMs = Number.NEGATIVE_INFINITY
 
   constructor(options: NodeBlobsOptions) {
     const { self, member, map, chunks, cache, report, isAlone } = options
@@ -56,7 +59,7 @@ export class NodeBlobs {
       outside: options.outside,
       isEnabled: () => control.isKnownByAll('chunk-references'),
       isCoordinator: () => isAlone || firstUp() === self,
-      members: () => (isAlone ? new Map([[self, this.#ownChunks()]]) : membersOf(member)),
+      members: () => (isAlone ? new Map([[self, this.#ownChunks()]]) : chunkStatesOf(member)),
       busyMembers: () => busyMembersOf(member),
       jobs: options.jobs,
       report,
@@ -82,7 +85,7 @@ export class NodeBlobs {
       offloaded: maintenance.offload?.reads,
       suspect: (entry) => maintenance.repair.suspect(entry),
       onUse: () => {
-        this.#usedMs = performance.now()
+        this.#lastUsedMs = performance.now()
       },
       pause: this.pause,
       jobs: options.jobs,
@@ -100,7 +103,7 @@ export class NodeBlobs {
       repaired: fetcher.fetched,
       isCatchingUp,
       isIndexed,
-      isBusy: performance.now() - this.#usedMs < BUSY_MS,
+      isBusy: performance.now() - this.#lastUsedMs < BUSY_MS,
       byCopies,
       lastCopies,
       censusAgeMs: replicaCounter.ageMs,
@@ -108,7 +111,10 @@ export class NodeBlobs {
     }
   }
 
-  /** Cheap. Never complete before the blobs of earlier releases have their chunk references. */
+  /**
+   * Returns the chunk totals of a partition, and is cheap to call. No partition is complete until
+   * the blobs of earlier releases have their chunk references.
+   */
   partitionChunks(partition: PartitionId): PartitionChunks {
     return this.maintenance.repair.partitionChunks(partition)
   }
@@ -118,14 +124,17 @@ export class NodeBlobs {
     this.pause.checkLater()
   }
 
-  /** The replicas have caught up. They may have got references whose chunks this node lacks. */
+  /**
+   * Notifies maintenance that the replicas have caught up. They may have received references to
+   * chunks that this node is missing.
+   */
   caughtUp(): void {
     this.maintenance.caughtUp()
   }
 
-  /** Uploads and reads have ended. */
+  /** Stops all background work. Call it after all uploads and reads have finished. */
   async close(): Promise<void> {
-    // Together, since closing the replication ends the calls that fetches wait for.
+    // Close concurrently, because closing the replication aborts the calls that fetches wait for.
     await Promise.all([
       this.pause.close(),
       this.store.close(),
@@ -140,18 +149,21 @@ export class NodeBlobs {
   }
 }
 
-/** A single node has no table, and holds everything. */
+/** Creates the chunk placement. A single node has no partition table, and holds every chunk. */
 function placementOf({ self, isAlone, member: { roles } }: NodeBlobsOptions): ChunkPlacement {
-  const own = { replicas: [self], primary: self, epoch: 0 }
+  const singleNodeRow = { replicas: [self], primary: self, epoch: 0 }
   return new ChunkPlacement({
     self,
-    row: (partition) => (isAlone ? own : roles.partitions.row(partition)),
+    row: (partition) => (isAlone ? singleNodeRow : roles.partitions.row(partition)),
     members: () => (isAlone ? [self] : roles.liveness.health().map(({ id }) => id)),
   })
 }
 
-/** A member that is behind on records does not know yet which chunks it lacks. */
-function membersOf({ roles }: ClusterMember): ReadonlyMap<NodeId, MemberChunks> {
+/**
+ * Returns the chunk state of each member. A member that is behind on records counts as incomplete,
+ * because it cannot tell yet which chunks it is missing.
+ */
+function chunkStatesOf({ roles }: ClusterMember): ReadonlyMap<NodeId, MemberChunks> {
   const members = new Map<NodeId, MemberChunks>()
   for (const { id, state, vitals, progress } of roles.liveness.health()) {
     const isComplete = vitals?.hasAllChunks === true && progress?.behind === ''

@@ -16,13 +16,13 @@ export type NodeChecksOptions = {
   readonly report: Report
 }
 
-/** A node that was off for a week catches up within twenty minutes, if it has little to read. */
+/** Poll interval of the scrub. A node with little data makes up a missed week in 20 minutes. */
 const SCRUB_POLL_MS = 1_000
 
-/** What makes the scrub fail, such as a damaged record, seldom passes sooner. */
+/** Delay after a failed scrub. The causes, such as a damaged record, rarely clear up sooner. */
 const SCRUB_BACK_OFF = { firstMs: 60_000, maxMs: 60_000 }
 
-/** The checks of this node's stored data: on request, and by the weekly scrub. */
+/** Verifies this node's stored data, both on request and in the weekly scrub. */
 export class NodeChecks {
   readonly verifier: ClusterVerifier
   readonly #scrub: WeeklyScrub
@@ -48,7 +48,7 @@ export class NodeChecks {
       },
       async finish(afterPage, signal) {
         maintenance.sweeper.schedule()
-        // In a cluster the daily comparison of replicas reads all records.
+        // In a cluster, the daily replica comparison already reads all records.
         if (isAlone) await map.repair.verify({ signal, afterPage })
       },
     })
@@ -63,7 +63,7 @@ export class NodeChecks {
     })
   }
 
-  /** When the weekly scrub last finished a round, in milliseconds since 1970. */
+  /** Time at which the weekly scrub last finished a round, in Unix milliseconds. */
   get scrubbedMs(): number | undefined {
     return this.#scrub.finishedMs
   }

@@ -1,4 +1,4 @@
-/** The settings of a node in a cluster, and what follows from them. */
+/** A node's cluster settings, and the names, founding mode and transport derived from them. */
 import type { NodeId } from '../base/ids.ts'
 import type { NodeCertificates } from './keys/index.ts'
 import type { Founding } from './membership/consensus-directory.driver.ts'
@@ -8,57 +8,59 @@ import { type InvitationListener, parseAddress, type Transport } from './wire/in
 import { TcpTransport } from './wire/transport.tcp.ts'
 
 /**
- * The settings of a node in a cluster. For a founder the peers are those that form the
- * cluster, itself included; for a joining node they are the nodes to ask. Once a node is a member,
- * the committed members count; the peers then only help to find members that are not at their
- * committed addresses.
+ * A node's cluster settings. For a founder, `peers` lists all founders, including itself. For a
+ * joining node, it lists the nodes to contact. Once a node is a member, the committed member list
+ * applies, and `peers` only helps to find members that are not at their committed addresses.
  */
 export type Peering = {
-  /** The name of the cluster; nodes of another one are refused. */
+  /** Cluster name. Nodes with a different cluster name are rejected. */
   readonly name: string
   readonly id: NodeId
-  /** At least 32 bytes that all nodes share. */
+  /** Secret that all nodes share, at least 32 bytes long. */
   readonly secret: Uint8Array
-  /** Accepted too, while the secret changes. */
+  /** Previous secret, which is also accepted during a secret rotation. */
   readonly previousSecret?: Uint8Array | undefined
-  /** The node waits to be added to an existing cluster and never forms one. */
+  /** Whether the node waits to be added to an existing cluster, and never forms a cluster. */
   readonly join: boolean
   /**
-   * The node adds those that ask to join. Unless it has `join`, it also finds out by itself whether
-   * it has to found the cluster: see `discovery.driver.ts`.
+   * Whether the node automatically adds nodes that request to join. Unless `join` is set, it also
+   * determines whether it has to found the cluster. See `discovery.driver.ts`.
    */
   readonly autoJoin?: boolean | undefined
-  /** Only `aether cluster init` or `join` lets an empty data directory begin. */
+  /** Whether an empty data directory requires `aether cluster init` or `aether cluster join`. */
   readonly needsEnrollment?: boolean | undefined
   /** `host:port` to listen on. */
   readonly listen: string
-  /** `host:port` under which the other nodes reach this one. */
+  /** `host:port` at which other nodes reach this node. */
   readonly address: string
-  /** `host:port` of each node by its id. */
+  /** `host:port` of each peer, by node id. */
   readonly peers: ReadonlyMap<NodeId, string>
   /**
-   * Where this node is: the replicas of a partition are put into different ones. Without it the
-   * node is a zone of its own.
+   * Failure domain of this node. The replicas of a partition are placed in different zones. A node
+   * without a zone counts as a separate zone.
    */
   readonly zone: string | undefined
-  /** How long a member may be down before its copies are rebuilt; 30 minutes if absent. */
+  /** Time a member may be down before its replicas are rebuilt. Defaults to 30 minutes. */
   readonly replaceAfterMs?: number | undefined
   readonly tls: NodeCertificates | undefined
   readonly invitations?: InvitationListener | undefined
 }
 
-/** The name of a single node, and of its cluster. */
-const ALONE = 'node-1' as NodeId
+/** Default node id and cluster name for a node without cluster settings. */
+const SINGLE_NODE_ID = 'node-1' as NodeId
 const DEFAULT_NAME = 'aether'
 
-/** The names of the cluster and of the node with these settings. */
+/** Returns the cluster name and the node id for these settings. */
 export function namesOf(peering: Peering | undefined): { cluster: string; self: NodeId } {
-  return { cluster: peering?.name ?? DEFAULT_NAME, self: peering?.id ?? ALONE }
+  return { cluster: peering?.name ?? DEFAULT_NAME, self: peering?.id ?? SINGLE_NODE_ID }
 }
 
-/** How a data directory with these settings begins. `report` hears whom an empty one waits for. */
+/**
+ * Returns how an empty data directory forms or joins a cluster with these settings. `report` logs
+ * the peers that discovery is waiting for.
+ */
 export function foundingOf(peering: Peering | undefined, report: Report = () => {}): Founding {
-  if (peering === undefined) return { kind: 'form', founders: new Map([[ALONE, '']]) }
+  if (peering === undefined) return { kind: 'form', founders: new Map([[SINGLE_NODE_ID, '']]) }
   const { name: cluster, id: self, address, peers, join, autoJoin } = peering
   const contacts = new Map([...peers].filter(([id]) => id !== self))
   if (peering.needsEnrollment) return { kind: 'enrolled', contacts, address }
@@ -72,7 +74,7 @@ export function foundingOf(peering: Peering | undefined, report: Report = () => 
   }
 }
 
-/** Makes transports to the other nodes. */
+/** Returns a factory for the transport to the other nodes. */
 export function connectWith(peering: Peering): (callbacks: TransportCallbacks) => Transport {
   const { secret, previousSecret, tls, invitations } = peering
   const listen = parseAddress(peering.listen) ?? { host: '127.0.0.1', port: 0 }

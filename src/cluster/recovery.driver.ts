@@ -1,4 +1,4 @@
-/** Makes a stopped node the only member of its cluster, when the majority is gone for good. */
+/** Makes a stopped node the only member of its cluster, after the majority is permanently lost. */
 import { AetherError } from '../base/fault.ts'
 import type { NodeId, PartitionId } from '../base/ids.ts'
 import { localDisk } from '../storage/disk.ts'
@@ -24,45 +24,49 @@ import {
 } from './partition/index.ts'
 import { foundingOf, type Peering } from './peering.driver.ts'
 
-/** What a recovery will leave out, as far as the survivor can know. */
+/** The members and data that a recovery will lose, as far as the survivor's disk shows. */
 export type RecoveryPlan = {
   readonly cluster: string
   readonly self: NodeId
-  /** The members that will be refused from now on. */
+  /** The other members, which the recovered cluster will reject. */
   readonly others: readonly { readonly id: NodeId; readonly address: string }[]
   readonly partitions: number
-  /** The partitions of which the survivor has no complete copy. */
+  /** Number of partitions for which the survivor has no complete copy. */
   readonly lostPartitions: number
-  /** Chunks that the survivor's manifests name and its disk lacks. */
+  /** Number of chunks that the survivor's manifests reference, but that are not on its disk. */
   readonly missingChunks: number
 }
 
 export type RecoveryOptions = {
-  /** The data directory, absolute. */
+  /** Absolute path of the data directory. */
   readonly directory: string
   readonly peering: Peering
-  /** Another name for the recovered cluster, so that it and the old members ignore each other. */
+  /** New name for the recovered cluster, so that it and the old members ignore each other. */
   readonly newName?: string
-  /** Gets the plan before anything is changed, and decides whether to carry it out. */
+  /** Called with the plan before anything is changed. Resolves with true to continue. */
   readonly confirm: (plan: RecoveryPlan) => Promise<boolean>
 }
 
-/** For a log that is opened outside a node. */
+/** A no-op meter for a consensus log that is opened outside a running node. */
 export const NO_METER = { applied: () => {}, synced: () => {}, saved: () => {} }
 
 /**
- * Resolves with whether the node was recovered. Finishes an interrupted recovery without asking
- * again. Rejects with an AetherError when the node runs, or its directory cannot be used.
+ * Recovers the cluster from this node, and resolves with false if the plan was declined. An
+ * interrupted recovery is finished without a new confirmation. Rejects with an AetherError if the
+ * node is running or its directory is unusable.
  */
 export async function recoverCluster(options: RecoveryOptions): Promise<boolean> {
   const data = { disk: localDisk, directory: options.directory }
-  const isBegun = await isRefounding(data)
-  if (!isBegun && !(await localDisk.exists(`${data.directory}/consensus/identity`))) {
-    throw hasNoData(data.directory)
+  const isResuming = await isRefounding(data)
+  if (!isResuming && !(await localDisk.exists(`${data.directory}/consensus/identity`))) {
+    throw noDataError(data.directory)
   }
   const storage = await openStorage({ ...data, openStore: openLevelStore })
   try {
-    if (!isBegun && !(await begin(storage, options))) return false
+    if (!isResuming) {
+      const isConfirmed = await beginRecovery(storage, options)
+      if (!isConfirmed) return false
+    }
     await salvageReplicas(storage)
     await finishRefounding(data)
     return true
@@ -71,7 +75,7 @@ export async function recoverCluster(options: RecoveryOptions): Promise<boolean>
   }
 }
 
-async function begin(storage: Storage, options: RecoveryOptions): Promise<boolean> {
+async function beginRecovery(storage: Storage, options: RecoveryOptions): Promise<boolean> {
   const { directory, peering, confirm } = options
   const { name: cluster, id: self, address } = peering
   const founding = foundingOf(peering)
@@ -87,7 +91,7 @@ async function begin(storage: Storage, options: RecoveryOptions): Promise<boolea
     )
   }
   const before = decodeTable(machine.state.get(TABLE_KEY)?.value ?? '')
-  if (!before.ok) throw hasNoData(directory)
+  if (!before.ok) throw noDataError(directory)
   const table = recoveredTable(before.value, self, await copiesOn(storage))
   const others = machine.membership.members.filter(({ id }) => id !== self)
   const isConfirmed = await confirm({
@@ -98,13 +102,14 @@ async function begin(storage: Storage, options: RecoveryOptions): Promise<boolea
     lostPartitions: lostPartitions(table, [self]),
     missingChunks: await countMissingChunks(storage),
   })
-  // The survivor may lack the references of chunks that it has: record them again before a sweep.
+  // The survivor may have chunks whose references it is missing. Dropping `INDEXED_KEY` makes it
+  // write the references again before any sweep.
   const next = { ...home, address, cluster: options.newName ?? cluster }
   if (isConfirmed) await beginRefounding(next, old, table, [INDEXED_KEY])
   return isConfirmed
 }
 
-/** For each row of the table, which has a strong and an eventual partition. */
+/** Returns the survivor's copy of each row, combining the row's strong and eventual partition. */
 async function copiesOn({ engine }: Storage): Promise<SurvivingCopy[]> {
   const copies: SurvivingCopy[] = []
   for (let row = 0; row < PARTITION_COUNT; row++) {
@@ -137,17 +142,18 @@ async function countMissingChunks({ engine, chunks }: Storage): Promise<number> 
   return missing.size
 }
 
-/** Makes partial replicas able to lead, for when their loss is accepted. May be repeated. */
+/** Makes partial replicas eligible as primaries, in case their loss is accepted. Idempotent. */
 async function salvageReplicas({ engine }: Storage): Promise<void> {
   for (let index = 0; index < PARTITIONS_MAX; index++) {
     const partition = index as PartitionId
     const replica = await inspectReplica(engine, partition)
     if (!replica.isPartial) continue
-    if (!(await engine.commit(salvageOperations(partition, replica))).ok) throw noRoom()
+    const committed = await engine.commit(salvageOperations(partition, replica))
+    if (!committed.ok) throw noRoom()
   }
 }
 
-function hasNoData(directory: string): AetherError {
+function noDataError(directory: string): AetherError {
   return new AetherError(
     'data-directory-foreign',
     `${directory} contains no cluster data`,

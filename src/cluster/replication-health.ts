@@ -1,49 +1,48 @@
 import type { NodeId } from '../base/ids.ts'
 
-/**
- * The state of the replicas that this node holds and leads; counts since the start of the process.
- */
+/** The health of the replicas that this node holds and leads. Counters start at process start. */
 export type ReplicationHealth = {
   readonly replicas: {
-    /** Partitions that this node serves as primary, and those that it is taking over. */
+    /** Number of partitions that this node serves as primary. */
     readonly led: number
+    /** Number of partitions that this node is currently taking over. */
     readonly takingOver: number
     /**
-     * By node, the number of partitions led here in which it lacks writes for more than a moment.
+     * For each node, the number of partitions led by this node in which it is persistently behind.
      */
     readonly lagging: ReadonlyMap<NodeId, number>
-    /** Partitions taken over. */
+    /** Number of partitions that this node has taken over. */
     readonly takeovers: number
-    /** Requests of former primaries that were refused. */
+    /** Number of requests from former primaries that were rejected. */
     readonly fenced: number
-    /** Requests of clients that found no quorum in time. */
+    /** Number of client requests that did not reach a quorum in time. */
     readonly quorumRefusals: number
   }
   readonly chunks: {
-    /** Chunks that this node should have and lacks, as far as it knows. */
+    /** Number of chunks that are known to be missing from this node. */
     readonly missing: number
-    /** Chunks on its disk that it has found damaged, and not repaired. */
+    /** Number of chunks on this node that were found damaged and are not repaired yet. */
     readonly damaged: number
-    /** Chunks that were missing or damaged here and were fetched from another node. */
+    /** Number of missing or damaged chunks that were fetched from another node. */
     readonly repaired: number
-    /** The missing chunks that no node has. */
+    /** Number of missing chunks that no node has. */
     readonly lost: number
-    /** The node has not checked all its chunks, or not tried to fetch all that it lacks. */
+    /** Whether the node has yet to check some chunks, or to try fetching some missing chunks. */
     readonly isCatchingUp: boolean
-    /** All blobs have their chunk references. The rest is known only then. */
+    /** Whether all blobs have their chunk references. The other fields are valid only then. */
     readonly isIndexed: boolean
-    /** Clients have uploaded or downloaded a blob in the last seconds. */
+    /** Whether clients have uploaded or downloaded a blob in the last few seconds. */
     readonly isBusy: boolean
-    /** As in `ReplicaCounts`, of the partitions that this node leads. */
+    /** Under-replicated chunks in the partitions that this node leads. See `ReplicaCounts`. */
     readonly byCopies: readonly number[]
     readonly lastCopies: ReadonlyMap<NodeId, number>
-    /** How old these two are; undefined when they are empty. */
+    /** Age of `byCopies` and `lastCopies`, or undefined if they are empty. */
     readonly censusAgeMs: number | undefined
-    /** The size of the cluster's blobs from before blobs had references. */
+    /** Total size of the cluster's blobs that were stored before chunk references existed. */
     readonly unreferencedBytes: number
   }
-  /** Records of this node that are known to be damaged, and that were repaired. */
+  /** Number of this node's records that are known to be damaged, and number that were repaired. */
   readonly records: { readonly damaged: number; readonly repaired: number }
-  /** When the weekly scrub last finished a round, in milliseconds since 1970. */
+  /** Time at which the weekly scrub last finished a round, in Unix milliseconds. */
   readonly scrubbedMs: number | undefined
 }

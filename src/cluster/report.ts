@@ -1,6 +1,6 @@
 /**
- * Logs a fixed sentence for the operator, with the details as fields. Never throws. `level` is a
- * field that each line has already, and no reader of JSON expects it twice.
+ * Logs a fixed message for the operator, with the details as structured fields. Never throws.
+ * `detail` must not contain `level`, because that would duplicate a key of the JSON log line.
  */
 export type Report = (
   level: 'info' | 'warn',

@@ -1,4 +1,4 @@
-/** Copies what is readable of a single or diverged node's data directory into a new one. */
+/** Copies the readable data of a single or diverged node into a new data directory. */
 
 import { isDamage } from '../base/fault.ts'
 import type { Digest, PartitionId } from '../base/ids.ts'
@@ -37,7 +37,7 @@ export type EntryName = {
   readonly sortKey: string
 }
 
-/** The copied data, for the owner of a strong space to check what its entries refer to. */
+/** Access to the copied data, so that the owner of a strong space can check its references. */
 export type SalvagedData = {
   entries(space: string): AsyncIterable<StoredEntry>
   get(name: EntryName): Uint8Array | undefined
@@ -47,7 +47,7 @@ export type SalvagedData = {
 
 export type SalvageOptions = {
   readonly from: string
-  /** Exists, and is empty. */
+  /** Target directory, which must exist and be empty. */
   readonly to: string
   readonly peering: Peering | undefined
   readonly onStep: (step: string) => void
@@ -57,27 +57,30 @@ export type SalvageOptions = {
 export type Salvage = {
   readonly control: ControlSalvage
   readonly chunks: number
-  /** Parts of the engine's files that cannot be read, with the entries on both sides of them. */
+  /** Unreadable ranges in the engine's files, with the entries on either side of each range. */
   readonly gaps: readonly {
     readonly file: string
     readonly sizeBytes: number | undefined
     readonly neighbours: readonly EntryName[]
   }[]
   readonly lostEntries: readonly EntryName[]
-  /** Their last change is lost. */
+  /** Entries whose last change is lost. */
   readonly outdatedEntries: readonly EntryName[]
-  /** Acknowledged writes of which nothing is left, not even their keys. */
+  /** Number of acknowledged writes that are lost completely, including their keys. */
   readonly lostWrites: number
   /** Blobs with a missing chunk. */
   readonly brokenBlobs: readonly Digest[]
-  /** Other files, such as those of applications, in which zeros stand for unreadable sectors. */
+  /** Other files, such as application data, in which unreadable sectors were replaced by zeros. */
   readonly damagedFiles: readonly string[]
 }
 
-/** The cluster name of a diverged member's copy. The name keeps it apart from the members. */
+/** The cluster name of a diverged member's copy. It prevents the copy from joining the members. */
 export const SALVAGED_CLUSTER = 'salvaged'
 
-/** What is salvaged in its own way, is made again when it is missing, or belongs to a process. */
+/**
+ * Entries of the data directory that the plain file copy skips, because they are salvaged
+ * separately, are recreated when missing, or belong to a running process.
+ */
 const NOT_COPIED = new Set([
   'engine',
   'values',
@@ -92,18 +95,21 @@ const NOT_COPIED = new Set([
   'node-process.json',
 ])
 
-/** Only reads `from`. Rejects with an AetherError, or with the system's error. */
+/**
+ * Salvages `from` into `to` without modifying `from`. Rejects with an AetherError or a system
+ * error.
+ */
 export async function salvageDirectory(options: SalvageOptions): Promise<Salvage> {
   const { from, to, peering, onStep, check } = options
-  const place = { disk: localDisk, directory: to, openStore: openLevelStore }
-  // First, since it finds out whether this node has others.
-  const control = await using(await openStorage(place), (storage) =>
+  const storageOptions = { disk: localDisk, directory: to, openStore: openLevelStore }
+  // Salvage the control state first, because it shows whether the cluster has other members.
+  const control = await withStorage(await openStorage(storageOptions), (storage) =>
     salvageControl({ from, to, storage, peering }),
   )
   onStep('copying large files')
   const chunks = await copyChunks(`${from}/chunks`, `${to}/chunks`)
   const damagedFiles = await copyTree(from, to, NOT_COPIED)
-  const salvage = await using(await openStorage(place), async (storage) => {
+  const salvage = await withStorage(await openStorage(storageOptions), async (storage) => {
     const { engine } = storage
     onStep('copying records')
     const copy = await copyEngine({ from, to: engine, scratch: `${to}/sorting` })
@@ -130,7 +136,7 @@ export async function salvageDirectory(options: SalvageOptions): Promise<Salvage
   return salvage
 }
 
-function using<T>(storage: Storage, work: (storage: Storage) => Promise<T>): Promise<T> {
+function withStorage<T>(storage: Storage, work: (storage: Storage) => Promise<T>): Promise<T> {
   return work(storage).finally(() => storage.close())
 }
 
@@ -154,7 +160,7 @@ async function repairHistories(engine: Engine, from: string) {
 }
 
 async function findBrokenBlobs({ engine, chunks }: Storage): Promise<ReadonlySet<Digest>> {
-  const offloaded = async (chunk: Digest) => {
+  const isOffloaded = async (chunk: Digest) => {
     const references = entriesIn(
       engine,
       partitionOf(REFERENCE_SPACE, chunk),
@@ -167,8 +173,8 @@ async function findBrokenBlobs({ engine, chunks }: Storage): Promise<ReadonlySet
   const broken = new Set<Digest>()
   for await (const { partitionKey, value } of allEntries(engine, MANIFEST_SPACE)) {
     for (const chunk of referencedChunks(value)) {
-      if (!(await chunks.has(chunk)) && !(await offloaded(chunk)))
-        broken.add(partitionKey as Digest)
+      const isAvailable = (await chunks.has(chunk)) || (await isOffloaded(chunk))
+      if (!isAvailable) broken.add(partitionKey as Digest)
     }
   }
   return broken
@@ -192,7 +198,7 @@ async function* allEntries(engine: Engine, space: string): AsyncGenerator<Stored
   }
 }
 
-/** Leaves out the keys of write records, which hold no data. */
+/** Returns the entry names for `keys`. Skips the keys of write records, which hold no data. */
 function namesOf(keys: readonly Uint8Array[]): EntryName[] {
   return keys.flatMap((key) => tryParseEntryKey(key) ?? [])
 }

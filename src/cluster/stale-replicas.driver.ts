@@ -1,12 +1,14 @@
 /**
- * Tracks the replicas that may have missed writes. `peek` finds nothing in them, so readers ask the
- * primary instead.
+ * Tracks the replicas that may have missed writes. `peek` returns nothing for them, so readers
+ * query the primary instead.
  *
- * 1. All replicas are suspect after a pause of this process or the loss of its quorum, and those of
- *    one primary while only the link to that node is cut.
- * 2. A replica is current again when it has reached a version that its primary has confirmed
- *    afterwards. Replication messages prove nothing: they may have waited in a socket's buffer.
- * 3. Without a majority no primary could respond, so a suspect replica serves what it has.
+ * 1. All replicas become suspect after this process was paused or lost its quorum. If only the link
+ *    to one node is cut, the replicas with that primary become suspect.
+ * 2. A replica is current again when it reaches a version that its primary confirmed after the
+ *    interruption. Replication messages are no proof, because they may have been delayed in a
+ *    socket buffer.
+ * 3. If a partition has no live majority, no primary can respond, so a suspect replica serves its
+ *    local data.
  */
 import { concurrently } from '../base/concurrently.ts'
 import type { NodeId, PartitionId } from '../base/ids.ts'
@@ -16,16 +18,22 @@ import type { ReplicatedMap } from './map/map.driver.ts'
 import type { ClusterMember } from './membership/member.driver.ts'
 import { followsPartition, lacksMajority, type PartitionRow } from './partition/index.ts'
 
-/** Shorter gaps are ordinary replication lag. A node counts as down after twice as long. */
+/**
+ * Minimum gap that causes suspicion. Shorter gaps are ordinary replication lag, and a node counts
+ * as down after about twice this time.
+ */
 const GAP_MS = 1_000
 
-/** After a pause the peers have closed their connections. They are back within this time. */
+/** Time that peers need to reconnect after a pause of this process made them disconnect. */
 const RECONNECT_MS = 3_000
 
-/** Confirms all partitions in 32 round trips, without crowding out the requests of builds. */
-const CONFIRMS_AT_ONCE = 32
+/** Concurrent confirmations. All partitions take 32 round trips, without crowding out builds. */
+const CONFIRM_CONCURRENCY = 32
 
-/** Replaced with each new suspicion, so that a late response counts for nothing. */
+/**
+ * The version that a suspect replica must reach, once its primary has confirmed one. Each new
+ * suspicion gets a new object, so that a late response has no effect.
+ */
 type Suspicion = { target?: Version }
 
 export class StaleReplicas {
@@ -33,12 +41,12 @@ export class StaleReplicas {
   readonly #member: ClusterMember
   readonly #map: ReplicatedMap
   readonly #suspects = new Map<PartitionId, Suspicion>()
-  /** Since when each member has been reachable only through others. */
+  /** For each member that is reachable only through a relay, the time at which that began. */
   readonly #cutSinceMs = new Map<NodeId, number>()
   #up: readonly NodeId[] = []
-  #tickedMs = 0
+  #lastTickMs = 0
   #reconnectsUntilMs = 0
-  /** At the last tick. */
+  /** Whether this node had a quorum at the last tick. */
   #hadQuorum = false
   #isConfirming = false
 
@@ -48,7 +56,7 @@ export class StaleReplicas {
     this.#map = map
   }
 
-  /** Whether `isStale` may hold for any partition. Cheap enough for every read. */
+  /** Whether `isStale` may be true for any partition. Cheap enough to check on every read. */
   get hasAny(): boolean {
     if (this.#hadQuorum) return this.#suspects.size > 0 || this.#wasPaused
     if (this.#suspects.size === 0) return false
@@ -66,9 +74,10 @@ export class StaleReplicas {
     const nowMs = performance.now()
     const isResuming = this.#hadQuorum && this.#wasPaused
     if (isResuming) this.#reconnectsUntilMs = nowMs + RECONNECT_MS
-    if (isResuming || (this.#hadQuorum && !hasQuorum)) this.#suspect(() => true)
+    const hasLostQuorum = this.#hadQuorum && !hasQuorum
+    if (isResuming || hasLostQuorum) this.#suspect(() => true)
     this.#hadQuorum = hasQuorum
-    this.#tickedMs = nowMs
+    this.#lastTickMs = nowMs
     if (!hasQuorum) return
     this.#reviewMembers(nowMs)
     for (const [partition, { target }] of this.#suspects) {
@@ -77,9 +86,9 @@ export class StaleReplicas {
     if (this.#suspects.size > 0 && !this.#isConfirming) void this.#confirmAll()
   }
 
-  /** After a pause, requests may be handled before the next tick. */
+  /** Whether the next tick is overdue. After a pause, requests may be handled before that tick. */
   get #wasPaused(): boolean {
-    return performance.now() - this.#tickedMs > GAP_MS
+    return performance.now() - this.#lastTickMs > GAP_MS
   }
 
   #reviewMembers(nowMs: number): void {
@@ -87,11 +96,13 @@ export class StaleReplicas {
     const up = liveness.health().filter(({ id, state }) => id === this.#self || state !== 'down')
     this.#up = up.map(({ id }) => id)
     const cut = this.#up.filter((id) => liveness.relaysTo(id).length > 0)
-    for (const id of this.#cutSinceMs.keys()) if (!cut.includes(id)) this.#cutSinceMs.delete(id)
+    for (const id of this.#cutSinceMs.keys()) {
+      if (!cut.includes(id)) this.#cutSinceMs.delete(id)
+    }
     for (const id of cut) {
       const sinceMs = this.#cutSinceMs.get(id) ?? nowMs
       this.#cutSinceMs.set(id, sinceMs)
-      // A dead member looks the same for a moment, and reads should not wait for its failover.
+      // A dead member briefly looks like a cut link, and reads should not wait for its failover.
       if (nowMs - sinceMs > GAP_MS) this.#suspect(({ primary }) => primary === id)
     }
   }
@@ -107,7 +118,7 @@ export class StaleReplicas {
     const isEmpty = status === undefined || status.last.seq === 0
     if (isEmpty && this.#followedRow(partition) === undefined) return true
     if (target === undefined) return false
-    // A closed replica has cached nothing, and learns what is committed from its next message.
+    // A closed replica has no cached data, and learns the committed version from its next message.
     if (status === undefined) return true
     return status.isComplete && !status.isFetching && compareWriteVersions(status.last, target) >= 0
   }
@@ -118,9 +129,9 @@ export class StaleReplicas {
       const row = target === undefined ? this.#followedRow(partition) : undefined
       return row && !this.#cutSinceMs.has(row.primary) && !lacksMajority(row, this.#up)
     })
-    await concurrently(unconfirmed, CONFIRMS_AT_ONCE, async ([partition, suspicion]) => {
+    await concurrently(unconfirmed, CONFIRM_CONCURRENCY, async ([partition, suspicion]) => {
       if (this.#suspects.get(partition) !== suspicion) return
-      // Damage is reported by the reads that need the data.
+      // Ignore errors. The reads that need the data report any damage.
       const version = await this.#map.transfer.version(partition).catch(() => undefined)
       if (version?.ok) suspicion.target = version.value
     })

@@ -4,8 +4,8 @@ import type { PartitionTable } from './partition/index.ts'
 import type { ReplicationHealth } from './replication-health.ts'
 
 /**
- * Logs when this node serves the partitions that it was made to lead; until then their clients
- * wait.
+ * Logs when this node starts to serve the partitions for which it has become the primary. Clients
+ * of these partitions wait until then.
  */
 export class TakeoverLog {
   readonly #options: TakeoverLogOptions
@@ -19,12 +19,18 @@ export class TakeoverLog {
     this.#options = options
   }
 
-  /** Call it with each new table. */
+  /**
+   * Starts timing a takeover if the table gives this node new epochs to lead. Call it with each new
+   * table.
+   */
   follow({ rows }: PartitionTable): void {
     const { self } = this.#options
-    const isShared = (at: number) => rows[at]?.primary === self && rows[at].replicas.length > 1
-    const epochs = rows.map(({ epoch }, at) => (isShared(at) ? epoch : 0))
-    const gained = epochs.filter((epoch, at) => epoch > (this.#epochs[at] ?? 0)).length
+    const leadsReplicated = (partition: number) =>
+      rows[partition]?.primary === self && rows[partition].replicas.length > 1
+    const epochs = rows.map(({ epoch }, partition) => (leadsReplicated(partition) ? epoch : 0))
+    const gained = epochs.filter(
+      (epoch, partition) => epoch > (this.#epochs[partition] ?? 0),
+    ).length
     this.#epochs = epochs
     if (gained === 0) return
     if (this.#timer === undefined) {
@@ -48,10 +54,10 @@ export class TakeoverLog {
     if (takingOver === 0 && led >= leads) {
       clearInterval(this.#timer)
       this.#timer = undefined
-      report('info', SERVED, { takenOver: this.#gained, tookMs, leads })
+      report('info', SERVING_MESSAGE, { takenOver: this.#gained, tookMs, leads })
     } else if (!this.#isSlow && tookMs >= SLOW_MS) {
       this.#isSlow = true
-      report('warn', NOT_SERVED, { takingOver, tookMs })
+      report('warn', NOT_SERVING_MESSAGE, { takingOver, tookMs })
     }
   }
 }
@@ -62,11 +68,11 @@ export type TakeoverLogOptions = {
   readonly report: Report
 }
 
-const SERVED = 'this node has taken over partitions and is now serving them'
-const NOT_SERVED =
+const SERVING_MESSAGE = 'this node has taken over partitions and is now serving them'
+const NOT_SERVING_MESSAGE =
   'this node cannot become the primary of some partitions yet: too few replicas are responding'
 
 const POLL_INTERVAL_MS = 20
 
-/** Far more than a takeover needs when a majority answers. */
+/** Time after which a takeover is logged as slow. With a responsive majority it takes far less. */
 const SLOW_MS = 5_000

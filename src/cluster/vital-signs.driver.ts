@@ -6,7 +6,7 @@ import type { Vitals } from './wire/index.ts'
 
 /** Measures this node once a second and publishes the result to all nodes. */
 export class VitalSigns {
-  /** Names this process. */
+  /** Random id of this process run. */
   readonly boot = randomBytes(8).toString('hex')
   readonly #options: VitalSignsOptions
   readonly #startedMs = Math.round(Date.now() - process.uptime() * 1_000)
@@ -18,7 +18,7 @@ export class VitalSigns {
     this.#options = options
   }
 
-  /** Resolves when the first measurement was published. */
+  /** Starts measuring, and resolves when the first result has been published. */
   async start(): Promise<void> {
     await this.#measure()
     this.say()
@@ -29,11 +29,11 @@ export class VitalSigns {
     this.#timer.unref()
   }
 
-  /** Publishes a change immediately. */
+  /** Publishes the current vitals immediately. */
   say(): void {
-    const { isReady, health, say } = this.#options
+    const { isReady, health, say: publish } = this.#options
     const { replicas, chunks, records } = health()
-    say({
+    publish({
       boot: this.boot,
       startedMs: this.#startedMs,
       isReady: isReady(),
@@ -69,7 +69,9 @@ export class VitalSigns {
     clearInterval(this.#timer)
   }
 
-  /** If a file system does not answer, its last numbers are kept; writers report the failure. */
+  /**
+   * Measures disk space. On an error the last values are kept, since writers report the failure.
+   */
   async #measure(): Promise<void> {
     this.#space = await this.#options.freeSpace().catch(() => this.#space)
     this.#isFull = isFull(this.#space, this.#isFull)
@@ -77,13 +79,14 @@ export class VitalSigns {
 }
 
 export type VitalSignsOptions = {
-  /** The version of this program. */
+  /** The Aether version of this node. */
   readonly version: string
   readonly settings?: Vitals['settings']
   readonly isReady: () => boolean
   readonly freeSpace: () => Promise<{ readonly freeBytes: number; readonly totalBytes: number }>
   readonly diskWaitMs: () => number
   readonly health: () => ReplicationHealth
+  /** Sends the vitals to all nodes. */
   readonly say: (vitals: Vitals) => void
 }
 

@@ -3,14 +3,15 @@ import { sha256 } from '../../base/hash.ts'
 import type { NodeId } from '../../base/ids.ts'
 
 /**
- * Seed peers, each with the `host:port` of its cluster listener: the founders of a cluster, or the
- * nodes to ask for one.
+ * The cluster address (`host:port`) of each seed peer. Seed peers are either the founders of a
+ * cluster, or the nodes that a joining node contacts.
  */
 export type SeedPeers = ReadonlyMap<NodeId, string>
 
 /**
- * Names seed peers by their ids and addresses, which are part of the founders' initial state.
- * Different lists never mix, even with the same name and secret.
+ * Returns a hash of the seed peers' ids and addresses, which are part of the founders' initial
+ * state. It prevents founders with different lists from forming one cluster, even if they have the
+ * same cluster name and secret.
  */
 export function seedPeersHash(peers: SeedPeers): string {
   const entries = [...peers].sort(([a], [b]) => (a < b ? -1 : 1))

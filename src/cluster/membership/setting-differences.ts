@@ -1,14 +1,17 @@
-/** Compares the settings that must agree on all nodes, by the digests in their heartbeats. Pure. */
+/** Compares the settings that must be equal on all nodes, using the digests in heartbeats. Pure. */
 import type { NodeId } from '../../base/ids.ts'
 import type { MemberHealth } from './member-health.ts'
 
-/** The nodes of one group have the same value. */
+/** A setting that differs between nodes. The nodes within each group have the same value. */
 export type SettingDifference = {
   readonly setting: string
   readonly groups: readonly (readonly NodeId[])[]
 }
 
-/** Ignores members that are down, and those whose version does not report the setting. */
+/**
+ * Returns the settings that differ between members, or undefined if there are none. Ignores members
+ * that are down, and members whose version does not report the setting.
+ */
 export function settingDifferences(
   health: readonly MemberHealth[],
 ): readonly SettingDifference[] | undefined {

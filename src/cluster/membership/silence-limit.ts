@@ -1,66 +1,64 @@
 /**
- * How long one peer may be silent before it counts as unheard. Time comes from the owner, in
- * milliseconds.
+ * The adaptive timeout after which a silent peer counts as unreachable. The caller passes in the
+ * current time.
  *
- * A live node may be silent for two seconds while its event loop or its machine stalls; that is
- * always excused. A node with longer gaps lately gets somewhat more, as long as a dead one can be
- * replaced within three seconds. When its port refuses connections, its process is gone and a short
- * limit is enough.
+ * A live node may be silent for two seconds while its event loop or its machine stalls, so that
+ * much is always tolerated. A node with longer recent gaps gets a longer timeout, capped so that a
+ * dead node can be replaced within three seconds. If its port refuses connections, its process has
+ * exited and a short timeout is enough.
  */
 export class SilenceLimit {
-  #heardMs: number
-  /** Decays with each time the peer is heard. */
+  #lastMessageMs: number
+  /** Longest recent gap between two messages. It decays with each message from the peer. */
   #longestGapMs = 0
   #refusals = 0
 
-  /** A peer counts as heard at first. */
+  /** Starts as if a message from the peer had just arrived. */
   constructor(nowMs: number) {
-    this.#heardMs = nowMs
+    this.#lastMessageMs = nowMs
   }
 
   heard(nowMs: number): void {
     const gapMs = this.silentMs(nowMs)
     if (gapMs > 0) this.#longestGapMs = Math.max(gapMs, this.#longestGapMs * DECAY)
-    this.#heardMs = nowMs
+    this.#lastMessageMs = nowMs
     this.#refusals = 0
   }
 
-  /** The peer's machine has refused a connection: nothing listens on its port. */
+  /** Records a refused connection, which means that nothing listens on the peer's port. */
   refused(): void {
     this.#refusals++
   }
 
   isHeard(nowMs: number): boolean {
-    return this.silentMs(nowMs) <= this.#patienceMs()
+    return this.silentMs(nowMs) <= this.#timeoutMs()
   }
 
   silentMs(nowMs: number): number {
-    return nowMs - this.#heardMs
+    return nowMs - this.#lastMessageMs
   }
 
-  #patienceMs(): number {
-    if (this.#refusals >= REFUSALS_MIN) return REFUSED_PATIENCE_MS
+  #timeoutMs(): number {
+    if (this.#refusals >= REFUSALS_MIN) return REFUSED_TIMEOUT_MS
     const wantedMs = this.#longestGapMs + MARGIN_MS
-    return Math.min(PATIENCE_MAX_MS, Math.max(PATIENCE_MIN_MS, wantedMs))
+    return Math.min(TIMEOUT_MAX_MS, Math.max(TIMEOUT_MIN_MS, wantedMs))
   }
 }
 
-/**
- * A stall of two seconds, an interval between heartbeats before it, and a new connection after it.
- */
-const PATIENCE_MIN_MS = 2_350
+/** Covers a two-second stall, the heartbeat interval before it, and the reconnect after it. */
+const TIMEOUT_MIN_MS = 2_350
 
-/** Leaves 0.4 s of the three for the reports of others and for writing the table. */
-const PATIENCE_MAX_MS = 2_600
+/** Leaves 0.4 s of the three-second failover for peer reports and the partition table write. */
+const TIMEOUT_MAX_MS = 2_600
 
-/** Added to the longest recent gap. */
+/** Margin that is added to the longest recent gap. */
 const MARGIN_MS = 400
 
-/** A gap is half forgotten after some fifteen seconds of heartbeats. */
+/** Decay factor per message. It halves a gap in about fifteen seconds of heartbeats. */
 const DECAY = 0.99
 
-/** A process that starts again at once is heard within this. */
-const REFUSED_PATIENCE_MS = 700
+/** Timeout after refused connections. A process that restarts immediately is back by then. */
+const REFUSED_TIMEOUT_MS = 700
 
-/** A single refusal may come from a process that is just starting. */
+/** Refusals needed for the short timeout. A single refusal may come from a starting process. */
 const REFUSALS_MIN = 2

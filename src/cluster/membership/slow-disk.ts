@@ -1,25 +1,26 @@
 /**
- * Decides whether a member's disk is too slow for it to be a primary. Sans-IO.
+ * Decides whether a member's disk is too slow for the member to be a primary. Sans-IO.
  *
- * 1. A disk becomes slow when its syncs have taken long for a while, and those of a quorum of other
- *    voters have not. If all disks take long, none becomes slow.
- * 2. It stays slow until its own syncs are fast, whatever happens to the others.
+ * 1. A disk is marked as slow when its syncs have been slow for `SLOW_DURATION_MS`, while the syncs
+ *    of a quorum of other voters have been fast. If all disks are slow, none is marked.
+ * 2. The mark stays until the disk's own syncs are fast again, regardless of the other disks.
  */
 import { SLOW_SYNC_MS } from '../../base/slow-sync.ts'
 import { quorum } from '../rabia/index.ts'
 import { type DiskWaits, FASTER_BY } from './withdrawal.ts'
 
 export class SlowDisk {
-  /** For how long the disk has been slower than the others. */
+  /** Time for which the disk has been slower than the other voters' disks. */
   #slowerMs = 0
 
   get isSlow(): boolean {
-    return this.#slowerMs >= LASTING_MS
+    return this.#slowerMs >= SLOW_DURATION_MS
   }
 
   tick(elapsedMs: number, { ownMs, othersMs, voters }: DiskWaits): void {
-    if (ownMs < SLOW_SYNC_MS) this.#slowerMs = 0
-    else if (!this.isSlow) {
+    if (ownMs < SLOW_SYNC_MS) {
+      this.#slowerMs = 0
+    } else if (!this.isSlow) {
       const fast = othersMs.filter((waitMs) => waitMs < SLOW_SYNC_MS && waitMs * FASTER_BY < ownMs)
       this.#slowerMs = fast.length >= quorum(voters) ? this.#slowerMs + elapsedMs : 0
     }
@@ -27,7 +28,7 @@ export class SlowDisk {
 }
 
 /**
- * A single sync of two seconds is reported for less than this, and disks that become slow at the
- * same moment have all been reported by then.
+ * Time for which a disk must be slow before it is marked. A single two-second sync is reported for
+ * less than this, and disks that slow down at the same moment have all been reported by then.
  */
-const LASTING_MS = 7_000
+const SLOW_DURATION_MS = 7_000

@@ -28,27 +28,27 @@ import type { Observations } from './view.ts'
 import type { Applicant } from './waiting-list.ts'
 
 /**
- * The cluster's status as one node knows it. The platform asks for its members many times a second,
- * so what takes passes over all partitions is computed only when it is read.
+ * Returns the cluster status as seen by this node. The platform reads `members` many times a
+ * second, so the fields that iterate over all partitions are computed lazily.
  */
-export function clusterStatus(known: Known): ClusterStatus {
-  const { cluster, committed, observed, table } = known
+export function clusterStatus(sources: Known): ClusterStatus {
+  const { cluster, committed, observed, table } = sources
   return {
     cluster,
     self: observed.self,
     epoch: committed.epoch,
     slot: observed.applied.get(observed.self) ?? 0,
     hasQuorum: missingQuorum(committed, observed) === undefined,
-    members: memberStatuses(known),
-    waiting: known.applicants.map(({ id, address }) => ({ id, address })),
+    members: memberStatuses(sources),
+    waiting: sources.applicants.map(({ id, address }) => ({ id, address })),
     get partitions() {
-      return table && partitionStatus(table, known)
+      return table && partitionStatus(table, sources)
     },
     get settingDifferences() {
-      return settingDifferences(known.health)
+      return settingDifferences(sources.health)
     },
     get copies() {
-      return copyStatus(table, known.health)
+      return copyStatus(table, sources.health)
     },
   }
 }
@@ -61,36 +61,37 @@ export type Known = {
   readonly health: readonly MemberHealth[]
   readonly table: PartitionTable | undefined
   readonly moves: Pick<Moves, 'isEnabled' | 'status' | 'heldBytes'>
-  /** As `PeerLinks.causeOf`. */
+  /** Returns why a running peer is unreachable. See `PeerLinks.causeOf`. */
   readonly causeOf?: (id: NodeId) => string | undefined
   readonly conflictWith?: (id: NodeId) => HistoryConflict | undefined
-  /** What a draining member still has besides partitions. */
+  /** Lists what a draining member still holds besides partitions. */
   readonly remainsOn: (id: NodeId) => readonly string[]
 }
 
-function memberStatuses(known: Known): readonly MemberStatus[] {
-  const { committed, observed, health, table, moves, remainsOn } = known
+function memberStatuses(sources: Known): readonly MemberStatus[] {
+  const { committed, observed, health, table, moves, remainsOn } = sources
   const { self, connected } = observed
-  const applied = appliedSlots(known)
+  const applied = appliedSlots(sources)
   const latest = Math.max(0, ...applied.values())
   const isBehind = table === undefined ? () => false : reportedBehind(table, health)
   const stalled = health.filter(({ vitals }) => isDiskStalled(vitals)).map(({ id }) => id)
   return committed.members.map(({ id, address, role }) => {
     const slot = applied.get(id)
     const member = health.find((each) => each.id === id)
+    const state = member?.state ?? 'up'
     const held = partitionsOf(id, table)
     const heldBytes = moves.heldBytes(id)
     const duplicateAt = duplicateHost(id, health)
-    // A node whose disk has stalled gives up its contact, which is no fault of the network.
+    // A node with a stalled disk drops its links deliberately, so no network cause is reported.
     const isStalled = stalled.includes(id) || stalled.includes(self)
-    const conflict = known.conflictWith?.(id)
-    const cause = isStalled || conflict ? undefined : known.causeOf?.(id)
+    const conflict = sources.conflictWith?.(id)
+    const cause = isStalled || conflict ? undefined : sources.causeOf?.(id)
     return {
       id,
       address,
       role,
-      // A node that is cut off from a majority finds only itself down, but it does answer.
-      state: id === self && member?.state === 'down' ? 'up' : (member?.state ?? 'up'),
+      // A node that is cut off from the majority sees itself as down, although it is responding.
+      state: id === self && state === 'down' ? 'up' : state,
       isConnected: id === self || connected.has(id),
       ...(cause !== undefined && { cause }),
       ...(conflict !== undefined && { conflict }),
@@ -98,19 +99,22 @@ function memberStatuses(known: Known): readonly MemberStatus[] {
       replicas: held.length,
       replicasBehind: Math.max(
         held.filter((partition) => isBehind(partition, id)).length,
-        lagging(id, health),
+        countLaggingReplicas(id, health),
       ),
       ...(heldBytes !== undefined && { heldBytes }),
       ...(isDraining(table, id) && { isDraining: true as const, remaining: remainsOn(id) }),
       ...(table?.excluded?.get(id) === 'absent' && { isAbsent: true as const }),
       ...(stalled.includes(id) && { isDiskStalled: true as const }),
       ...(duplicateAt !== undefined && { duplicateAt }),
-      vitals: member?.vitals === undefined ? undefined : shown(member.vitals),
+      vitals: member?.vitals === undefined ? undefined : publicVitals(member.vitals),
     }
   })
 }
 
-/** Consensus messages tell a learner nothing of other learners, and little of idle voters. */
+/**
+ * Returns the last applied slot of each member. Heartbeats fill the gaps, because consensus
+ * messages carry no progress between learners, and little from idle voters.
+ */
 function appliedSlots({ observed, health }: Known): ReadonlyMap<NodeId, number> {
   const applied = new Map(observed.applied)
   for (const { id, state, vitals } of health) {
@@ -124,35 +128,38 @@ function isDiskStalled(vitals: Vitals | undefined): boolean {
   return vitals?.isWithdrawn === true || (vitals?.diskWaitMs ?? 0) >= STALLED_MS
 }
 
-/** During moves tables follow each other about as fast as heartbeats. */
+/** Table versions that a report may lag during moves, when tables change with each heartbeat. */
 const MOVE_VERSIONS_LAG = 3
 
-/** A move gives a node no replica that it lacks, so then a report for a recent table will do. */
+/**
+ * Returns a predicate for replicas that are reported as behind. During moves a report for a recent
+ * table is accepted, because a node only becomes a replica once it has the data.
+ */
 function reportedBehind(table: PartitionTable, health: readonly MemberHealth[]): IsBehind {
   const isMoving = table.rows.some(({ target }) => target !== undefined)
   const version = Math.max(1, table.version - (isMoving ? MOVE_VERSIONS_LAG : 0))
   return behindIn({ version }, progressOf(health))
 }
 
-/** The partitions of which the node should hold a replica. */
+/** Returns the partitions for which the table lists the node as a replica. */
 function partitionsOf(id: NodeId, table: PartitionTable | undefined): readonly number[] {
   if (table === undefined) return []
-  const byNode = HELD.get(table) ?? new Map<NodeId, readonly number[]>()
+  const byNode = PARTITIONS_BY_TABLE.get(table) ?? new Map<NodeId, readonly number[]>()
   const held =
     byNode.get(id) ??
     table.rows.flatMap(({ replicas }, partition) => (replicas.includes(id) ? [partition] : []))
-  HELD.set(table, byNode.set(id, held))
+  PARTITIONS_BY_TABLE.set(table, byNode.set(id, held))
   return held
 }
 
-/** A table never changes, and is replaced rarely. */
-const HELD = new WeakMap<PartitionTable, Map<NodeId, readonly number[]>>()
+/** Cache for `partitionsOf`. Tables are immutable, and are rarely replaced. */
+const PARTITIONS_BY_TABLE = new WeakMap<PartitionTable, Map<NodeId, readonly number[]>>()
 
 /**
- * How many replicas of the node are behind, as reported by their primaries. The node's own report
- * can differ, since it does not know of writes that never reached it.
+ * Counts the node's replicas that their primaries report as behind. The node's own report can
+ * differ, because it cannot include writes that never reached the node.
  */
-function lagging(id: NodeId, health: readonly MemberHealth[]): number {
+function countLaggingReplicas(id: NodeId, health: readonly MemberHealth[]): number {
   return health
     .filter(({ state }) => state !== 'down')
     .flatMap(({ vitals }) => vitals?.lagging ?? [])
@@ -160,8 +167,8 @@ function lagging(id: NodeId, health: readonly MemberHealth[]): number {
     .reduce((sum, { partitions }) => sum + partitions, 0)
 }
 
-/** Leaves out what only other nodes need. */
-function shown({
+/** Removes the vitals that are only used between nodes. */
+function publicVitals({
   isWithdrawn: _withdrawn,
   duplicates: _duplicates,
   keys: _keys,
@@ -169,15 +176,17 @@ function shown({
   settings: _settings,
   ...vitals
 }: Vitals): MemberVitals {
-  const { lagging: _lagging, uploadsBegun: _begun, oldestUpload: _oldest, ...others } = vitals
   const {
+    lagging: _lagging,
+    uploadsBegun: _begun,
+    oldestUpload: _oldest,
     removedBlobs: _removed,
     level: _level,
     clockMs: _clock,
     censusAgeMs: _age,
     storage,
     ...rest
-  } = others
+  } = vitals
   if (storage === undefined) return rest
   return {
     ...rest,
@@ -185,8 +194,8 @@ function shown({
   }
 }
 
-function partitionStatus(table: PartitionTable, known: Known): PartitionStatus {
-  const { committed, health } = known
+function partitionStatus(table: PartitionTable, sources: Known): PartitionStatus {
+  const { committed, health } = sources
   const conditions = new Map(
     health.map(({ id, state }): [NodeId, MemberCondition] => [
       id,
@@ -201,7 +210,7 @@ function partitionStatus(table: PartitionTable, known: Known): PartitionStatus {
   const stranded = partitionsInMinority(table, members)
   const up = members.filter((id) => conditions.get(id) !== 'down')
   const withoutMajority = table.rows.filter((row) => lacksMajority(row, up)).length
-  const moves = known.moves.status()
+  const moves = sources.moves.status()
   const led = [...partitionsLed(table)]
     .filter(([node]) => node !== LOST)
     .map(([node, partitions]) => ({ node, partitions }))
@@ -216,6 +225,6 @@ function partitionStatus(table: PartitionTable, known: Known): PartitionStatus {
     ...(stranded > 0 && { stranded }),
     ...(withoutMajority > 0 && { withoutMajority }),
     ...(moves !== undefined && { moves }),
-    ...(!known.moves.isEnabled && members.length > 1 && { awaitsUpgrade: true }),
+    ...(!sources.moves.isEnabled && members.length > 1 && { awaitsUpgrade: true }),
   }
 }

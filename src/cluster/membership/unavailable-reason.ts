@@ -7,77 +7,82 @@ import { missingQuorum } from './change-rules.ts'
 import type { HistoryConflict } from './disk-clock.ts'
 import type { Latest, Observations } from './view.ts'
 
-/** Why a node does not serve control state, in words for its operator; undefined when it does. */
+/** Explains to the operator why this node cannot serve the control state. Undefined if it can. */
 export function unavailableReason(view: MemberView): string | undefined {
   const { self, committed, refusals, stalled, unaware, latest } = view
   if (stalled !== undefined) return `a newer version of Aether is needed: ${stalled}`
   if (unaware !== undefined) {
     const when =
       unaware.length > 0
-        ? `once enough of the other nodes (${listed(unaware)}) learn that this node was removed`
+        ? `once enough of the other nodes (${formatList(unaware)}) learn that this node was removed`
         : 'soon'
     return `was removed from the cluster, and stops ${when}`
   }
-  if (view.isRolledBack)
+  if (view.isRolledBack) {
     return 'the node is stopping: its disk was rolled back to an earlier state, for example by restoring a snapshot'
+  }
   if (view.isWithdrawn) return WITHDRAWN
   if (committed.epoch === 0) return explainJoining(view)
   const { awaitedFounders: awaited = [] } = view
   if (awaited.length > 0) {
-    const waits = explainFormation(awaited, committed.members.length)
-    return [waits, ...explainCauses(awaited, view)].join('; ')
+    const waitingText = explainFormation(awaited, committed.members.length)
+    return [waitingText, ...explainCauses(awaited, view)].join('; ')
   }
   const missing = missingQuorum(committed, view)
   if (missing === undefined) return undefined
   if ([...refusals.values()].includes('duplicate')) return explainDuplicate(self)
   const { absent, reached, voters, needed } = missing
-  const waits = `is waiting for ${listed(absent)}: ${reached} of ${voters} voters can be reached, and ${needed} are needed`
-  const stranded = latest === undefined ? [] : [explainStranding(view, latest, absent)]
-  const causes = [...explainCauses(absent, view), ...stranded]
-  if (causes.length > 0) return [waits, ...causes].join('; ')
-  return `${waits}. Start ${listed(absent)}. Use \`aether cluster recover\` only if too many voters are permanently lost`
+  const waitingText = `is waiting for ${formatList(absent)}: ${reached} of ${voters} voters can be reached, and ${needed} are needed`
+  const outdated = latest === undefined ? [] : [explainOutdatedMembers(view, latest, absent)]
+  const causes = [...explainCauses(absent, view), ...outdated]
+  if (causes.length > 0) return [waitingText, ...causes].join('; ')
+  return `${waitingText}. Start ${formatList(absent)}. Use \`aether cluster recover\` only if too many voters are permanently lost`
 }
 
-/** Why an empty founder waits for these of all `founders`, with the command if the rest is enough. */
+/**
+ * Explains why a founder with an empty data directory waits for the `awaited` nodes. If the other
+ * founders are a quorum, the text includes the command that forms the cluster without them.
+ */
 export function explainFormation(awaited: readonly NodeId[], founders: number): string {
-  const waits = `is waiting for ${listed(awaited)}: this node has an empty data directory, and forms a new cluster only after all founding nodes confirm that no cluster exists yet`
-  if (founders - awaited.length < quorum(founders)) return waits
+  const waitingText = `is waiting for ${formatList(awaited)}: this node has an empty data directory, and forms a new cluster only after all founding nodes confirm that no cluster exists yet`
+  if (founders - awaited.length < quorum(founders)) return waitingText
   const quotedFlags = awaited.map((id) => `--without ${shellWord(id)}`).join(' ')
-  return `${waits}. If this node had data before, stop the node and mount the disk with that data. Only if this cluster has never run, you can form it without waiting: run \`aether cluster form ${quotedFlags} --config <this node's settings>\` on this machine`
+  return `${waitingText}. If this node had data before, stop the node and mount the disk with that data. Only if this cluster has never run, you can form it without waiting: run \`aether cluster form ${quotedFlags} --config <this node's settings>\` on this machine`
 }
 
 export type MemberView = Pick<Observations, 'self' | 'connected'> & {
   readonly committed: MembershipSnapshot
   readonly contacts: readonly NodeId[]
-  /** The setting `auto_join`. */
+  /** Value of the setting `auto_join`. */
   readonly isAutoJoin?: boolean
   readonly refusals: ReadonlyMap<NodeId, RefusalReason>
-  /** As `PeerLinks.causeOf`. */
+  /** Returns why a running peer is unreachable. See `PeerLinks.causeOf`. */
   readonly causeOf?: (id: NodeId) => string | undefined
   readonly conflictWith?: (id: NodeId) => HistoryConflict | undefined
   readonly isRolledBack?: boolean
-  /** The founders without whose answer this one forms no cluster. */
+  /** Founders that must respond before this node forms the cluster. */
   readonly awaitedFounders?: readonly NodeId[]
-  /** As `Withdrawal.isWithdrawn`. */
+  /** Whether this node has withdrawn because its disk has stalled. See `Withdrawal`. */
   readonly isWithdrawn?: boolean
+  /** Reason why this version of Aether cannot apply the consensus log, if any. */
   readonly stalled: string | undefined
-  /** If this node was removed, the voters that do not know it yet. */
+  /** Voters that have not yet learned of this node's removal. Undefined unless it was removed. */
   readonly unaware: readonly NodeId[] | undefined
   readonly latest: Latest | undefined
 }
 
 /**
- * Why a member waits that was away while the others were replaced: it trusts only members that it
- * knows.
+ * Explains why a member waits after the other members were replaced while it was offline: it only
+ * trusts the members in its own, outdated list.
  */
-function explainStranding(
+function explainOutdatedMembers(
   { self, committed }: MemberView,
   { node, epoch }: Latest,
   absent: readonly NodeId[],
 ): string {
-  const known = `this node has missed membership changes. Its member list is at version ${committed.epoch} and does not include ${node}. The list on ${node} is at version ${epoch}`
-  const way = `run \`aether cluster remove ${shellWord(self)}\` on ${node}. Then move this node's data directory aside and join with an invitation. To join without an invitation, set \`join = true\` in [cluster] and start this node. Then run \`aether cluster add ${shellWord(self)}\` on ${node}`
-  return `${known}. If ${listed(absent, 'or')} does not come back with its original disk, ${way}`
+  const problem = `this node has missed membership changes. Its member list is at version ${committed.epoch} and does not include ${node}. The list on ${node} is at version ${epoch}`
+  const remedy = `run \`aether cluster remove ${shellWord(self)}\` on ${node}. Then move this node's data directory aside and join with an invitation. To join without an invitation, set \`join = true\` in [cluster] and start this node. Then run \`aether cluster add ${shellWord(self)}\` on ${node}`
+  return `${problem}. If ${formatList(absent, 'or')} does not come back with its original disk, ${remedy}`
 }
 
 function explainDuplicate(self: NodeId): string {
@@ -106,14 +111,18 @@ function explainJoining(view: MemberView): string {
     return `the id ${self} belongs to a member that joined with a different disk: choose another id for this node. If the original disk is permanently lost, you can keep the id and replace the member: on another member, run \`aether cluster remove ${shellWord(self)}\`, then \`aether cluster add ${shellWord(self)}\``
   }
   if (reasons.includes('not-a-member')) {
-    if (isAutoJoin)
+    if (isAutoJoin) {
       return 'is waiting to be added, which happens automatically once the members have a quorum and `auto_join` is set'
-    return `is waiting to be added: run \`aether cluster add ${shellWord(self)}\` on ${listed([...refusals.keys()], 'or')}`
+    }
+    return `is waiting to be added: run \`aether cluster add ${shellWord(self)}\` on ${formatList([...refusals.keys()], 'or')}`
   }
-  const [refused] = refusals
-  if (refused !== undefined) return `${refused[0]} ${REFUSALS[refused[1]]}`
-  const waits = `is waiting for a response from ${listed(contacts, 'or')}`
-  return [waits, ...explainCauses(contacts, view)].join('; ')
+  const [firstRefusal] = refusals
+  if (firstRefusal !== undefined) {
+    const [node, reason] = firstRefusal
+    return `${node} ${REFUSALS[reason]}`
+  }
+  const waitingText = `is waiting for a response from ${formatList(contacts, 'or')}`
+  return [waitingText, ...explainCauses(contacts, view)].join('; ')
 }
 
 const REFUSALS: Readonly<Record<RefusalReason, string>> = {
@@ -133,8 +142,8 @@ const CONFLICTS: Readonly<Record<HistoryConflict, string>> = {
 const WITHDRAWN =
   'the disk of this node has stalled; the node is excluded from the cluster until the disk recovers'
 
-function listed(nodes: readonly NodeId[], word: 'and' | 'or' = 'and'): string {
+function formatList(nodes: readonly NodeId[], conjunction: 'and' | 'or' = 'and'): string {
   return nodes.length < 2
     ? nodes.join('')
-    : `${nodes.slice(0, -1).join(', ')} ${word} ${nodes.at(-1)}`
+    : `${nodes.slice(0, -1).join(', ')} ${conjunction} ${nodes.at(-1)}`
 }

@@ -5,30 +5,33 @@ import type { Peer } from '../wire/index.ts'
 import type { SeedPeers } from './seed-peers.ts'
 
 /**
- * What a node observes of others. Decides only when a change is sensible, never who is a member.
+ * This node's observations of its peers. They only decide when a membership change is safe to
+ * propose, never who is a member.
  */
 export type Observations = {
   readonly self: NodeId
-  /** Peers that this node reaches. */
+  /** Peers that this node is connected to. */
   readonly connected: ReadonlySet<NodeId>
-  /** The last slot that a peer is known to have applied; this node's own too. */
+  /** Last slot that each node is known to have applied, including this node. */
   readonly applied: ReadonlyMap<NodeId, SlotNumber>
 }
 
-/** How a node recognises itself among the members. */
+/** The data by which a node finds its own entry in the member list. */
 export type Self = {
   readonly self: NodeId
   readonly incarnation: string
-  /** This node is a founder, so an unbound member with its name is itself. */
+  /**
+   * Whether this node is a founder. If so, a member with its id and no incarnation is this node.
+   */
   readonly isFounder: boolean
 }
 
-/** A node that is at this epoch of the members. */
+/** A peer, and the membership epoch that it has reported. */
 export type Latest = { readonly node: NodeId; readonly epoch: number }
 
 /**
- * The epoch that a node reports: 0 when it does not know that it is a member, because it has not
- * joined or has not applied it yet.
+ * Returns the membership epoch that this node reports to its peers. It is 0 if the node has not
+ * joined, or has not yet applied the change that added it.
  */
 export function ownEpoch(committed: MembershipSnapshot, own: Self): number {
   const member = committed.members.find(({ id }) => id === own.self)
@@ -38,12 +41,12 @@ export function ownEpoch(committed: MembershipSnapshot, own: Self): number {
   return isOwn ? committed.epoch : 0
 }
 
-/** The voters, ascending. */
+/** Returns the voter ids in ascending order. */
 export function votersOf({ members }: MembershipSnapshot): readonly NodeId[] {
   return members.filter(({ role }) => role === 'voter').map(({ id }) => id)
 }
 
-/** The `nodes` that this node reaches, itself included. */
+/** Filters `nodes` down to this node and its connected peers. */
 export function reachable(
   nodes: readonly NodeId[],
   { self, connected }: Pick<Observations, 'self' | 'connected'>,
@@ -52,9 +55,10 @@ export function reachable(
 }
 
 /**
- * The peers that a node connects to. Members that moved while they were stopped are found at their
- * `configured` addresses. A joining node may have applied only the beginning of the log, so its
- * `contacts` (empty for a member) are reached at the configured addresses.
+ * Returns the peers that a node connects to. The `configured` addresses are the fallback for
+ * members whose address changed while they were stopped. `contacts` is empty for a member. A
+ * joining node may have applied only the start of the log, so the addresses in `contacts` override
+ * the committed addresses.
  */
 export function peersOf(
   { members }: MembershipSnapshot,
@@ -66,6 +70,10 @@ export function peersOf(
     .map(({ id, address, incarnation }) => {
       return { id, address, otherAddress: configured.get(id), incarnation }
     })
-  const asked = [...contacts].map(([id, address]) => ({ id, address, incarnation: undefined }))
-  return [...asked, ...committed]
+  const contactPeers = [...contacts].map(([id, address]) => ({
+    id,
+    address,
+    incarnation: undefined,
+  }))
+  return [...contactPeers, ...committed]
 }

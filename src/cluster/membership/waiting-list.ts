@@ -1,7 +1,7 @@
 import { boundedMap } from '../../base/bounded-map.ts'
 import type { NodeId } from '../../base/ids.ts'
 
-/** A node that asks to become a member. */
+/** A node that has requested to join the cluster. */
 export type Applicant = {
   readonly id: NodeId
   readonly incarnation: string
@@ -9,29 +9,32 @@ export type Applicant = {
 }
 
 /**
- * The nodes that ask this one to join. Bounded; a node that stops asking is forgotten. Time is
- * counted in ticks.
+ * A bounded list of the nodes that have sent this node a join request. An entry expires when its
+ * node stops retrying. Time is counted in ticks.
  */
 export class WaitingList {
   readonly #waiting = boundedMap<NodeId, Applicant & { readonly lastTick: number }>(WAITING_MAX)
 
   /**
-   * Notes that `applicant` has asked. With another incarnation it is another node of that name, and
-   * replaces the earlier one.
+   * Records a join request. It replaces an earlier entry with the same id, even if that entry has a
+   * different incarnation and so belongs to a different node.
    */
   note(applicant: Applicant, tick: number): void {
     this.#waiting.set(applicant.id, { ...applicant, lastTick: tick })
   }
 
-  /** This disk was admitted. Left here, it could be added again after it is lost and removed. */
+  /**
+   * Removes an applicant that was admitted. Otherwise its incarnation could be added again after
+   * its disk is lost and the member is removed.
+   */
   forget(id: NodeId, incarnation: string): void {
     if (this.#waiting.get(id)?.incarnation === incarnation) this.#waiting.delete(id)
   }
 
-  /** The nodes that have asked recently, ascending. */
+  /** Returns the recent applicants sorted by id, and drops expired entries. */
   list(tick: number): readonly Applicant[] {
     for (const [id, { lastTick }] of [...this.#waiting]) {
-      if (tick - lastTick > FORGET_TICKS) this.#waiting.delete(id)
+      if (tick - lastTick > EXPIRY_TICKS) this.#waiting.delete(id)
     }
     return [...this.#waiting.values()]
       .map(({ id, incarnation, address }) => ({ id, incarnation, address }))
@@ -39,11 +42,11 @@ export class WaitingList {
   }
 }
 
-/** Only nodes with the secret get here, so this many are a mistake in a script. */
+/** Only nodes with the cluster secret can apply, so more than this indicates a faulty script. */
 const WAITING_MAX = 64
 
 /**
- * At a tick of 20 ms this is half a minute: several times the longest pause between two attempts to
- * connect.
+ * Ticks after which an entry expires. At 20 ms per tick this is 30 seconds, several times the
+ * longest pause between two connection attempts.
  */
-const FORGET_TICKS = 1_500
+const EXPIRY_TICKS = 1_500

@@ -1,11 +1,11 @@
 /**
- * The partition table, as this node has applied it, and the only writer of new ones. Forms the
- * first table of a cluster, changes primaries when members go down, stop and return, and writes the
- * steps of moves.
+ * Holds the partition table that this node has applied, and is the only writer of new tables. It
+ * creates a cluster's first table, changes primaries when members fail, stop or return, and writes
+ * the steps of moves.
  *
- * Every voter would write the same table. By convention the lowest one that is not down does, and
- * each further one after waiting half a second longer. A write fails if the table has changed since
- * it was decided. Primaries return once a second at most.
+ * Every voter would write the same table. By convention the live voter with the lowest id writes
+ * first, and each further voter waits half a second longer. A write fails if the table has changed
+ * since the decision. Partitions return to their preferred primary at most once a second.
  */
 
 import { randomUUID } from 'node:crypto'
@@ -36,7 +36,7 @@ import { zoneKey } from './zone.ts'
 
 export class PartitionDirectory {
   readonly #options: DirectoryOptions
-  readonly #alone: PartitionTable | undefined
+  readonly #singleNodeTable: PartitionTable | undefined
   readonly #listeners: ((table: PartitionTable) => void)[] = []
   #table: PartitionTable | undefined
   #fault: TableFault | undefined
@@ -44,66 +44,68 @@ export class PartitionDirectory {
   #led = 0
   #failovers = 0
   #isWriting = false
-  /** The last situation in which there was nothing to do. */
-  #settled = ''
+  /** Fingerprint of the last inputs that required no change. */
+  #lastIdleInputs = ''
+  /** Ticks for which a role change has been waiting for a voter to write it. */
   #dueTicks = 0
-  /** For how long the next step of a move has been waiting for a voter to write it. */
+  /** Ticks for which the next move step has been waiting for a voter to write it. */
   #moveDueTicks = 0
-  /** Since the table was last seen to change. */
-  #calmTicks = 0
-  /** Members with full disks, and since when the set is the same. */
-  #full = ''
+  /** Ticks since the table last changed. */
+  #tableAgeTicks = 0
+  /** Comma-separated ids of the members with full disks. */
+  #fullMembers = ''
+  /** Ticks since `#fullMembers` last changed. */
   #fullTicks = 0
-  /** Until a write that failed is tried again. */
+  /** Ticks until a failed write is retried. */
   #pauseTicks = 0
   #lastFailure: string | undefined
-  /** Since a first table could have been written. */
+  /** Ticks for which the first table has been waiting for the voters' zones. */
   #formingTicks = 0
 
   constructor(options: DirectoryOptions) {
     this.#options = options
     if (!options.isAlone) return
     const members = [{ id: options.self, zone: undefined }]
-    this.#alone = formTable(DEFAULT_FACTOR, plan({ members, factor: 1 }))
-    this.#led = this.#alone.rows.length
+    this.#singleNodeTable = formTable(DEFAULT_FACTOR, plan({ members, factor: 1 }))
+    this.#led = this.#singleNodeTable.rows.length
   }
 
   /**
-   * The table that this node has applied; undefined until the cluster has one. A single node leads
-   * everything.
+   * The table that this node has applied, or undefined until the cluster has a table. A single node
+   * has a fixed table in which it leads every partition.
    */
   get table(): PartitionTable | undefined {
-    return this.#table ?? this.#alone
+    return this.#table ?? this.#singleNodeTable
   }
 
   /**
-   * The row of a partition now: the same object until it changes. Undefined while there is no
-   * table.
+   * Returns a partition's current row, or undefined while there is no table. The same object is
+   * returned until the row changes.
    */
   row(partition: PartitionId): PartitionRow | undefined {
     return this.table === undefined ? undefined : rowOf(this.table, partition)
   }
 
   /**
-   * Calls `listener` with the current table, if there is one, and with each new one before anything
-   * else uses it.
+   * Calls `listener` with the current table, if there is one, and with each new table before any
+   * other code uses it.
    */
   follow(listener: (table: PartitionTable) => void): void {
     this.#listeners.push(listener)
     if (this.table !== undefined) listener(this.table)
   }
 
-  /** How many partitions this node leads. */
+  /** Number of partitions that this node leads. */
   get led(): number {
     return this.#led
   }
 
-  /** Failovers that this node has carried out, one for each member that was down. */
+  /** Number of failovers that this node has performed, one for each member that went down. */
   get failovers(): number {
     return this.#failovers
   }
 
-  /** Why this node cannot know where the partitions are, if so. */
+  /** Reason why this node cannot read the partition table, if any. */
   get fault(): string | undefined {
     const { kind, reason } = this.#fault ?? {}
     if (kind === undefined) return undefined
@@ -112,7 +114,7 @@ export class PartitionDirectory {
       : `the partition table is damaged: ${reason}`
   }
 
-  /** Call it when the control state may have changed. Cheap when the table has not. */
+  /** Reloads the table after a possible control state change. Cheap if the table is unchanged. */
   refresh(): void {
     const entry = this.#options.read(TABLE_KEY)
     if (entry?.revision === this.#revision) return
@@ -121,23 +123,26 @@ export class PartitionDirectory {
     const before = this.#table
     this.#table = decoded?.ok ? decoded.value : undefined
     this.#fault = decoded?.ok === false ? decoded.error : undefined
-    this.#calmTicks = 0
+    this.#tableAgeTicks = 0
     this.#moveDueTicks = 0
     if (this.fault !== undefined) this.#options.report('warn', this.fault, {})
     if (this.#table !== undefined) for (const listener of this.#listeners) listener(this.#table)
     this.#logLed()
-    for (const id of relieved(before, this.#table)) this.#options.relieved(id)
+    for (const id of relievedMembers(before, this.#table)) this.#options.relieved(id)
   }
 
-  /** `ROLES_TICK_MS` have passed. `canWrite`: whether enough voters are reached. */
+  /**
+   * Writes a new table if one is due. Call it every `ROLES_TICK_MS`. `canWrite` reports whether a
+   * quorum of voters is reachable.
+   */
   tick(situation: Situation, canWrite: () => boolean): void {
-    this.#calmTicks++
+    this.#tableAgeTicks++
     if (this.#pauseTicks > 0) this.#pauseTicks--
     const { conditions, voters } = situation
     const full = [...conditions.keys()].filter((id) => conditions.get(id) === 'full').join()
-    this.#fullTicks = full === this.#full ? this.#fullTicks + 1 : 0
-    this.#full = full
-    const isIdle = this.#alone !== undefined || this.#isWriting || this.#pauseTicks > 0
+    this.#fullTicks = full === this.#fullMembers ? this.#fullTicks + 1 : 0
+    this.#fullMembers = full
+    const isIdle = this.#singleNodeTable !== undefined || this.#isWriting || this.#pauseTicks > 0
     if (isIdle || !canWrite()) return
     const live = voters.filter((id) => conditions.get(id) !== 'down')
     const rank = live.indexOf(this.#options.self)
@@ -150,8 +155,8 @@ export class PartitionDirectory {
   }
 
   /**
-   * Writes the table as `change` makes it from the current one, for an administrator; nothing if it
-   * returns undefined. False when that could not be done.
+   * Applies an administrator's `change` to the current table and writes the result. Writes nothing
+   * if `change` returns undefined. Resolves with false if the table could not be changed.
    */
   async change(change: (table: PartitionTable) => PartitionTable | undefined): Promise<boolean> {
     return retryOnConflict(false, async () => {
@@ -163,7 +168,8 @@ export class PartitionDirectory {
       const text = encodeTable({ ...next, version: table.version + 1 })
       const isDone = await this.#put(TABLE_KEY, text, revision)
       this.refresh()
-      return isDone || this.#revision === revision ? isDone : 'conflict'
+      if (isDone) return true
+      return this.#revision === revision ? false : 'conflict'
     })
   }
 
@@ -171,39 +177,48 @@ export class PartitionDirectory {
     const { conditions, progress, voters } = situation
     const zones = voters.map((id) => [id, this.#zoneOf(id)])
     const facts = [this.#revision, this.#mayRelieve, [...conditions], [...progress], zones]
-    const request = JSON.stringify(facts)
-    if (request === this.#settled) return
-    const next = this.#next(situation)
+    const fingerprint = JSON.stringify(facts)
+    if (fingerprint === this.#lastIdleInputs) return
+    const next = this.#nextTransition(situation)
     if (next === undefined) {
-      this.#settled = request
+      this.#lastIdleInputs = fingerprint
       this.#dueTicks = 0
-    } else if (next !== 'later' && this.#dueTicks++ >= rank * RANK_TICKS) {
+      return
+    }
+    if (next === 'later') return
+    const waitedTicks = this.#dueTicks++
+    if (waitedTicks >= rank * RANK_TICKS) {
       this.#dueTicks = 0
       void this.#write(next())
     }
   }
 
   /**
-   * The next change as a function, since planning takes a while and may be another voter's turn.
+   * Returns the next transition, `later` if it has to wait, or undefined if there is none. The
+   * transition is computed lazily, because planning is slow and another voter may write it first.
    */
-  #next({ conditions, progress, voters }: Situation): (() => Transition) | 'later' | undefined {
+  #nextTransition(situation: Situation): (() => Transition) | 'later' | undefined {
+    const { conditions, progress, voters } = situation
     const table = this.#table
     const members = voters.map((id) => this.#candidate(id))
     if (table === undefined) {
-      const isKnown = voters.every((id) => this.#zoneOf(id) !== undefined)
-      if (!isKnown && this.#formingTicks++ < FORMING_TICKS_MAX) return 'later'
-      return () => ({ table: formation(members), changes: [] })
+      const areZonesKnown = voters.every((id) => this.#zoneOf(id) !== undefined)
+      if (!areZonesKnown) {
+        const waitedTicks = this.#formingTicks++
+        if (waitedTicks < FORMING_TICKS_MAX) return 'later'
+      }
+      return () => ({ table: firstTable(members), changes: [] })
     }
     const isBehind = behindIn(table, progress)
     const next = transition(table, conditions, isBehind, this.#mayRelieve)
     if (next === undefined) return undefined
     const isUrgent = next.changes.some(({ kind }) => kind !== 'return')
-    return isUrgent || this.#calmTicks >= CALM_TICKS ? () => next : 'later'
+    return isUrgent || this.#tableAgeTicks >= TABLE_AGE_TICKS_MIN ? () => next : 'later'
   }
 
   #reviewMoves(conditions: MemberConditions, rank: number): void {
     const table = this.#table
-    if (table === undefined || this.#calmTicks % MOVE_TICKS !== 0) return
+    if (table === undefined || this.#tableAgeTicks % MOVE_TICKS !== 0) return
     const known = [...conditions.keys()].filter((id) => this.#zoneOf(id) !== undefined)
     const candidates = known.map((id) => this.#candidate(id))
     const next = this.#options.nextMove?.(table, candidates, conditions)
@@ -220,7 +235,7 @@ export class PartitionDirectory {
     return { id, zone: this.#zoneOf(id) || undefined }
   }
 
-  /** Undefined when the node has not reported it yet. */
+  /** Returns a node's zone, or undefined if the node has not published it yet. */
   #zoneOf(id: NodeId): string | undefined {
     return this.#options.read(zoneKey(id))?.value
   }
@@ -235,7 +250,7 @@ export class PartitionDirectory {
     if (isDone) this.#log(table, changes)
   }
 
-  /** False when the write failed or its outcome is unknown. */
+  /** Writes a control key. Resolves with false if the write failed or its outcome is unknown. */
   async #put(key: string, value: string, revision: Revision | undefined): Promise<boolean> {
     const { control, report } = this.#options
     this.#isWriting = true
@@ -244,8 +259,8 @@ export class PartitionDirectory {
       requestId: `partitions ${randomUUID()}` as RequestId,
     })
     this.#isWriting = false
-    const failure =
-      outcome.ok || outcome.error.kind === 'conflict' ? undefined : outcome.error.reason
+    let failure: string | undefined
+    if (!outcome.ok && outcome.error.kind !== 'conflict') failure = outcome.error.reason
     if (failure !== undefined) {
       this.#pauseTicks = RANK_TICKS
       if (failure !== this.#lastFailure) {
@@ -265,13 +280,13 @@ export class PartitionDirectory {
     }
     const sources = new Set(changes.map(({ kind, from }) => `${kind} ${from}`))
     for (const source of sources) {
-      const parts = changes.filter(({ kind, from }) => `${kind} ${from}` === source)
-      const [first] = parts
+      const sourceChanges = changes.filter(({ kind, from }) => `${kind} ${from}` === source)
+      const [first] = sourceChanges
       if (first === undefined) continue
-      const to = Object.fromEntries(parts.map(({ to, partitions }) => [to, partitions]))
+      const to = Object.fromEntries(sourceChanges.map(({ to, partitions }) => [to, partitions]))
       if (first.kind === 'failover') this.#failovers++
       const level = first.kind === 'failover' ? 'warn' : 'info'
-      report(level, SENTENCES[first.kind], { from: first.from, to, tableVersion })
+      report(level, LOG_MESSAGES[first.kind], { from: first.from, to, tableVersion })
     }
   }
 
@@ -281,8 +296,8 @@ export class PartitionDirectory {
     this.#led = this.#table?.rows.filter(({ primary }) => primary === self).length ?? 0
     if (this.#led === before) return
     const tableVersion = this.#table?.version
-    const many = this.#led > before ? 'increased' : 'decreased'
-    report('info', `the number of primary replicas on this node has ${many}`, {
+    const direction = this.#led > before ? 'increased' : 'decreased'
+    report('info', `the number of primary replicas on this node has ${direction}`, {
       leads: this.#led,
       before,
       tableVersion,
@@ -292,29 +307,29 @@ export class PartitionDirectory {
 
 export type Situation = {
   readonly conditions: MemberConditions
-  /** The progress that each node has reported; absent without a report. */
+  /** Progress that each node has reported. Nodes without a report have no entry. */
   readonly progress: ReadonlyMap<NodeId, Progress>
-  /** Ascending. They write the tables, and get the partitions of a new cluster. */
+  /** Voter ids, ascending. Voters write the tables, and receive the partitions of a new cluster. */
   readonly voters: readonly NodeId[]
 }
 
 export type DirectoryOptions = {
   readonly self: NodeId
-  /** Nodes of one zone are likely to fail together; a node without one is a zone of its own. */
+  /** Failure domain of this node. A node without a zone counts as a separate zone. */
   readonly zone?: string | undefined
-  /** Writes no table: this node leads everything. */
+  /** Whether this is a single node, which leads every partition and writes no table. */
   readonly isAlone: boolean
-  /** An entry of the control state, as this node has applied it. */
+  /** Reads a control state entry as this node has applied it. */
   readonly read: (key: string) => ControlEntry | undefined
   readonly control: ControlStore
   /**
-   * `member` has lost partitions that it prefers to lead, because it was down, full, slow or about
-   * to stop, even if this node has not noticed.
+   * Called when `member` loses partitions for which it is the preferred primary, because it was
+   * down, full, slow or about to stop. Also called if this node did not observe that itself.
    */
   readonly relieved: (member: NodeId) => void
   /**
-   * The next table by which data moves, if any. `conditions` has all members, and `candidates`
-   * those whose zone is known.
+   * Returns the table with the next move step, if any. `conditions` covers all members, and
+   * `candidates` lists the members whose zone is known.
    */
   readonly nextMove?: (
     table: PartitionTable,
@@ -324,26 +339,26 @@ export type DirectoryOptions = {
   readonly report: Report
 }
 
-/** Half a second: enough for the voter before to write. */
+/** Delay per voter rank. Half a second is enough for the preceding voter to write the table. */
 const RANK_TICKS = Math.ceil(500 / ROLES_TICK_MS)
 
-/** Between the steps of moves: about the time that new epochs need to begin and be reported. */
+/** Interval between move steps, roughly the time that new epochs need to start and be reported. */
 const MOVE_TICKS = Math.ceil(200 / ROLES_TICK_MS)
 
-/** For changes that can wait, since each new table interrupts partitions. */
-const CALM_TICKS = Math.ceil(1_000 / ROLES_TICK_MS)
+/** Minimum table age before a non-urgent change, because each new table interrupts partitions. */
+const TABLE_AGE_TICKS_MIN = Math.ceil(1_000 / ROLES_TICK_MS)
 
 /**
- * Several disks may become full at the same time, above all if they are one. Nodes check every
- * second and may stall for two; after this time all have reported, and no partition goes to a node
- * that could not write.
+ * Delay before members with full disks lose their partitions. Several disks may fill up at the same
+ * time, especially if nodes share a disk. Nodes check every second and may stall for two seconds.
+ * After this delay all have reported, so no partition goes to a node that cannot write.
  */
 const FULL_TICKS = Math.ceil(5_000 / ROLES_TICK_MS)
 
-/** The time for the first members to report their zones. Later ones count as having none. */
+/** Time that the first members have to publish their zones. Later members count as having none. */
 const FORMING_TICKS_MAX = Math.ceil(3_000 / ROLES_TICK_MS)
 
-const SENTENCES: Readonly<Record<RoleChange['kind'], string>> = {
+const LOG_MESSAGES: Readonly<Record<RoleChange['kind'], string>> = {
   failover: 'failover: a member is down, so other nodes are now primary for its partitions',
   'hand-over': 'a member is about to stop, so other nodes are now primary for its partitions',
   relief: 'the disk of a member is full, so other nodes are now primary for its partitions',
@@ -351,16 +366,19 @@ const SENTENCES: Readonly<Record<RoleChange['kind'], string>> = {
   return: 'a member has recovered and is primary for its partitions again',
 }
 
-/** Members that led partitions as their preferred primaries, still are that, and no longer lead. */
-function relieved(before?: PartitionTable, after?: PartitionTable): ReadonlySet<NodeId> {
+/**
+ * Returns the members that led a partition as its preferred primary in `before`, and are still its
+ * preferred primary in `after` but do not lead it.
+ */
+function relievedMembers(before?: PartitionTable, after?: PartitionTable): ReadonlySet<NodeId> {
   const rows = before?.rows ?? []
   const lost = rows.filter(({ replicas, primary }, partition) => {
-    const now = after?.rows[partition]
-    return primary === replicas[0] && primary === now?.replicas[0] && primary !== now.primary
+    const newRow = after?.rows[partition]
+    return primary === replicas[0] && primary === newRow?.replicas[0] && primary !== newRow.primary
   })
   return new Set(lost.map(({ primary }) => primary))
 }
 
-function formation(members: readonly Candidate[]): PartitionTable {
+function firstTable(members: readonly Candidate[]): PartitionTable {
   return formTable(DEFAULT_FACTOR, plan({ members, factor: DEFAULT_FACTOR }))
 }

@@ -1,9 +1,9 @@
-/** The part of hashring that is used here; the package brings no types. */
+/** Types for the part of `hashring` that Aether uses. The package ships without types. */
 declare module 'hashring' {
   class HashRing {
-    /** `hash` returns at least 16 bytes; the ring makes a point of every four. */
+    /** `hash` must return at least 16 bytes. Every four bytes become one point on the ring. */
     constructor(servers: readonly string[], hash: (text: string) => Uint8Array)
-    /** The first `size` different servers on the ring from the place of `key` on. */
+    /** Returns the first `size` distinct servers on the ring, starting at the position of `key`. */
     range(key: string, size: number): string[]
   }
   export = HashRing

@@ -1,31 +1,33 @@
 /**
- * Changes roles when members go down, are about to stop, or come back. Pure. Nothing here moves
- * data: the replicas of a partition only change their role, with a new epoch for exactly the
- * partitions concerned.
+ * Chooses new primaries when members fail, are about to stop, or return. Pure. No data is moved:
+ * the replicas of a partition only change roles, and only the affected partitions get a new epoch.
  */
 import type { NodeId } from '../../base/ids.ts'
 import { majority } from '../rabia/index.ts'
 import type { IsBehind } from './progress.ts'
 import { type PartitionRow, type PartitionTable, partitionsLed } from './table.ts'
 
-/** How often a node reviews the members and the table. */
+/** Interval at which a node reviews the members and the partition table. */
 export const ROLES_TICK_MS = 40
 
 /**
- * How suitable a node is as a primary. Steady ones have been in contact for a while; others lead if
- * there is no better, and those with a slow or full disk only if there is nobody else.
+ * A node's suitability as a primary. `steady` nodes have been in contact for a while, and are
+ * preferred. `present` nodes are the second choice. Nodes with a `slow` or `full` disk are the last
+ * resort.
  */
 export type MemberCondition = 'steady' | 'present' | 'slow' | 'full' | 'leaving' | 'down'
 
-/** Members missing from this map are down. */
+/** The condition of each member. Members without an entry are down. */
 export type MemberConditions = ReadonlyMap<NodeId, MemberCondition>
 
 /**
+ * A number of partitions whose primary changes between two nodes, and the cause:
+ *
  * - `failover`: `from` is down.
  * - `hand-over`: `from` is about to stop.
- * - `relief`: the disk of `from` is full, and others can write without it.
- * - `slow-disk`: the disk of `from` is slow, and others can write without it.
- * - `return`: `to` is the preferred primary, steady and not behind.
+ * - `relief`: the disk of `from` is full, and the other replicas can write without it.
+ * - `slow-disk`: the disk of `from` is slow, and the other replicas can write without it.
+ * - `return`: `to` is the preferred primary, is steady, and has caught up.
  */
 export type RoleChange = {
   readonly kind: 'failover' | 'hand-over' | 'relief' | 'slow-disk' | 'return'
@@ -36,14 +38,15 @@ export type RoleChange = {
 
 export type Transition = {
   readonly table: PartitionTable
-  /** One for each kind and pair of nodes. */
+  /** One entry for each kind and pair of nodes. */
   readonly changes: readonly RoleChange[]
 }
 
 /**
- * The next table by the conditions, with its changes; undefined when there are none. A replica that
- * is behind becomes primary only after a failover and without a better candidate, since it first
- * has to fetch what it lacks. Without `mayRelieve`, members with full disks keep their partitions.
+ * Returns the next table and its role changes, or undefined if no primary changes. A replica that
+ * is behind becomes primary only in a failover without a better candidate, because it must first
+ * fetch the missing writes. Unless `mayRelieve` is set, members with full disks keep their
+ * partitions.
  */
 export function transition(
   table: PartitionTable,
@@ -62,11 +65,14 @@ export function transition(
     const kind = causes[partition]
     if (kind === undefined) return row
     const ready = row.replicas.filter((id) => !isBehind(partition, id))
-    const able = kind === 'failover' ? row.replicas : ready
+    const eligible = kind === 'failover' ? row.replicas : ready
     const find = (candidates: readonly NodeId[], ranks: readonly MemberCondition[]) =>
-      successor({ preferred: row.replicas[0], candidates, ranks, conditions, led })
+      chooseSuccessor({ preferred: row.replicas[0], candidates, ranks, conditions, led })
     const to =
-      find(ready, WITH_ROOM) ?? find(able, WITH_ROOM) ?? find(ready, FULL) ?? find(able, FULL)
+      find(ready, WITH_ROOM) ??
+      find(eligible, WITH_ROOM) ??
+      find(ready, FULL) ??
+      find(eligible, FULL)
     if (to === undefined) return row
     const from = row.primary
     led.set(from, (led.get(from) ?? 0) - 1)
@@ -81,8 +87,7 @@ export function transition(
 }
 
 /**
- * How many partitions have fewer than `size` replicas, or one that is behind or on a node that is
- * down.
+ * Counts the partitions that have fewer than `size` replicas, or a replica that is behind or down.
  */
 export function underReplicated(
   { rows }: PartitionTable,
@@ -107,8 +112,8 @@ function causeOf(
   const condition = conditionOf(primary, conditions)
   if (condition === 'down') return 'failover'
   if (condition === 'leaving') return 'hand-over'
-  // An epoch begins with a write. Without room for it on a quorum, the new primary could not even
-  // serve reads, while the current one can.
+  // A new epoch begins with a write. Unless a quorum has disk space for it, the new primary could
+  // not even serve reads, whereas the current primary can.
   const writers = replicas.filter((id) => !isBehind(id) && hasRoom(id, conditions))
   if (writers.length < majority(replicas.length)) return undefined
   if (condition === 'full') return 'relief'
@@ -123,10 +128,10 @@ function causeOf(
 }
 
 /**
- * The next primary: the preferred one if it is steady; otherwise, of those with the best condition,
- * the one that leads the fewest partitions.
+ * Chooses the next primary. The preferred primary wins if it is steady. Otherwise the choice is the
+ * candidate that leads the fewest partitions among the candidates in the best condition.
  */
-function successor({ preferred, candidates, ranks, conditions, led }: Succession) {
+function chooseSuccessor({ preferred, candidates, ranks, conditions, led }: SuccessorOptions) {
   for (const rank of ranks) {
     const best = candidates.filter((id) => conditionOf(id, conditions) === rank)
     if (rank === 'steady' && preferred !== undefined && best.includes(preferred)) return preferred
@@ -136,10 +141,10 @@ function successor({ preferred, candidates, ranks, conditions, led }: Succession
   return undefined
 }
 
-type Succession = {
+type SuccessorOptions = {
   readonly preferred: NodeId | undefined
   readonly candidates: readonly NodeId[]
-  /** The best first. */
+  /** Acceptable conditions, best first. */
   readonly ranks: readonly MemberCondition[]
   readonly conditions: MemberConditions
   readonly led: ReadonlyMap<NodeId, number>

@@ -1,29 +1,33 @@
 /**
- * Lost partitions, which serve nothing until an administrator accepts the loss. Pure.
+ * Lost partitions, which are unavailable until an administrator accepts the loss. Pure. A partition
+ * can be lost in two ways:
  *
- * - A cluster was recovered from one survivor that had no complete copy. The row names `LOST` as
- *   its only replica, and keeps the survivor as its origin.
- * - Members were removed by force, and those that remain in the row are no majority. The status
- *   calls such a partition *stranded* if a member has a replica.
+ * - The cluster was recovered from one survivor that had no complete copy. The row lists `LOST` as
+ *   its only replica, and the survivor as its origin.
+ * - Members were removed by force, and the row's remaining replicas are not a majority. The status
+ *   calls such a partition *stranded* if a member still has a replica.
  */
 import { assert } from '../../base/assert.ts'
 import type { NodeId } from '../../base/ids.ts'
 import { majority } from '../rabia/index.ts'
 import { LOST, type PartitionRow, type PartitionTable } from './table.ts'
 
-/** Keeps new versions apart from those that the other nodes issued while the survivor was away. */
+/**
+ * Epoch increase in a recovery. It keeps new versions distinct from the versions that other nodes
+ * issued while the survivor was offline.
+ */
 const EPOCH_GAP = 1_000
 
-/** What the survivor has of a row's partitions. */
+/** The state of the survivor's copy of one row's partitions. */
 export type SurvivingCopy = {
   readonly isEmpty: boolean
-  /** The replica was catching up. */
+  /** Whether the replica was still catching up. */
   readonly isPartial: boolean
-  /** The highest that it has promised. */
+  /** Highest epoch that the replica has promised to follow. */
   readonly epoch: number
 }
 
-/** `copies` has one for each row. */
+/** Returns the table for a cluster recovered from `survivor`. `copies` has one entry per row. */
 export function recoveredTable(
   table: PartitionTable,
   survivor: NodeId,
@@ -36,12 +40,12 @@ export function recoveredTable(
       'cannot recover a partition: the surviving node reported no replica status',
     )
     const holder = isComplete(copy, row, survivor) ? survivor : LOST
-    return rowOn(holder, Math.max(row.epoch, copy.epoch) + EPOCH_GAP, survivor)
+    return singleReplicaRow(holder, Math.max(row.epoch, copy.epoch) + EPOCH_GAP, survivor)
   })
   return { factor: table.factor, version: table.version + 1, rows }
 }
 
-/** Counts the partitions of which no member has a replica. */
+/** Counts the partitions that have no replica on any member. */
 export function lostPartitions({ rows }: PartitionTable, members: readonly NodeId[]): number {
   return rows.filter(({ replicas }) => !replicas.some((id) => members.includes(id))).length
 }
@@ -53,8 +57,8 @@ export function partitionsInMinority({ rows }: PartitionTable, nodes: readonly N
 }
 
 /**
- * The table in which the lost partitions go on with what the `members` have of them; empty on
- * `fallback` if none has a copy.
+ * Returns a table in which the lost partitions continue with the data that `members` still hold. A
+ * partition without any copy restarts empty on `fallback`.
  */
 export function withLossAccepted(
   table: PartitionTable,
@@ -68,7 +72,7 @@ export function withLossAccepted(
     const [primary] = replicas
     if (primary !== undefined) return { replicas, primary, epoch: row.epoch + 1 }
     const holder = [row.origin, ...(row.former ?? [])].find(isMember) ?? fallback
-    return rowOn(holder, row.epoch + 1, holder)
+    return singleReplicaRow(holder, row.epoch + 1, holder)
   })
   return { ...table, version: table.version + 1, rows }
 }
@@ -79,10 +83,11 @@ export function lacksMajority({ replicas }: PartitionRow, members: readonly Node
 
 function isComplete(copy: SurvivingCopy, row: PartitionRow, survivor: NodeId): boolean {
   if (copy.isPartial || !row.replicas.includes(survivor)) return false
-  // A primary of several replicas begins with a write, so any other empty one was never filled.
+  // With several replicas, the primary starts its epoch with a write. An empty replica that is not
+  // the origin has therefore never received the data.
   return !copy.isEmpty || row.replicas.length === 1 || row.origin === survivor
 }
 
-function rowOn(holder: NodeId, epoch: number, origin: NodeId): PartitionRow {
+function singleReplicaRow(holder: NodeId, epoch: number, origin: NodeId): PartitionRow {
   return { replicas: [holder], primary: holder, epoch, origin }
 }

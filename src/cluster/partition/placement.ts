@@ -1,13 +1,13 @@
 /**
- * Which nodes hold a partition. Pure: equal members, in whatever order, and an equal current
- * placement give equal plans.
+ * Decides which nodes hold each partition. Pure: the same members, in any order, and the same
+ * current placement always give the same plan.
  *
- * 1. Each partition has an order of preference over all nodes, from a ring of consistent hashing:
- *    adding or removing a node does not change the order of the others.
- * 2. Replicas go to as many zones as there are, first of all. A node without a zone is a zone of
- *    its own.
- * 3. No node holds, and none leads, more than `SLACK` times the mean, as far as the zones permit.
- * 4. From a current placement, only excess replicas and those of removed nodes move.
+ * 1. A consistent hashing ring gives each partition an order of preference over all nodes. Adding
+ *    or removing a node does not change the order of the other nodes.
+ * 2. The first priority is to spread replicas over as many zones as possible. A node without a zone
+ *    counts as a separate zone.
+ * 3. As far as the zones permit, no node holds or leads more than `SLACK` times the mean.
+ * 4. Given a current placement, only excess replicas and the replicas of removed nodes move.
  */
 import HashRing from 'hashring'
 import { assert } from '../../base/assert.ts'
@@ -16,19 +16,19 @@ import { sha256 } from '../../base/hash.ts'
 import type { NodeId } from '../../base/ids.ts'
 import { PARTITION_COUNT, type Placement } from './table.ts'
 
-/** A node that may hold partitions. Nodes of one zone are likely to fail together. */
+/** A node that may hold partitions. Nodes in the same zone are likely to fail together. */
 export type Candidate = { readonly id: NodeId; readonly zone: string | undefined }
 
 export type PlanOptions = {
-  /** At least one. */
+  /** Nodes to place the partitions on. Must not be empty. */
   readonly members: readonly Candidate[]
-  /** Replicas per partition; with fewer members each of them has one. */
+  /** Replicas per partition. If there are fewer members, each member gets one replica. */
   readonly factor: number
-  /** The current placement, to be changed as little as possible. */
+  /** Current placement, which the plan changes as little as possible. */
   readonly current?: Placement
 }
 
-/** The replicas of every partition: its primary first, the others by preference. */
+/** Returns the replicas of each partition: the primary first, then the others by preference. */
 export function plan(options: PlanOptions): Placement {
   assert(
     options.members.length > 0 && options.factor >= 1,
@@ -36,11 +36,11 @@ export function plan(options: PlanOptions): Placement {
   )
   const draft = new Draft(options)
   draft.fill()
-  draft.relieve()
-  return draft.lead(options.current)
+  draft.rebalance()
+  return draft.assignPrimaries(options.current)
 }
 
-/** The sets with their first nodes changed, as seldom as possible, so that none leads too many. */
+/** Reorders as few replica sets as possible so that no node is the primary too often. */
 export function withBalancedPrimaries(sets: Placement, ids: readonly NodeId[]): Placement {
   const leaders = sets.map(([first]) => first as NodeId)
   balance(leaders, sets, ids)
@@ -51,17 +51,17 @@ export function withBalancedPrimaries(sets: Placement, ids: readonly NodeId[]): 
 }
 
 /**
- * How much more than the mean a node may have: half of the tenth that is promised, so that a few
- * moves too few do no harm.
+ * Maximum load of a node relative to the mean. This is half of the promised 10%, which leaves a
+ * margin for a few moves that cannot be made.
  */
 const SLACK = 1.05
 
 class Draft {
   readonly #ids: readonly NodeId[]
   readonly #zones: ReadonlyMap<NodeId, string>
-  readonly #size: number
+  readonly #replicaCount: number
   readonly #capacity: number
-  /** For each partition all nodes, the most preferred first. */
+  /** All nodes for each partition, in order of preference. */
   readonly #preferences: Placement
   readonly #sets: NodeId[][]
   readonly #loads: Map<NodeId, number>
@@ -70,54 +70,58 @@ class Draft {
     const sorted = [...members].sort((a, b) => (a.id < b.id ? -1 : 1))
     this.#ids = sorted.map(({ id }) => id)
     this.#zones = new Map(sorted.map(({ id, zone }) => [id, zone ?? `/${id}`]))
-    this.#size = Math.min(factor, members.length)
-    this.#capacity = capacityOf((PARTITION_COUNT * this.#size) / members.length)
+    this.#replicaCount = Math.min(factor, members.length)
+    this.#capacity = capacityOf((PARTITION_COUNT * this.#replicaCount) / members.length)
     this.#preferences = preferencesOf(this.#ids)
     this.#sets = this.#preferences.map((_, partition) =>
-      (current[partition] ?? []).filter((id) => this.#zones.has(id)).slice(0, this.#size),
+      (current[partition] ?? []).filter((id) => this.#zones.has(id)).slice(0, this.#replicaCount),
     )
     this.#loads = new Map(this.#ids.map((id) => [id, 0]))
-    for (const id of this.#sets.flat()) this.#count(id, 1)
+    for (const id of this.#sets.flat()) this.#addLoad(id, 1)
   }
 
-  /** Fills every partition up to its number of replicas. */
+  /** Adds nodes until every partition has its number of replicas. */
   fill(): void {
     for (const [partition, set] of this.#sets.entries()) {
-      while (set.length < this.#size) {
-        const outside = this.#preference(partition).filter((id) => !set.includes(id))
-        const free = outside.filter((id) => this.#isFree(id))
-        const elsewhere = (ids: readonly NodeId[]) =>
-          ids.find((id) => this.#zonesOf([...set, id]) > this.#zonesOf(set))
-        const next = elsewhere(free) ?? elsewhere(outside) ?? free[0] ?? outside[0]
+      while (set.length < this.#replicaCount) {
+        const candidates = this.#preference(partition).filter((id) => !set.includes(id))
+        const withRoom = candidates.filter((id) => this.#hasRoom(id))
+        const inNewZone = (ids: readonly NodeId[]) =>
+          ids.find((id) => this.#zoneCount([...set, id]) > this.#zoneCount(set))
+        const next = inNewZone(withRoom) ?? inNewZone(candidates) ?? withRoom[0] ?? candidates[0]
         assert(next !== undefined, 'there are fewer members than replicas to place')
         set.push(next)
-        this.#count(next, 1)
+        this.#addLoad(next, 1)
       }
     }
   }
 
-  /** Moves replicas from nodes with too many to nodes with room, the least preferred first. */
-  relieve(): void {
+  /** Moves replicas from overloaded nodes to nodes with room, least preferred replicas first. */
+  rebalance(): void {
     for (const from of this.#ids) {
       const moves = this.#loadOf(from) > this.#capacity ? this.#movesFrom(from) : []
       const moved = new Set<number>()
       for (const { partition, to } of moves) {
         if (this.#loadOf(from) <= this.#capacity) break
-        if (moved.has(partition) || !this.#isFree(to)) continue
+        if (moved.has(partition) || !this.#hasRoom(to)) continue
         moved.add(partition)
         this.#sets[partition] = replaced(this.#set(partition), from, to)
-        this.#count(from, -1)
-        this.#count(to, 1)
+        this.#addLoad(from, -1)
+        this.#addLoad(to, 1)
       }
     }
   }
 
-  /** Puts the primary first: the current one if it can stay, otherwise the most preferred. */
-  lead(current: Placement = []): Placement {
+  /**
+   * Returns the replica sets with the primary first. The current primary is kept if possible, and
+   * otherwise the most preferred replica is chosen.
+   */
+  assignPrimaries(current: Placement = []): Placement {
     const leaders = this.#sets.map((set, partition) => {
-      const now = current[partition]?.[0]
+      const primary = current[partition]?.[0]
       const ordered = this.#ordered(partition, set)
-      return now !== undefined && set.includes(now) ? now : (ordered[0] as NodeId)
+      const canStay = primary !== undefined && set.includes(primary)
+      return canStay ? primary : (ordered[0] as NodeId)
     })
     balance(leaders, this.#sets, this.#ids)
     return this.#sets.map((set, partition) => {
@@ -126,13 +130,13 @@ class Draft {
     })
   }
 
-  /** All possible moves away from a node, those closest to the preferences first. */
+  /** Returns all allowed moves away from a node, sorted by how well they match the preferences. */
   #movesFrom(from: NodeId): readonly { readonly partition: number; readonly to: NodeId }[] {
     const moves = this.#sets.flatMap((set, partition) => {
       if (!set.includes(from)) return []
       const preference = this.#preference(partition)
       const isAllowed = (to: NodeId) =>
-        !set.includes(to) && this.#zonesOf(replaced(set, from, to)) >= this.#zonesOf(set)
+        !set.includes(to) && this.#zoneCount(replaced(set, from, to)) >= this.#zoneCount(set)
       return preference
         .map((to, rank) => ({ partition, to, cost: rank - preference.indexOf(from) }))
         .filter(({ to }) => isAllowed(to))
@@ -152,7 +156,7 @@ class Draft {
     return this.#sets[partition] as readonly NodeId[]
   }
 
-  #zonesOf(set: readonly NodeId[]): number {
+  #zoneCount(set: readonly NodeId[]): number {
     return new Set(set.map((id) => this.#zones.get(id))).size
   }
 
@@ -160,16 +164,16 @@ class Draft {
     return this.#loads.get(id) as number
   }
 
-  #isFree(id: NodeId): boolean {
+  #hasRoom(id: NodeId): boolean {
     return this.#loadOf(id) < this.#capacity
   }
 
-  #count(id: NodeId, change: 1 | -1): void {
+  #addLoad(id: NodeId, change: 1 | -1): void {
     this.#loads.set(id, this.#loadOf(id) + change)
   }
 }
 
-/** For each partition all nodes, in the order in which they follow it on the ring. */
+/** Returns all nodes for each partition, in ring order starting at the partition. */
 function preferencesOf(ids: readonly NodeId[]): Placement {
   const ring = new HashRing(ids, (text) => sha256(utf8(text)))
   return Array.from(
@@ -178,7 +182,7 @@ function preferencesOf(ids: readonly NodeId[]): Placement {
   )
 }
 
-/** Changes `leaders` until none leads too many, with as few changes as possible. */
+/** Updates `leaders` in place, with as few changes as possible, until no node is overloaded. */
 function balance(leaders: NodeId[], sets: Placement, ids: readonly NodeId[]): void {
   const capacity = capacityOf(PARTITION_COUNT / ids.length)
   const counts = new Map(ids.map((id) => [id, 0]))
@@ -196,8 +200,8 @@ function balance(leaders: NodeId[], sets: Placement, ids: readonly NodeId[]): vo
 }
 
 /**
- * The shortest chain of changes after which `from` leads one partition less and a node with room
- * one more.
+ * Finds the shortest chain of primary changes that takes one partition from `from` and gives one to
+ * a node with room.
  */
 function chainFrom(
   from: NodeId,

@@ -3,21 +3,21 @@ import { PARTITION_COUNT, type PartitionTable } from './table.ts'
 
 /** A node's report about its own replicas. */
 export type Progress = {
-  /** The version of the last table that the node has read; 0 before the first. */
+  /** Version of the last table that the node has read, or 0 before the first table. */
   readonly tableVersion: number
-  /** The partitions in which the node is behind. */
+  /** Partitions in which the node's replica is behind. */
   readonly behind: PartitionSet
 }
 
 /**
- * A set of partitions as text: a bit for each, the first in the lowest bit of the first hexadecimal
- * digit. Empty for none.
+ * A set of partitions as a hexadecimal bitmap. Partition 0 is the lowest bit of the first digit.
+ * The empty set is the empty string.
  */
 export type PartitionSet = string
 
 export type IsBehind = (partition: number, node: NodeId) => boolean
 
-/** How many digits every set but the empty one has. */
+/** Number of digits in a non-empty `PartitionSet`. */
 export const PARTITION_SET_LENGTH = PARTITION_COUNT / 4
 
 export function partitionSet(partitions: ReadonlySet<PartitionId>): PartitionSet {
@@ -35,8 +35,8 @@ export function contains(set: PartitionSet, partition: number): boolean {
 }
 
 /**
- * By the reports of the nodes for this table. A node that has not read it yet counts as behind
- * everywhere, since it may have got new replicas.
+ * Returns a predicate for replicas that are behind, based on the nodes' reports. A node that has
+ * not read `table` yet counts as behind in every partition, because it may have new replicas.
  */
 export function behindIn(
   table: Pick<PartitionTable, 'version'>,
@@ -44,6 +44,7 @@ export function behindIn(
 ): IsBehind {
   return (partition, node) => {
     const report = progress.get(node)
-    return (report?.tableVersion ?? 0) < table.version || contains(report?.behind ?? '', partition)
+    const isOutdated = (report?.tableVersion ?? 0) < table.version
+    return isOutdated || contains(report?.behind ?? '', partition)
   }
 }

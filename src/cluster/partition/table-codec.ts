@@ -1,13 +1,13 @@
 /**
- * The partition table as text. Nodes are written as their indexes in the third line.
+ * The text format of the partition table. Nodes are written as indexes into the third line.
  *
  *     format
  *     factor version [node=exclusion ...]
- *     the names of the nodes, ascending
- *     replicas:primary:epoch[:target[:origin[:learners[:former]]]]      a line for each partition
+ *     node names, ascending
+ *     replicas:primary:epoch[:target[:origin[:learners[:former]]]]      one line per partition
  *
- * Format 1, which older releases read, is written whenever it can express the table. With 12 nodes
- * and three replicas the text has some 15 KB, well below the limit for a control value.
+ * Format 1, which older releases can read, is written whenever it can express the table. With 12
+ * nodes and three replicas the text is about 15 KB, well below the limit for a control value.
  */
 import type { NodeId } from '../../base/ids.ts'
 import { err, ok, type Result } from '../../base/result.ts'
@@ -19,12 +19,12 @@ import {
   REPLICATION_FACTORS,
 } from './table.ts'
 
-/** The value is no table that this program can read. `newer`: a newer program wrote it. */
+/** The reason why a table cannot be decoded. `newer` means that a newer version wrote it. */
 export type TableFault = { readonly kind: 'malformed' | 'newer'; readonly reason: string }
 
 const FORMAT = 2
 
-/** A move adds a replica before it removes one. */
+/** Maximum replicas in a row. A move adds a replica before it removes one. */
 const ROW_SIZE_MAX = Math.max(...REPLICATION_FACTORS) + 1
 
 export function encodeTable(table: PartitionTable): string {
@@ -48,7 +48,7 @@ export function encodeTable(table: PartitionTable): string {
   return [formatOf(table), head, nodes.join(' '), ...lines].join('\n')
 }
 
-/** The inverse; accepts only texts exactly as `encodeTable` makes them. */
+/** Parses a table. Accepts only the exact text that `encodeTable` produces. */
 export function decodeTable(text: string): Result<PartitionTable, TableFault> {
   const [format = '', head = '', names = '', ...lines] = text.split('\n')
   if (/^\d+$/.test(format) && Number(format) > FORMAT) {
@@ -65,19 +65,19 @@ export function decodeTable(text: string): Result<PartitionTable, TableFault> {
     return err({ kind: 'malformed', reason: `${rows.length} of ${lines.length} rows are valid` })
   }
   const table = { factor, version, rows, excluded: parseExclusions(words.slice(2), nodes) }
-  // The parsing above is loose, so the text must equal the encoded result.
-  return encodeTable(table) === text && factor >= 1 && version >= 1
-    ? ok(table)
-    : err({ kind: 'malformed', reason: 'unexpected encoding' })
+  // The parsing above is lenient, so the result is validated by encoding it again.
+  const isValid = encodeTable(table) === text && factor >= 1 && version >= 1
+  return isValid ? ok(table) : err({ kind: 'malformed', reason: 'unexpected encoding' })
 }
 
 function formatOf({ factor, rows, excluded }: PartitionTable): number {
   const isMoving = ({ replicas, learners, former }: PartitionRow) =>
     replicas.length > factor || learners !== undefined || former !== undefined
-  return (excluded?.size ?? 0) > 0 || rows.some(isMoving) ? FORMAT : 1
+  const hasExclusions = (excluded?.size ?? 0) > 0
+  return hasExclusions || rows.some(isMoving) ? FORMAT : 1
 }
 
-/** The lists that follow the epoch, up to the last one that is there. */
+/** Returns the lists that follow the epoch, without trailing absent lists. */
 function optionalListsOf(row: PartitionRow): readonly (readonly NodeId[])[] {
   const lists = [row.target, row.origin && [row.origin], row.learners, row.former]
   const length = lists.findLastIndex((list) => list !== undefined) + 1
@@ -98,8 +98,8 @@ function parseExclusions(
 }
 
 /**
- * Undefined unless the row is sound. A list with unknown nodes is left out, which the caller
- * notices.
+ * Parses a row, or returns undefined if it is invalid. An optional list with unknown nodes is
+ * dropped, which `decodeTable` detects when it encodes the table again.
  */
 function parseRow(line: string, nodes: readonly NodeId[]): PartitionRow | undefined {
   const [replicaList, primaryIndex, epoch, target, origin, learners, former] = line.split(':')
@@ -120,15 +120,15 @@ function parseRow(line: string, nodes: readonly NodeId[]): PartitionRow | undefi
     learners: parseList(learners),
     former: parseList(former),
   }
-  return isSound(row) ? row : undefined
+  return isValidRow(row) ? row : undefined
 }
 
-function isSound(row: PartitionRow): boolean {
+function isValidRow(row: PartitionRow): boolean {
   const { replicas, primary, epoch, target = [], learners = [], former = [] } = row
-  const areFew = replicas.length <= ROW_SIZE_MAX && target.length < ROW_SIZE_MAX
-  const areDifferent = areDistinct([...replicas, ...learners, ...former]) && areDistinct(target)
-  const isEpoch = Number.isSafeInteger(epoch) && epoch >= 1
-  return areFew && areDifferent && replicas.includes(primary) && isEpoch
+  const isWithinSize = replicas.length <= ROW_SIZE_MAX && target.length < ROW_SIZE_MAX
+  const hasUniqueNodes = areDistinct([...replicas, ...learners, ...former]) && areDistinct(target)
+  const isValidEpoch = Number.isSafeInteger(epoch) && epoch >= 1
+  return isWithinSize && hasUniqueNodes && replicas.includes(primary) && isValidEpoch
 }
 
 function areDistinct(ids: readonly NodeId[]): boolean {

@@ -1,45 +1,51 @@
 /**
- * The partition table: the replicas and the primary of each partition. It is a value of the control
- * state. Nodes never compute it for themselves; they read what was committed.
+ * The partition table, which lists the replicas and the primary of each partition. It is a value in
+ * the control state. Nodes never compute it locally, and always read the committed table.
  *
- * 1. A row's epoch grows by one whenever its primary, its replicas or its learners change, and
- *    never otherwise: (partition, epoch) names one primary and one set for good.
- * 2. The replicas change by one node at a time: see `rebalance/move-step.ts`.
+ * 1. A row's epoch increases by one exactly when its primary, replicas or learners change. A pair
+ *    (partition, epoch) therefore permanently identifies one primary and one replica set.
+ * 2. The replicas change by one node at a time. See `rebalance/move-step.ts`.
  */
 import { assert } from '../../base/assert.ts'
 import type { NodeId, PartitionId } from '../../base/ids.ts'
 
 export type PartitionTable = {
-  /** How many replicas a partition has as soon as there are enough members. */
+  /** Replicas per partition, provided that there are enough members. */
   readonly factor: number
-  /** Grows by one with every change. */
+  /** Table version, which increases by one with every change. */
   readonly version: number
-  /** One for each partition. */
+  /** One row per partition. */
   readonly rows: readonly PartitionRow[]
-  /** Members that are to hold no partitions; absent for none. */
+  /** Members that must not hold partitions. Undefined if there are none. */
   readonly excluded?: ReadonlyMap<NodeId, Exclusion> | undefined
 }
 
-/** `draining`: an operator has asked for it. `absent`: down for longer than `replace_after`. */
+/**
+ * The reason why a member is excluded. `draining` was requested by an operator. `absent` means that
+ * the member has been down for longer than `replace_after`.
+ */
 export type Exclusion = 'draining' | 'absent'
 
-/** The optional lists are never empty. */
+/** The placement of one partition. The optional lists are either undefined or non-empty. */
 export type PartitionRow = {
-  /** In order of preference: the first is primary whenever it can be. */
+  /** Replicas in order of preference. The first is the primary whenever possible. */
   readonly replicas: readonly NodeId[]
-  /** One of `replicas`. */
+  /** Current primary, which is one of `replicas`. */
   readonly primary: NodeId
-  /** From 1. */
+  /** Epoch of the row, starting at 1. */
   readonly epoch: number
-  /** The replicas after a move that is planned or under way. */
+  /** Replicas that the row will have after a move that is planned or in progress. */
   readonly target?: readonly NodeId[] | undefined
-  /** Future replicas: they get every write, and count in no quorum. */
+  /** Future replicas. They receive every write, but do not count towards any quorum. */
   readonly learners?: readonly NodeId[] | undefined
-  /** Replicas that the move under way has removed. They keep their copy until it is complete. */
+  /**
+   * Replicas that the current move has removed. They keep their copy until the move is complete.
+   */
   readonly former?: readonly NodeId[] | undefined
   /**
-   * The only node whose replica may be empty; an empty one elsewhere has yet to fetch the data. Set
-   * by a recovery, and by older releases, which add replicas without making them learners first.
+   * The only node whose replica may be empty. An empty replica on any other node has yet to fetch
+   * the data. Set by a recovery, and by older releases, which add replicas without making them
+   * learners first.
    */
   readonly origin?: NodeId | undefined
 }
@@ -47,27 +53,27 @@ export type PartitionRow = {
 /** The replicas of each partition, the preferred primary first. */
 export type Placement = readonly (readonly NodeId[])[]
 
-/** Fixed for the life of a cluster: every key's place depends on it. */
+/** Number of partitions. It is fixed for the life of a cluster, since keys are placed by it. */
 export const PARTITION_COUNT = 1_024
 
-/** The replica counts that can be set: an even one survives no more failures than the one below. */
+/** Allowed replica counts. An even count tolerates no more failures than the odd count below it. */
 export const REPLICATION_FACTORS = [3, 5] as const
 
 export type ReplicationFactor = (typeof REPLICATION_FACTORS)[number]
 
-/** The replica count of a new cluster: the loss of one node leaves a majority. */
+/** The replica count of a new cluster. A majority remains if one node is lost. */
 export const DEFAULT_FACTOR: ReplicationFactor = 3
 
-/** The control key of the table, whatever its factor. */
+/** The control key of the table. The `3` is fixed, and independent of the replication factor. */
 export const TABLE_KEY = 'cluster/partitions/3'
 
 /**
- * The only replica of a partition that a recovery has lost. No node can have this name, so none can
- * take the place with an empty disk.
+ * Placeholder for the only replica of a partition that was lost in a recovery. It is not a valid
+ * node name, so no node with an empty disk can take its place.
  */
 export const LOST = '(lost)' as NodeId
 
-/** The first table of a cluster: each partition's preferred primary leads it in epoch 1. */
+/** Creates a cluster's first table, in which each preferred primary leads in epoch 1. */
 export function formTable(factor: number, placement: Placement): PartitionTable {
   assert(
     placement.length === PARTITION_COUNT,
@@ -87,7 +93,7 @@ export function rowOf(table: PartitionTable, partition: PartitionId): PartitionR
   return row
 }
 
-/** Whether the node is a replica or a learner, and so has to hold the records and chunks. */
+/** Reports whether the node is a replica or a learner, and so must hold the records and chunks. */
 export function followsPartition(
   { replicas, learners }: Pick<PartitionRow, 'replicas' | 'learners'>,
   node: NodeId,
@@ -95,7 +101,10 @@ export function followsPartition(
   return replicas.includes(node) || learners?.includes(node) === true
 }
 
-/** Whether the node must not delete its copy. What is left of a lost partition is used later. */
+/**
+ * Reports whether the node must keep its copy of the partition. The remains of a lost partition are
+ * kept, because they are used when the loss is accepted.
+ */
 export function keepsPartition(
   row: Pick<PartitionRow, 'replicas' | 'primary' | 'learners' | 'former'>,
   node: NodeId,
@@ -107,7 +116,7 @@ export function isDraining(table: PartitionTable | undefined, node: NodeId): boo
   return table?.excluded?.get(node) === 'draining'
 }
 
-/** Partitions per primary, ascending by node id. */
+/** Returns the number of partitions that each primary leads, sorted by node id. */
 export function partitionsLed({ rows }: PartitionTable): ReadonlyMap<NodeId, number> {
   const led = new Map<NodeId, number>()
   for (const { primary } of rows) led.set(primary, (led.get(primary) ?? 0) + 1)

@@ -1,6 +1,6 @@
 import type { NodeId } from '../../base/ids.ts'
 
-/** The control key with the zone of a node, written by the node itself; empty when it has none. */
+/** Returns the control key where a node publishes its zone. An empty value means no zone. */
 export function zoneKey(node: NodeId): string {
   return `cluster/zones/${node}`
 }

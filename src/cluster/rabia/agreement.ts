@@ -10,8 +10,8 @@ import type { SlotNumber } from './slot-number.ts'
 import type { VoterSet } from './voter-set.ts'
 
 /**
- * One node's part in the current slot of the log: its `Slot`, and the bodies of the batches that
- * its ballots name.
+ * This node's participation in the current log slot. It holds the `Slot` state machine, and the
+ * bodies of the batches that the ballots refer to.
  */
 export class Agreement {
   readonly number: SlotNumber
@@ -19,43 +19,43 @@ export class Agreement {
   readonly #self: NodeId
   readonly #coin: Coin
   readonly #bodies = new Map<BatchId, Batch>()
-  readonly #recorded: Ballot[] = []
-  readonly #heard = new Set<NodeId>()
-  readonly #find: (id: BatchId) => Batch | undefined
+  readonly #replayed: Ballot[] = []
+  readonly #senders = new Set<NodeId>()
+  readonly #findBody: (id: BatchId) => Batch | undefined
   #slot: Slot | undefined
-  #isPatient: boolean
+  #waitsForAll: boolean
   readonly #carriesBody: boolean
-  /** Decided, but without its body yet: a peer will repeat it. */
-  #missing: BatchId | undefined
+  /** Id of the decided batch while its body is missing. A peer will resend the body. */
+  #missingBody: BatchId | undefined
 
   constructor(options: AgreementOptions) {
     this.number = options.number
     this.voterSet = options.voterSet
     this.#self = options.self
     this.#coin = options.coin
-    this.#find = options.find
-    this.#isPatient = options.isPatient
+    this.#findBody = options.find
+    this.#waitsForAll = options.isPatient
     this.#carriesBody = options.carriesBody
   }
 
-  /** Whether this node has said, or is about to say, anything in this slot. */
+  /** Whether this node has cast a ballot in this slot, or is about to. */
   get isJoined(): boolean {
     return this.#slot !== undefined
   }
 
-  /** The own durable ballots, in order. */
+  /** This node's durable ballots, in order. */
   get ballots(): readonly Ballot[] {
-    return this.#slot?.state.own ?? this.#recorded
+    return this.#slot?.state.own ?? this.#replayed
   }
 
-  /** The phase of the last own durable ballot. */
+  /** The phase of this node's last durable ballot. */
   get phase(): Phase {
     return this.ballots.at(-1)?.phase ?? 0
   }
 
-  /** Whether every other member has said something in this slot. */
+  /** Whether every other voter has sent a ballot in this slot. */
   get hasHeardAll(): boolean {
-    return this.#heard.size >= this.voterSet.members.length - 1
+    return this.#senders.size >= this.voterSet.members.length - 1
   }
 
   /** The last phase in which this node has voted. */
@@ -63,29 +63,29 @@ export class Agreement {
     return Math.floor(Math.max(0, this.ballots.length - 1) / 2)
   }
 
-  /** The bodies known to belong to this slot. */
+  /** The batch bodies that are known to belong to this slot. */
   get bodies(): Iterable<Batch> {
     return this.#bodies.values()
   }
 
-  /** Restores a ballot from before the restart. Call it first. */
+  /** Restores a ballot from before the restart. Must be called before `join`. */
   replay(ballot: Ballot, body: Batch | undefined): void {
-    this.#recorded.push(ballot)
+    this.#replayed.push(ballot)
     if (body) this.#bodies.set(body.id, body)
   }
 
   body(id: BatchId | undefined): Batch | undefined {
-    return id === undefined ? undefined : (this.#bodies.get(id) ?? this.#find(id))
+    return id === undefined ? undefined : (this.#bodies.get(id) ?? this.#findBody(id))
   }
 
   /**
-   * Takes part: continues after the replayed ballots, or begins, with an empty proposal if need be
-   * (R6).
+   * Joins the slot. Continues after the replayed ballots if there are any. Otherwise proposes
+   * `head`, or makes an empty proposal if there is no batch (R6).
    */
   join(head: Batch | undefined): readonly AgreementEffect[] {
     if (this.#slot) return []
-    if (this.#recorded.length > 0) {
-      this.#slot = new Slot(this.#context(), emptySlot(this.#recorded))
+    if (this.#replayed.length > 0) {
+      this.#slot = new Slot(this.#context(), emptySlot(this.#replayed))
       return this.#step({ kind: 'resume' })
     }
     if (head) this.#bodies.set(head.id, head)
@@ -97,20 +97,21 @@ export class Agreement {
     return this.#step({ kind: 'persisted' })
   }
 
-  /** Stops waiting for all proposals: some member is missing, or has not waited itself. */
+  /** Stops waiting for all proposals, because a voter is missing or has not waited either. */
   hurry(): readonly AgreementEffect[] {
-    if (!this.#slot || !this.#isPatient) return []
-    this.#isPatient = false
+    if (!this.#slot || !this.#waitsForAll) return []
+    this.#waitsForAll = false
     return this.#step({ kind: 'hurry' })
   }
 
   /** Handles a member's ballots for this slot. */
   hear(from: NodeId, message: Ballots): readonly AgreementEffect[] {
     const { epoch, slot, batch, ballots } = message
-    if (batch && epoch === this.voterSet.epoch) this.#bodies.set(batch.id, batch)
-    if (epoch === this.voterSet.epoch && this.voterSet.members.includes(from)) {
-      this.#heard.add(from)
-      if (ballots.some(({ stage }) => stage !== 'proposal')) this.#isPatient = false
+    const isSameEpoch = epoch === this.voterSet.epoch
+    if (batch && isSameEpoch) this.#bodies.set(batch.id, batch)
+    if (isSameEpoch && this.voterSet.members.includes(from)) {
+      this.#senders.add(from)
+      if (ballots.some(({ stage }) => stage !== 'proposal')) this.#waitsForAll = false
     }
     const effects: AgreementEffect[] = []
     for (const ballot of ballots) {
@@ -119,18 +120,18 @@ export class Agreement {
     return [...effects, ...this.complete()]
   }
 
-  /** Checks whether the body that this slot waits for is known by now. */
+  /** Returns the `decided` effect if the missing body of the decided batch has arrived. */
   complete(): readonly AgreementEffect[] {
-    return this.#missing === undefined ? [] : this.#decided(this.#missing)
+    return this.#missingBody === undefined ? [] : this.#decided(this.#missingBody)
   }
 
-  /** Whether this outcome, learned from a peer, agrees with this node's own, if it has one. */
+  /** Reports whether a decision learned from a peer matches this node's decision, if any. */
   agreesWith(batch: BatchId | undefined): boolean {
     const decision = this.#slot?.state.decision
     return !decision || decision.decided === batch
   }
 
-  /** The own ballots so far as one message, if there are any (R4). */
+  /** Returns this node's ballots as one message for retransmission, if there are any (R4). */
   repetition(): Ballots | undefined {
     return this.ballots.length > 0 ? this.#message(this.ballots, true) : undefined
   }
@@ -139,7 +140,7 @@ export class Agreement {
     assert(this.#slot || input.kind === 'ballot', 'a non-voter tried to take part in consensus')
     const effects: AgreementEffect[] = []
     const steps = this.#slot?.step(input) ?? []
-    if (!this.#isPatient && input.kind !== 'hurry') {
+    if (!this.#waitsForAll && input.kind !== 'hurry') {
       steps.push(...(this.#slot?.step({ kind: 'hurry' }) ?? []))
     }
     for (const effect of steps) {
@@ -158,8 +159,8 @@ export class Agreement {
 
   #decided(batch: BatchId | undefined): AgreementEffect[] {
     const body = this.body(batch)
-    this.#missing = body ? undefined : batch
-    return this.#missing === undefined ? [{ kind: 'decided', body }] : []
+    this.#missingBody = body ? undefined : batch
+    return this.#missingBody === undefined ? [{ kind: 'decided', body }] : []
   }
 
   #record(ballot: Ballot): LogRecord {
@@ -168,13 +169,13 @@ export class Agreement {
   }
 
   /**
-   * The origin has sent the batch to all members; its body is repeated only if that may have been
-   * lost (R2).
+   * Builds a ballots message. The origin has already sent the batch to all members, so the body is
+   * included only if that message may have been lost (R2).
    */
   #message(ballots: readonly Ballot[], repeats: boolean): Ballots {
     const [first] = ballots
-    const isNeeded = (repeats || this.#carriesBody) && first?.stage === 'proposal'
-    const batch = isNeeded ? this.body(first.batch) : undefined
+    const needsBody = (repeats || this.#carriesBody) && first?.stage === 'proposal'
+    const batch = needsBody ? this.body(first.batch) : undefined
     const { epoch } = this.voterSet
     return { kind: 'ballots', epoch, slot: this.number, ballots, batch, repeats }
   }
@@ -190,17 +191,17 @@ type AgreementOptions = {
   readonly coin: Coin
   readonly number: SlotNumber
   readonly voterSet: VoterSet
-  /** Finds bodies that came without a ballot. */
+  /** Looks up a batch body that arrived without a ballot. */
   readonly find: (id: BatchId) => Batch | undefined
-  /** Whether it waits for the proposals of all members. */
+  /** Whether to wait for the proposals of all voters, instead of a quorum (R17). */
   readonly isPatient: boolean
-  /** Whether a proposal carries the body of its batch when it is first made, too. */
+  /** Whether the first transmission of a proposal includes the batch body, as repeats do. */
   readonly carriesBody: boolean
 }
 
 /**
- * `decided` comes last, and once: it has the body of what was decided, or none when the slot is
- * forfeited.
+ * An effect of `Agreement`. `decided` is emitted once, as the last effect. Its `body` is the
+ * decided batch, or undefined if the slot is forfeited.
  */
 export type AgreementEffect =
   | { readonly kind: 'persist'; readonly record: LogRecord }

@@ -12,48 +12,48 @@ import type { SlotNumber } from './slot-number.ts'
 import type { Snapshot } from './snapshot.ts'
 
 /**
- * The node's durable snapshot, kept in memory for other nodes, and the next one on its way to the
- * disk.
+ * Keeps the node's durable snapshot in memory to serve it to other nodes, and tracks the next
+ * snapshot while it is being saved.
  */
 export class Archive {
   #durable: Snapshot | undefined
-  /** The SHA-256 of the durable snapshot, computed when it is needed. */
+  /** SHA-256 of the durable snapshot, computed lazily. */
   #sha256: string | undefined
   #saving: Snapshot | undefined
-  /** Ticks until the disk, which had no room for the one on its way, is asked again. */
-  #pauseTicks = 0
-  /** Ticks for which the durable snapshot is not replaced, since a node is fetching it. */
-  #lentTicks = 0
+  /** Ticks until a save that failed for lack of disk space is retried. */
+  #retryTicks = 0
+  /** Remaining ticks for which the durable snapshot counts as being fetched by another node. */
+  #fetchTicks = 0
 
-  /** The slot of the durable snapshot; undefined without one. */
+  /** The slot of the durable snapshot, or undefined if there is no snapshot. */
   get slot(): SlotNumber | undefined {
     return this.#durable?.slot
   }
 
-  /** Whether the disk can be given a snapshot now. */
+  /** Whether no save is in progress. */
   get isFree(): boolean {
     return this.#saving === undefined
   }
 
-  /** Whether another node is fetching the durable one. */
+  /** Whether another node is fetching the durable snapshot. */
   get isLent(): boolean {
-    return this.#lentTicks > 0
+    return this.#fetchTicks > 0
   }
 
-  /** The snapshot is durable. */
+  /** Records `snapshot` as the durable snapshot. */
   hold(snapshot: Snapshot): void {
     this.#durable = snapshot
     this.#sha256 = undefined
   }
 
-  /** The effect that makes the snapshot the durable one. */
+  /** Starts a save, and returns the effect that writes the snapshot to disk. */
   save(snapshot: Snapshot): Effect {
     assert(this.isFree, 'another snapshot is already being saved')
     this.#saving = snapshot
     return { kind: 'save', snapshot }
   }
 
-  /** The snapshot that has become the durable one. */
+  /** Completes the save for `slot` and returns its snapshot. Undefined if there is no such save. */
   saved(slot: SlotNumber): Snapshot | undefined {
     const snapshot = this.#saving
     if (snapshot?.slot !== slot) return undefined
@@ -63,17 +63,19 @@ export class Archive {
   }
 
   /**
-   * The disk had no room for it. It is kept for the next attempt, since making a new one stops
-   * everything else.
+   * Schedules a retry after a save failed for lack of disk space. The snapshot is kept for the
+   * retry, because creating a new snapshot blocks the event loop.
    */
   refuse(slot: SlotNumber): void {
-    if (this.#saving?.slot === slot) this.#pauseTicks = PAUSE_TICKS
+    if (this.#saving?.slot === slot) this.#retryTicks = RETRY_TICKS
   }
 
-  /** Time has passed. Returns the effect that asks the disk again, when it is time for that. */
+  /** Advances the timers. Returns the effect that retries a failed save when the retry is due. */
   tick(): Effect | undefined {
-    if (this.#lentTicks > 0) this.#lentTicks--
-    if (this.#pauseTicks === 0 || --this.#pauseTicks > 0) return undefined
+    if (this.#fetchTicks > 0) this.#fetchTicks--
+    if (this.#retryTicks === 0) return undefined
+    this.#retryTicks--
+    if (this.#retryTicks > 0) return undefined
     return this.#saving && { kind: 'save', snapshot: this.#saving }
   }
 
@@ -84,18 +86,21 @@ export class Archive {
     return { kind: 'offer', slot, sizeBytes: bytes.length, sha256: this.#sha256 }
   }
 
-  /** A piece of the durable snapshot, or an offer of it when another one is asked for. */
+  /** Returns the requested chunk, or an offer if the request is for a different snapshot. */
   answer({ slot, sha256, offset }: SnapshotFetch): SnapshotChunk | SnapshotOffer | undefined {
     const offer = this.offer()
     if (!this.#durable || sha256 !== offer?.sha256 || slot !== offer.slot) return offer
-    this.#lentTicks = LENT_TICKS
+    this.#fetchTicks = FETCH_TIMEOUT_TICKS
     const bytes = this.#durable.bytes.subarray(offset, offset + CHUNK_BYTES_MAX)
     return { kind: 'snapshot-chunk', slot, sha256, offset, bytes }
   }
 }
 
-/** One second: a snapshot has megabytes, and freeing space takes longer. */
-const PAUSE_TICKS = 50
+/** Retry delay of one second. A snapshot is megabytes large, and freeing space takes longer. */
+const RETRY_TICKS = 50
 
-/** Two seconds: longer than a slow link needs for a chunk, and short if the other node is gone. */
-const LENT_TICKS = 100
+/**
+ * Time after its last request for which a fetch counts as active. Two seconds is longer than a slow
+ * link needs for a chunk, and is a short delay if the other node has failed.
+ */
+const FETCH_TIMEOUT_TICKS = 100

@@ -5,20 +5,20 @@ import { KEY_BYTES_MAX } from '../../base/port.ts'
 import { type Batch, type BatchId, bundle, bundledIn, PARTS_MAX, type Request } from './batch.ts'
 
 /**
- * A batch as bytes. Its origin encodes it once; the same bytes go over the wire, into the log and
- * into the history of every node. A bundle is its parts one after the other. Nobody may change
- * them.
+ * Encodes a batch. The origin encodes it once, and the same bytes go over the wire, into the log
+ * and into every node's history, so callers must not modify them. A bundle is encoded as the
+ * concatenation of its parts.
  */
 export function encodeBatch(batch: Batch): Uint8Array {
-  const known = encoded.get(batch)
-  if (known !== undefined) return known
+  const cached = encoded.get(batch)
+  if (cached !== undefined) return cached
   const parts = bundledIn(batch)
   const bytes = parts.length > 1 ? concat(parts.map(encodeBatch)) : encodePart(batch)
   encoded.set(batch, bytes)
   return bytes
 }
 
-/** The inverse, or undefined for bytes that are no batch. The result keeps the bytes. */
+/** Decodes a batch, or returns undefined if the bytes are invalid. The result retains `bytes`. */
 export function decodeBatch(bytes: Uint8Array): Batch | undefined {
   const parts: (Batch | undefined)[] = []
   try {
@@ -39,43 +39,43 @@ export function decodeBatch(bytes: Uint8Array): Batch | undefined {
   return batch
 }
 
-/** Uses only lists, numbers and texts of msgpack. */
+/** Batches use only msgpack lists, numbers and strings. */
 const packr = new Packr({ useRecords: false })
 
 const encoded = new WeakMap<Batch, Uint8Array>()
 
-/** Node ids are shorter; so is the name of a batch, made of one, its boot and a count. */
+/** Maximum id length in UTF-16 units. Node ids and batch ids (`origin/boot/seq`) are shorter. */
 const NAME_UNITS_MAX = 512
 
-/** A batch as one list, its requests one after the other. */
+/** Encodes a single batch as one list, with its requests flattened into a nested list. */
 function encodePart({ id, origin, seq, stamp, requests }: Batch): Uint8Array {
   const flat: (string | number)[] = []
   for (const request of requests) flat.push(request.client, request.seq, request.command)
-  // Copied: packed bytes lie in memory that all packers share, and that grows with the largest
-  // message.
+  // Copy the bytes, because the packed result points into a buffer that all packers share, and that
+  // grows to the size of the largest message.
   return new Uint8Array(packr.pack([id, origin, seq, stamp, flat]))
 }
 
 /**
- * The unpacked batch, if it is valid. It comes from another node, so every type, range and length
- * is checked.
+ * Converts an unpacked value to a batch, or returns undefined if it is invalid. The value comes
+ * from another node, so every type, range and length is checked.
  */
 function partOf(packed: unknown): Batch | undefined {
   if (!Array.isArray(packed) || packed.length !== 5) return undefined
   const [id, origin, seq, stamp, flat] = packed
   if (!isText(id, NAME_UNITS_MAX) || !isText(origin, NAME_UNITS_MAX)) return undefined
   if (!isCount(seq) || !isCount(stamp) || !Array.isArray(flat)) return undefined
-  // A bundle that was read from a record of an earlier program is packed like one batch, and
-  // passes.
+  // A bundle that was read from an earlier release's log record is packed as a single batch. It
+  // also passes this check.
   if (!id.startsWith(`${origin}/`) || !id.endsWith(`/${seq}`)) return undefined
   const requests = requestsOf(flat)
   return requests && { id: id as BatchId, origin: origin as NodeId, seq, stamp, requests }
 }
 
 function requestsOf(flat: readonly unknown[]): Request[] | undefined {
-  if (flat.length % REQUEST_PARTS !== 0) return undefined
+  if (flat.length % FIELDS_PER_REQUEST !== 0) return undefined
   const requests: Request[] = []
-  for (let at = 0; at < flat.length; at += REQUEST_PARTS) {
+  for (let at = 0; at < flat.length; at += FIELDS_PER_REQUEST) {
     const client = flat[at]
     const seq = flat[at + 1]
     const command = flat[at + 2]
@@ -86,8 +86,8 @@ function requestsOf(flat: readonly unknown[]): Request[] | undefined {
   return requests
 }
 
-/** Client, number, command. */
-const REQUEST_PARTS = 3
+/** List elements per request: `client`, `seq` and `command`. */
+const FIELDS_PER_REQUEST = 3
 
 function isText(value: unknown, unitsMax: number): value is string {
   return typeof value === 'string' && value.length > 0 && value.length <= unitsMax

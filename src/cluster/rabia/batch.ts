@@ -1,14 +1,14 @@
 import type { Brand, NodeId } from '../../base/ids.ts'
 import type { SlotNumber } from './slot-number.ts'
 
-/** Names one batch and its content, `origin/boot/seq`; never reused. */
+/** The id of a batch, in the form `origin/boot/seq`. An id is never reused. */
 export type BatchId = Brand<string, 'BatchId'>
 
 /**
- * A command on behalf of a client. `client` and `seq` make its effect happen once, however often it
- * is sent: a client has one request open at a time, counts them up from 1 and keeps the number for
- * retries. Both texts are well-formed, since half a surrogate pair would become another text on
- * other nodes.
+ * A client's command. `client` and `seq` ensure that it takes effect once, however often it is
+ * sent: a client has one open request at a time, numbers its requests from 1, and reuses the number
+ * for retries. Both strings must be well-formed UTF-16, because an unpaired surrogate would decode
+ * to a different string on other nodes.
  */
 export type Request = {
   readonly client: string
@@ -17,10 +17,10 @@ export type Request = {
 }
 
 /**
- * Requests gathered by the node `origin`, on which one slot decides. `boot` differs for every start
- * of that node, so that an id never names two contents. `stamp` is the slot the origin worked on
- * when it sealed the batch; queues are ordered by (stamp, origin, seq), a hint that never affects
- * safety (R11).
+ * Requests that the node `origin` has collected, and that are decided together in one slot. The id
+ * includes the node's boot id, which changes with every start, so two different batches never share
+ * an id. `stamp` is the origin's current slot when it sealed the batch. Queues are ordered by
+ * (stamp, origin, seq), which is a heuristic that never affects safety (R11).
  */
 export type Batch = {
   readonly id: BatchId
@@ -30,48 +30,45 @@ export type Batch = {
   readonly requests: readonly Request[]
 }
 
-/**
- * The most batches in a bundle: one of each voter. Their names together are no longer than a name
- * may be.
- */
+/** Maximum batches in a bundle, one for each voter. Their joined ids fit the id length limit. */
 export const PARTS_MAX = 5
 
-/** The id of the batch that `origin` seals as its `seq`th since it started as `boot`. */
+/** Returns the id of batch number `seq` that `origin` seals during the process run `boot`. */
 export function batchId(origin: NodeId, boot: string, seq: number): BatchId {
   return `${origin}/${boot}/${seq}` as BatchId
 }
 
 /**
- * Joins batches that are decided together. The result is the same on every node with the same
- * `parts`; of one part it is that part. Bundles are never queued, only their parts.
+ * Combines batches that are decided together. The same `parts` give the same result on every node,
+ * and a single part is returned unchanged. Bundles are never queued, only their parts.
  */
 export function bundle(parts: readonly [Batch, ...Batch[]]): Batch {
   const [first] = parts
   if (parts.length === 1) return first
-  const whole = {
-    id: parts.map(({ id }) => id).join(JOINT) as BatchId,
+  const combined = {
+    id: parts.map(({ id }) => id).join(PART_SEPARATOR) as BatchId,
     origin: first.origin,
     seq: parts.at(-1)?.seq ?? first.seq,
-    // The oldest stamp of all parts: with a later one, a part could pass for younger than what was
-    // forgotten (R12).
+    // Use the oldest stamp. With a later stamp, a part could appear newer than the evicted
+    // sessions, and its requests could be applied twice (R12).
     stamp: Math.min(...parts.map(({ stamp }) => stamp)),
     requests: parts.flatMap(({ requests }) => requests),
   }
-  bundled.set(whole, parts)
-  return whole
+  partsByBundle.set(combined, parts)
+  return combined
 }
 
-/** The parts of a bundle; the batch itself if it is none. */
+/** Returns the parts of a bundle, or the batch itself if it is not a bundle. */
 export function bundledIn(batch: Batch): readonly Batch[] {
-  return bundled.get(batch) ?? [batch]
+  return partsByBundle.get(batch) ?? [batch]
 }
 
-/** The ids of the parts of the bundle `id`; itself if it is none. */
+/** Returns the part ids of the bundle `id`, or `id` itself if it is not a bundle. */
 export function partsOf(id: BatchId): readonly BatchId[] {
-  return id.split(JOINT) as BatchId[]
+  return id.split(PART_SEPARATOR) as BatchId[]
 }
 
-/** No name of a node has it. */
-const JOINT = '+'
+/** Separator between the part ids in a bundle id. It cannot occur in a node name. */
+const PART_SEPARATOR = '+'
 
-const bundled = new WeakMap<Batch, readonly Batch[]>()
+const partsByBundle = new WeakMap<Batch, readonly Batch[]>()

@@ -6,21 +6,21 @@ import type { SlotNumber } from './slot-number.ts'
 
 /**
  * Fetches a snapshot from another node, one chunk at a time. Equal snapshots have equal bytes, so
- * another node can continue where one has fallen silent.
+ * the fetch can resume from a different node if the sender stops responding.
  */
 export class CatchUp {
   #transfer: Transfer | undefined
 
-  /** Whether a snapshot is on its way and its sender still answers. */
+  /** Whether a snapshot is being fetched, and its sender is still responding. */
   get isUnderWay(): boolean {
     return this.#transfer !== undefined && this.#transfer.idleTicks < STALLED_TICKS
   }
 
-  /** Considers an offer, and returns the request to send to that node, if any. */
+  /** Handles an offer. If it is accepted, returns the request to send to the offering node. */
   consider(from: NodeId, offer: SnapshotOffer): SnapshotFetch | undefined {
     if (offer.sizeBytes === 0 || offer.sizeBytes > SNAPSHOT_BYTES_MAX) return undefined
     const current = this.#transfer
-    if (current && !isOpen(current, from, offer)) return undefined
+    if (current && !acceptsOffer(current, from, offer)) return undefined
     this.#transfer =
       current?.offer.sha256 === offer.sha256
         ? { ...current, from, idleTicks: 0 }
@@ -29,8 +29,8 @@ export class CatchUp {
   }
 
   /**
-   * Takes a chunk. Returns the next request, the whole snapshot, or nothing if the chunk was not
-   * expected.
+   * Adds a chunk. Returns the next request, the complete snapshot, `damaged` if the checksum does
+   * not match, or `stray` if the chunk was not expected.
    */
   add(chunk: SnapshotChunk): Arrival {
     const transfer = this.#transfer
@@ -52,8 +52,8 @@ export class CatchUp {
   }
 
   /**
-   * Time has passed, and everything before `slot` is applied. Returns what to ask for again, if
-   * anything.
+   * Advances the timers, and returns a request to resend if a retry is due. All slots before `slot`
+   * are applied.
    */
   tick(slot: SlotNumber): { readonly from: NodeId; readonly request: SnapshotFetch } | undefined {
     const transfer = this.#transfer
@@ -79,19 +79,26 @@ type Transfer = {
   idleTicks: number
 }
 
-/** A chunk takes milliseconds; a lost one costs a fifth of a second. */
+/** Retry interval of 0.2 seconds for a lost chunk. A chunk normally takes milliseconds. */
 const RETRY_TICKS = 10
 
-/** After a second of silence any other node may go on; after two the same one may, too. */
+/**
+ * One second of silence, after which an offer from another node is accepted. An offer from the same
+ * node is accepted after twice this time.
+ */
 const STALLED_TICKS = 50
 
-/** About the longest possible text, and hundreds of times the usual size of a control state. */
+/** Roughly the maximum string length, and hundreds of times the usual control state size. */
 const SNAPSHOT_BYTES_MAX = 512 * 1_024 * 1_024
 
-/** Whether the transfer can be given up, or go on, with this offer. */
-function isOpen({ from, offer, idleTicks }: Transfer, other: NodeId, next: SnapshotOffer): boolean {
-  // A sender that has a newer snapshot no longer has the one it was asked for.
-  if (other === from) return idleTicks >= 2 * STALLED_TICKS || next.slot > offer.slot
+/** Reports whether the offer `next` from `sender` may replace or resume the current transfer. */
+function acceptsOffer(
+  { from, offer, idleTicks }: Transfer,
+  sender: NodeId,
+  next: SnapshotOffer,
+): boolean {
+  // A sender that offers a newer snapshot has discarded the snapshot that is being fetched.
+  if (sender === from) return idleTicks >= 2 * STALLED_TICKS || next.slot > offer.slot
   return idleTicks >= STALLED_TICKS
 }
 

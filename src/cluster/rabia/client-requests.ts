@@ -6,15 +6,16 @@ import type { Outcome, Sessions } from './session.ts'
 import type { SlotNumber } from './slot-number.ts'
 
 /**
- * The requests of this node's clients: matches answers with waiting clients, and forms batches of
- * new requests. Bounded.
+ * A bounded queue of the requests from this node's clients. It groups new requests into batches,
+ * and matches outcomes to the waiting clients.
  */
 export class ClientRequests {
   readonly #options: ClientRequestsOptions
-  /** By client, who has one request open at a time. */
+  /** Waiting requests by client. A client has at most one open request. */
   readonly #waiting = new Map<string, Request>()
   readonly #open = new Map<BatchId, Batch>()
   #unsealed: Request[] = []
+  /** Total command length of the waiting requests, in UTF-16 units. */
   #units = 0
   #seq = 0
 
@@ -22,38 +23,42 @@ export class ClientRequests {
     this.#options = options
   }
 
-  /** Requests accepted and not yet answered. */
+  /** Number of requests that are accepted and have no reply yet. */
   get waiting(): number {
     return this.#waiting.size
   }
 
-  /** Own batches that no slot has decided yet, oldest first. */
+  /** This node's batches that no slot has decided yet, oldest first. */
   get open(): readonly Batch[] {
     return [...this.#open.values()]
   }
 
   /**
-   * Takes the request, or returns why not. Repeating a waiting one has no effect; the next request
-   * of its client replaces it.
+   * Accepts the request, or returns the reason for rejecting it. Repeating a waiting request has no
+   * effect. A client's next request replaces its waiting request.
    */
   accept(request: Request): string | undefined {
     assert(request.command.isWellFormed(), 'the command contains an unpaired surrogate')
     const { requests, requestUnits } = this.#options.limits
     const earlier = this.#waiting.get(request.client)
     if (earlier !== undefined && earlier.seq >= request.seq) return undefined
-    if (this.#waiting.size >= requests)
+    if (this.#waiting.size >= requests) {
       return `too many requests (${requests}) are waiting for consensus`
+    }
     if (this.#units + sizeOf(request) > requestUnits) {
       return `the consensus queue is full: its size limit is ${requestUnits} characters`
     }
-    if (earlier !== undefined) this.#giveUp(earlier)
+    if (earlier !== undefined) this.#discard(earlier)
     this.#waiting.set(request.client, request)
     this.#units += sizeOf(request)
     this.#unsealed.push(request)
     return undefined
   }
 
-  /** The next batch, made at `slot`, unless nothing waits for one or too many are open. */
+  /**
+   * Seals the next batch, stamped with `slot`. Returns undefined if there are no unsealed requests,
+   * or if too many batches are open.
+   */
   seal(slot: SlotNumber): Batch | undefined {
     if (this.#unsealed.length === 0 || this.#open.size >= OPEN_MAX) return undefined
     const { origin, boot } = this.#options
@@ -66,14 +71,14 @@ export class ClientRequests {
     return batch
   }
 
-  /** A slot has decided the batch, own or not. */
+  /** Marks a batch as decided. Batches from other nodes are ignored. */
   close(id: BatchId): void {
     this.#open.delete(id)
   }
 
   /**
-   * Answers requests whose result the sessions of a later state know, and closes own batches that
-   * are finished by that.
+   * Replies to the requests whose outcome is recorded in `sessions`, which come from a newer state.
+   * Closes the batches that have no waiting request left.
    */
   settleKnown(sessions: Sessions): void {
     for (const request of [...this.#waiting.values()]) {
@@ -81,13 +86,13 @@ export class ClientRequests {
       if (known) this.settle(request, known)
     }
     for (const { id, requests } of this.open) {
-      if (!requests.some((request) => this.#waits(request))) this.close(id)
+      if (!requests.some((request) => this.#isWaiting(request))) this.close(id)
     }
   }
 
-  /** Answers the client, if it waits for this request here. */
+  /** Replies to the client if it is waiting for this request on this node. */
   settle(request: Request, outcome: Outcome): void {
-    if (!this.#waits(request)) return
+    if (!this.#isWaiting(request)) return
     this.#waiting.delete(request.client)
     this.#units -= sizeOf(request)
     this.reply(request, outcome)
@@ -97,12 +102,12 @@ export class ClientRequests {
     this.#options.out.push({ kind: 'reply', client, seq, outcome })
   }
 
-  #giveUp(request: Request): void {
+  #discard(request: Request): void {
     this.#units -= sizeOf(request)
     this.#unsealed = this.#unsealed.filter((other) => other !== request)
   }
 
-  #waits({ client, seq }: Request): boolean {
+  #isWaiting({ client, seq }: Request): boolean {
     return this.#waiting.get(client)?.seq === seq
   }
 
@@ -112,7 +117,8 @@ export class ClientRequests {
     let length = 0
     for (const request of this.#unsealed) {
       units += sizeOf(request)
-      if (length > 0 && (length === batchRequests || units > batchUnits)) break
+      const isFull = length === batchRequests || units > batchUnits
+      if (length > 0 && isFull) break
       length++
     }
     return length
@@ -131,7 +137,7 @@ type ClientRequestsOptions = {
   }
 }
 
-/** One batch is being decided while the next one travels. */
+/** Maximum open batches: one is being decided while the next is sent to the other nodes. */
 const OPEN_MAX = 2
 
 function sizeOf(request: Request): number {

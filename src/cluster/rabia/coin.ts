@@ -4,12 +4,14 @@ import type { Phase } from './ballot.ts'
 import type { SlotNumber } from './slot-number.ts'
 
 /**
- * The coin all members of a slot flip alike (R10); safety never depends on it, only the expected
- * number of phases.
+ * The common coin, which gives all members the same result (R10). It affects only the expected
+ * number of phases, never safety.
  */
 export type Coin = (epoch: number, slot: SlotNumber, phase: Phase) => 0 | 1
 
-/** One bit of SHA-256 over cluster, epoch, slot and phase, the same on all nodes. */
+/**
+ * Creates a coin that returns one bit of the SHA-256 of the epoch, slot, phase and cluster name.
+ */
 export function commonCoin(cluster: string): Coin {
   return (epoch, slot, phase) => {
     const digest = sha256(utf8(`${epoch}/${slot}/${phase}/${cluster}`))

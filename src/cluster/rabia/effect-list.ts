@@ -4,7 +4,7 @@ import type { Message } from './message.ts'
 
 /** The effects of one step, in order. */
 export class EffectList {
-  /** Whom a broadcast reaches. */
+  /** Recipients of a broadcast. */
   peers: readonly NodeId[] = []
   #effects: Effect[] = []
   #held: Message[] = []
@@ -23,20 +23,20 @@ export class EffectList {
   }
 
   /**
-   * Broadcasts the message together with the next one, which costs little more than one message.
+   * Defers a broadcast until the next one. Two messages sent together cost little more than one.
    */
   hold(message: Message): void {
     this.#held.push(message)
   }
 
-  /** Broadcasts what is held now. */
+  /** Broadcasts the deferred messages. */
   release(): void {
     const held = this.#held
     this.#held = []
     for (const message of held) this.send(this.peers, message)
   }
 
-  /** Everything since the last call. */
+  /** Returns and clears the effects collected since the last call. */
   drain(): readonly Effect[] {
     const effects = this.#effects
     this.#effects = []

@@ -8,22 +8,22 @@ import type { SlotNumber } from './slot-number.ts'
 import type { Snapshot } from './snapshot.ts'
 
 /**
- * The inputs of a replica. First its snapshot (`restore`), if it has one, and every record of its
- * log in order (`replay`), then `start`, then anything.
+ * An input to a replica. The driver first passes the snapshot (`restore`), if there is one, then
+ * every log record in order (`replay`), and then `start`. Other inputs follow in any order.
  *
- * - `restore`: the node's own durable snapshot, or the genesis of its cluster. Records up to its
+ * - `restore`: this node's durable snapshot, or the cluster's genesis snapshot. Records up to its
  *   slot are skipped.
- * - `tick`: time has passed; every few ten milliseconds.
- * - `compact`: take a snapshot now, so that the log can be trimmed; ignored while one is saved.
- * - `connected`: a connection to `peer` is up (again): it may have missed whatever was sent.
- * - `request`: from a client of this node; ends in one `reply` unless the node stops before.
- * - `read`: a local reader wants to see everything acknowledged before now; ends in `readable` with
+ * - `tick`: a timer tick, every few tens of milliseconds.
+ * - `compact`: take a snapshot so that the log can be trimmed. Ignored while a save is in progress.
+ * - `connected`: a connection to `peer` was established. The peer may have missed earlier messages.
+ * - `request`: a request from a client of this node. It gets one `reply`, unless the node stops.
+ * - `read`: a local reader needs to see all writes acknowledged so far. It gets a `readable` with
  *   the same `id`.
- * - `persisted`: the records of `token` and of all tokens before it survive power loss.
- * - `no-space`: the log wrote nothing of `token` and refuses every later token, until `token` is
- *   persisted again.
- * - `saved`: the snapshot of `slot` is the node's durable one; it is what the next start restores.
- * - `not-saved`: the disk had no room for it; the one before still is the durable one.
+ * - `persisted`: the records of `token` and of all earlier tokens are durable.
+ * - `no-space`: the log wrote none of the records of `token`. It rejects all later tokens until
+ *   `token` is persisted again.
+ * - `saved`: the snapshot of `slot` is durable, and the next start restores it.
+ * - `not-saved`: the disk had no space for the snapshot. The previous snapshot remains in use.
  */
 export type Input =
   | { readonly kind: 'restore'; readonly snapshot: Snapshot }
@@ -41,24 +41,24 @@ export type Input =
   | { readonly kind: 'not-saved'; readonly slot: SlotNumber }
 
 /**
- * What the node wants done, in this order.
+ * An action for the driver to perform. Effects must be performed in order.
  *
- * - `persist`: append the records to the log, sync, then answer `persisted(token)`. Tokens ascend;
- *   the same one comes again only after `no-space`. Whatever depends on it is held inside until the
- *   answer: a `send` may always leave at once.
- * - `send`: to each of `to`; best effort.
- * - `save`: make it the node's durable snapshot in one step, then answer `saved` or `not-saved`.
- *   One at a time.
- * - `trim`: log entries of slots lower than `below` are not needed any more.
- * - `applied`: the slot was applied; without a batch it was forfeited. `digest` covers the whole
- *   applied prefix. `phases` is how many it took this node; 0 when it learned the decision from
- *   another one.
- * - `restored`: the state is that of a snapshot, which is never older than the state before.
- * - `violation`: a peer broke the protocol (R3); it is ignored, an operator should know.
- * - `stalled`: the next command, or the snapshot it needs, comes from a newer program; this node
- *   applies nothing more.
- * - `fatal`: this replica must stop. `rolled-back`: a peer has heard ballots of it that are missing
- *   in its log, so it could break promises that it has forgotten.
+ * - `persist`: append the records to the log, sync, and respond with `persisted(token)`. Tokens
+ *   increase, and a token is repeated only after `no-space`. The core holds back everything that
+ *   depends on the records until the response, so a `send` can always be performed immediately.
+ * - `send`: send the message to each node in `to`, best effort.
+ * - `save`: atomically replace the durable snapshot, and respond with `saved` or `not-saved`. Only
+ *   one save is in progress at a time.
+ * - `trim`: the log entries for slots lower than `below` can be deleted.
+ * - `applied`: the slot was applied, or forfeited if there is no batch. `digest` covers the whole
+ *   applied prefix. `phases` is the number of phases that this node needed, or 0 if it learned the
+ *   decision from a peer.
+ * - `restored`: the state was replaced by a snapshot, which is never older than the previous state.
+ * - `violation`: a peer broke the protocol (R3). Its message is ignored, but should be logged.
+ * - `stalled`: the next command, or a required snapshot, comes from a newer version. This node
+ *   applies nothing further.
+ * - `fatal`: this replica must stop. `rolled-back` means that a peer has received ballots that are
+ *   missing from this replica's log, so the replica could contradict its earlier ballots.
  */
 export type Effect =
   | { readonly kind: 'persist'; readonly token: number; readonly records: readonly LogRecord[] }

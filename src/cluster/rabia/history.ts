@@ -5,11 +5,12 @@ import type { Message } from './message.ts'
 import type { SlotNumber } from './slot-number.ts'
 
 /**
- * The last decisions, kept for members that missed them (R5). Bounded in number and size: by the
- * limits for what a durable snapshot covers, by twice the limits for the rest.
+ * The most recent decisions, kept for members that missed them (R5). Decisions that a durable
+ * snapshot covers are dropped beyond the count and size limits, and other decisions beyond twice
+ * the limits.
  *
- * They are kept as bytes: as objects, hundreds of thousands of requests would make garbage
- * collection slow, and each of its pauses delays all members.
+ * Decisions are stored as bytes. Hundreds of thousands of request objects would slow down garbage
+ * collection, and each collection pause delays all members.
  */
 export class History {
   readonly #decisions: (Decision | undefined)[] = []
@@ -19,9 +20,9 @@ export class History {
   #units = 0
   #first: SlotNumber
   /** The slot of the durable snapshot. */
-  #covered: SlotNumber = 0
+  #snapshotSlot: SlotNumber = 0
 
-  /** Begins with the decision of slot `first`. */
+  /** Creates an empty history that starts at slot `first`. */
   constructor(first: SlotNumber, limits: HistoryLimits) {
     this.#first = first
     this.#limits = limits
@@ -31,7 +32,7 @@ export class History {
     return this.#decisions.length - this.#start
   }
 
-  /** The slot of the first decision that is kept. */
+  /** The slot of the oldest retained decision. */
   get first(): SlotNumber {
     return this.#first
   }
@@ -41,7 +42,7 @@ export class History {
     return this.#first + this.size
   }
 
-  /** Whether a kept decision is this batch, or has it as a part. */
+  /** Reports whether a retained decision is this batch, or a bundle that contains it. */
   has(id: BatchId): boolean {
     return this.#ids.has(id)
   }
@@ -53,17 +54,21 @@ export class History {
       this.#decisions.push(decision)
       this.#units += decision.units
       for (const id of partsOf(batch.id)) this.#ids.add(id)
-    } else this.#decisions.push(undefined)
+    } else {
+      this.#decisions.push(undefined)
+    }
     this.#shrink()
   }
 
-  /** A durable snapshot covers everything up to `slot`. */
+  /** Records that a durable snapshot covers all slots up to `slot`. */
   cover(slot: SlotNumber): void {
-    this.#covered = slot
+    this.#snapshotSlot = slot
     this.#shrink()
   }
 
-  /** The answer for a node that has everything before slot `first`, which is kept. */
+  /**
+   * Returns a message with the decisions from slot `first` on. That slot must still be retained.
+   */
   answer(first: SlotNumber): Message {
     return { kind: 'decided', first, decisions: this.#range(first), end: this.end }
   }
@@ -82,15 +87,19 @@ export class History {
   }
 
   #shrink(): void {
-    while (this.size > 1 && this.#isOver(this.#first <= this.#covered ? 1 : 2)) this.#drop()
+    while (this.size > 1) {
+      const limitFactor = this.#first <= this.#snapshotSlot ? 1 : 2
+      if (!this.#exceedsLimits(limitFactor)) return
+      this.#dropOldest()
+    }
   }
 
-  #isOver(factor: number): boolean {
+  #exceedsLimits(factor: number): boolean {
     const { decisions, decisionUnits } = this.#limits
     return this.size > decisions * factor || this.#units > decisionUnits * factor
   }
 
-  #drop(): void {
+  #dropOldest(): void {
     const decision = this.#decisions[this.#start]
     this.#decisions[this.#start] = undefined
     this.#start++
@@ -99,7 +108,7 @@ export class History {
       this.#units -= decision.units
       for (const id of partsOf(decision.id)) this.#ids.delete(id)
     }
-    // Dropping one by one from the front of an array would move all others each time.
+    // Compact in bulk, because each removal from the front of an array moves all other elements.
     if (this.#start * 2 > this.#decisions.length) {
       this.#decisions.splice(0, this.#start)
       this.#start = 0
@@ -117,11 +126,11 @@ type Decision = { readonly id: BatchId; readonly units: number; readonly bytes: 
 
 type HistoryLimits = { readonly decisions: number; readonly decisionUnits: number }
 
-/** One answer to a laggard: small enough not to delay ballots, large enough to catch up quickly. */
+/** Limits for one catch-up response: too small to delay ballots, large enough to catch up fast. */
 const RANGE_SLOTS_MAX = 64
 const RANGE_UNITS_MAX = 256 * 1_024
 
-/** In UTF-16 units of the commands. */
+/** Returns the total length of the batch's commands, in UTF-16 units. */
 export function sizeOf(batch: Batch): number {
   let units = 0
   for (const request of batch.requests) units += request.command.length

@@ -2,8 +2,8 @@ import type { Effect } from './effect.ts'
 import type { LogRecord } from './record.ts'
 
 /**
- * Records on their way to the log, in order. Decisions need no sync of their own and are written
- * with the next ballot.
+ * Buffers log records, in order, until they are durable. Decisions need no sync of their own, and
+ * are written with the next ballot.
  */
 export class Journal {
   #unwritten: LogRecord[] = []
@@ -11,24 +11,24 @@ export class Journal {
   #token = 0
   #full: 'no' | 'refused' | 'retried' = 'no'
 
-  /** The disk is full: nothing new begins until the refused records are durable. */
+  /** Whether the disk is full. No new work starts until the rejected records are durable. */
   get isFull(): boolean {
     return this.#full !== 'no'
   }
 
-  /** Records that are not known to be durable. */
+  /** Number of records that are not yet known to be durable. */
   get backlog(): number {
     let records = this.#unwritten.length
     for (const persist of this.#unconfirmed) records += persist.records.length
     return records
   }
 
-  /** Writes `record` together with the next one. */
+  /** Buffers `record` for the next write. */
   add(record: LogRecord): void {
     this.#unwritten.push(record)
   }
 
-  /** The effect that writes everything added so far. */
+  /** Returns the effect that writes all buffered records. */
   write(): Persist {
     const persist: Persist = { kind: 'persist', token: ++this.#token, records: this.#unwritten }
     this.#unwritten = []
@@ -37,8 +37,8 @@ export class Journal {
   }
 
   /**
-   * The effects of a tick: records that the full disk refused, or those that wait to be written
-   * with others.
+   * Returns the writes for a tick: a retry of the records that the full disk rejected, or else the
+   * buffered records.
    */
   flush(): readonly Persist[] {
     if (this.#full === 'refused') {
@@ -48,13 +48,13 @@ export class Journal {
     return this.#unwritten.length > 0 ? [this.write()] : []
   }
 
-  /** Everything up to `token` is durable. */
+  /** Marks all writes up to `token` as durable. */
   confirm(token: number): void {
     this.#unconfirmed = this.#unconfirmed.filter((persist) => persist.token > token)
     if (this.#full === 'retried') this.#full = 'no'
   }
 
-  /** The disk had no room for `token`, and refuses everything after it. */
+  /** Records that the disk had no space for `token`. The log also rejects all later writes. */
   refuse(token: number): void {
     if (this.#unconfirmed.some((persist) => persist.token >= token)) this.#full = 'refused'
   }

@@ -9,7 +9,7 @@ import type { SlotNumber } from './slot-number.ts'
 import { decodeSnapshot, encodeSnapshot, type Snapshot } from './snapshot.ts'
 import type { VoterSet } from './voter-set.ts'
 
-/** The decided prefix of the log and the resulting state. Slots enter in order, each once (R7). */
+/** The decided log prefix and the resulting state. Each slot is applied once, in order (R7). */
 export class Ledger {
   readonly sessions: Sessions
   readonly #machine: StateMachine
@@ -29,12 +29,12 @@ export class Ledger {
     this.#history = new History(this.#slot, limits)
   }
 
-  /** The last decisions. */
+  /** The most recent decisions. */
   get history(): History {
     return this.#history
   }
 
-  /** The slot after the last applied one; 0 without even the state before slot 1. */
+  /** The slot after the last applied slot. It is 0 until the node has the genesis state. */
   get slot(): SlotNumber {
     return this.#slot
   }
@@ -44,17 +44,17 @@ export class Ledger {
     return this.#voterSet
   }
 
-  /** Equal digests: equal decisions with equal outcomes in all slots so far. */
+  /** A digest of all decisions and outcomes so far. Equal digests mean equal histories. */
   get digest(): string {
     return this.#digest
   }
 
-  /** Why this program can apply nothing more, if so. */
+  /** The reason why this version cannot apply further slots, if any. */
   get stalled(): string | undefined {
     return this.#stalled
   }
 
-  /** The state after the last applied slot. */
+  /** Returns a snapshot of the state after the last applied slot. */
   snapshot(): Snapshot {
     const content = {
       slot: this.#slot - 1,
@@ -65,7 +65,7 @@ export class Ledger {
     return encodeSnapshot(content, this.#machine.needsNewerReader)
   }
 
-  /** Jumps to the state of a durable snapshot, which must not be older than the current one. */
+  /** Replaces the state with a durable snapshot, which must not be older than the current state. */
   restore(snapshot: Snapshot): void {
     assert(snapshot.slot >= this.#slot - 1, 'the snapshot is older than the current state')
     const { slot, digest, sessions, machine } = decodeSnapshot(snapshot.bytes)
@@ -79,8 +79,8 @@ export class Ledger {
   }
 
   /**
-   * Applies the decision of `slot` and moves on, or stalls in front of a command this program does
-   * not know.
+   * Applies the decision of `slot` and advances to the next slot. Stalls instead when it reaches a
+   * command that this version does not support.
    */
   commit(batch: Batch | undefined): readonly Settled[] {
     assert(
@@ -89,10 +89,10 @@ export class Ledger {
     )
     this.#history.add(batch)
     const settled: Settled[] = []
-    let account = `${this.#digest} ${this.#slot} ${batch?.id}`
-    const place = { stamp: batch?.stamp ?? 0, slot: this.#slot }
+    let digestInput = `${this.#digest} ${this.#slot} ${batch?.id}`
+    const position = { stamp: batch?.stamp ?? 0, slot: this.#slot }
     for (const request of batch?.requests ?? []) {
-      const outcome = this.sessions.execute(request, place, () =>
+      const outcome = this.sessions.execute(request, position, () =>
         this.#machine.apply(request.command, this.#slot),
       )
       if (outcome.kind === 'stalled') {
@@ -100,9 +100,9 @@ export class Ledger {
         return settled
       }
       settled.push({ request, outcome })
-      account += outcome.kind === 'applied' ? `\n=${outcome.result}` : `\n${outcome.kind}`
+      digestInput += outcome.kind === 'applied' ? `\n=${outcome.result}` : `\n${outcome.kind}`
     }
-    this.#digest = sha256Hex(account)
+    this.#digest = sha256Hex(digestInput)
     this.#slot++
     this.#voterSet = this.#machine.voterSet()
     return settled

@@ -2,22 +2,22 @@ import type { SlotNumber } from './slot-number.ts'
 import type { VoterSet } from './voter-set.ts'
 
 /**
- * The state machine that the log drives. Deterministic: equal commands in equal order give equal
- * results and states on every node.
+ * The state machine that the log drives. It must be deterministic: the same commands in the same
+ * order give the same results and state on every node.
  */
 export interface StateMachine {
-  /** Applies the next command of the log, or reports that this program does not know its format. */
+  /** Applies the next command of the log, or reports that this version does not support it. */
   apply(command: string, slot: SlotNumber): Applied
   /**
-   * The voters of the slot after the last applied one. Empty before the machine has its first
-   * state.
+   * Returns the voters of the next slot to apply. The set is empty until the machine has its
+   * initial state.
    */
   voterSet(): VoterSet
-  /** The whole state; the same text on all nodes that applied the same. */
+  /** Serializes the whole state. Nodes that applied the same commands return the same text. */
   snapshot(): string
-  /** Whether programs that know only the first format of snapshots would misread that text. */
+  /** Whether versions that support only snapshot format 1 would misread the serialized state. */
   readonly needsNewerReader?: boolean
-  /** Replaces the state by the result of `snapshot` on this or another node. */
+  /** Replaces the state with the result of `snapshot` from this or another node. */
   restore(snapshot: string): void
 }
 

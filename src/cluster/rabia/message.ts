@@ -2,30 +2,30 @@ import type { Ballot } from './ballot.ts'
 import type { Batch } from './batch.ts'
 import type { SlotNumber } from './slot-number.ts'
 
-/** The messages between nodes. Any of them may be lost, delayed, repeated and reordered. */
+/** A message between nodes. Any message may be lost, delayed, duplicated or reordered. */
 export type Message =
   | Ballots
   | Decided
   /** A batch to queue. */
   | { readonly kind: 'forward'; readonly batch: Batch }
   /**
-   * The sender has applied everything before `slot` and asks for more. Slot 0: it does not even
-   * have the genesis.
+   * A request for decisions. The sender has applied all slots before `slot`. Slot 0 means that it
+   * does not have the genesis state yet.
    */
   | { readonly kind: 'fetch'; readonly slot: SlotNumber }
   | SnapshotOffer
   | SnapshotFetch
   | SnapshotChunk
-  /** Asks for the highest slot the other node takes part in, and its answer (R14). */
+  /** A query for the highest slot that the receiver has joined, and the response to it (R14). */
   | { readonly kind: 'mark-query'; readonly round: string }
   | { readonly kind: 'mark'; readonly round: string; readonly slot: SlotNumber }
-  /** The sender has started as `boot`, and asks what others have heard from it before. */
+  /** A query for the last ballot received from the sender, which has just started as `boot`. */
   | { readonly kind: 'recall'; readonly boot: string }
   | Witness
 
 /**
- * The sender's ballots of one slot: one when it is new, all of them when it `repeats` (R4). `batch`
- * is the body of the proposal among them.
+ * The sender's ballots for one slot: either one new ballot, or all its ballots if `repeats` is set
+ * (R4). `batch` is the body of the proposal among them.
  */
 export type Ballots = {
   readonly kind: 'ballots'
@@ -37,8 +37,8 @@ export type Ballots = {
 }
 
 /**
- * Consecutive decisions from slot `first` (R5): each a batch, or null for a forfeited slot. The
- * sender has decided all slots up to and without `end`.
+ * Consecutive decisions starting at slot `first` (R5). Each is a batch, or null for a forfeited
+ * slot. The sender has decided all slots before `end`.
  */
 export type Decided = {
   readonly kind: 'decided'
@@ -48,8 +48,9 @@ export type Decided = {
 }
 
 /**
- * The decisions that were asked for are no longer kept, but the sender has a durable snapshot of
- * `slot`. `sha256` (in lowercase hex) is of its bytes; nodes with the same snapshot offer the same.
+ * An offer of the sender's durable snapshot of `slot`, sent when the requested decisions have been
+ * dropped. `sha256` is the lowercase hex digest of the snapshot's bytes, and is the same on all
+ * nodes with that snapshot.
  */
 export type SnapshotOffer = {
   readonly kind: 'offer'
@@ -59,8 +60,8 @@ export type SnapshotOffer = {
 }
 
 /**
- * Asks for the bytes of an offered snapshot from `offset` on. Answered with a chunk, or with
- * another offer.
+ * A request for the bytes of an offered snapshot, starting at `offset`. The response is a chunk or
+ * a new offer.
  */
 export type SnapshotFetch = {
   readonly kind: 'snapshot-fetch'
@@ -69,7 +70,7 @@ export type SnapshotFetch = {
   readonly offset: number
 }
 
-/** At most `CHUNK_BYTES_MAX` of them; the receiver may keep the array. */
+/** Up to `CHUNK_BYTES_MAX` bytes of a snapshot. The receiver may keep the array. */
 export type SnapshotChunk = {
   readonly kind: 'snapshot-chunk'
   readonly slot: SlotNumber
@@ -79,8 +80,8 @@ export type SnapshotChunk = {
 }
 
 /**
- * The last ballot that the sender has heard of the node that started as `boot`, and the slot it is
- * for; slot 0 and no ballot when it has heard none.
+ * The response to `recall`: the last ballot that the sender received from the node that started as
+ * `boot`, and the ballot's slot. If it received none, `slot` is 0 and `ballot` is undefined.
  */
 export type Witness = {
   readonly kind: 'witness'
@@ -89,5 +90,5 @@ export type Witness = {
   readonly ballot: Ballot | undefined
 }
 
-/** One chunk delays the ballots behind it on a connection by no more than a millisecond or two. */
+/** Snapshot chunk size. A chunk delays the ballots queued behind it by 1 or 2 ms at most. */
 export const CHUNK_BYTES_MAX = 256 * 1_024

@@ -5,71 +5,71 @@ import type { SlotNumber } from './slot-number.ts'
 
 export type RabiaOptions = {
   readonly self: NodeId
-  /** Part of the coin, so that clusters have different ones. */
+  /** Cluster name. It is an input to the coin, so that each cluster has a different coin. */
   readonly cluster: string
-  /** Never the same for two starts of this node. */
+  /** Id of this process run. It must differ for every start of the node. */
   readonly boot: string
   /**
-   * The state machine before slot 1, owned by this replica from now on. Without a voter set the
-   * replica is at slot 0 and takes part in nothing until it gets a snapshot.
+   * The state machine in its state before slot 1. The replica takes ownership of it. If it has no
+   * voters, the replica stays at slot 0 and is passive until it receives a snapshot.
    */
   readonly machine: StateMachine
-  /** Nodes that a replica without a vote asks for decisions and snapshots, besides the voters. */
+  /** Nodes, besides the voters, from which a non-voter requests decisions and snapshots. */
   readonly contacts?: readonly NodeId[]
   /**
-   * Whether the voter with this node's name is this incarnation; true if absent. Asked for every
-   * voter set. Otherwise the replica does not vote.
+   * Reports whether the voter with this node's id is this incarnation. If not, the replica does not
+   * vote. Called for every new voter set, and defaults to true.
    */
   readonly isSelf?: () => boolean
   readonly limits?: Partial<RabiaLimits>
 }
 
-/** Sizes are in UTF-16 units of the commands. `sessions` must be the same on all nodes. */
+/** A replica's limits. Sizes are command lengths in UTF-16 units. */
 export type RabiaLimits = {
-  /** Requests accepted from local clients and not yet answered; more are answered `busy`. */
+  /** Maximum pending requests from local clients. Further requests get the outcome `busy`. */
   readonly requests: number
   readonly requestUnits: number
-  /** Requests in one batch. One that is larger than `batchUnits` has a batch of its own. */
+  /** Maximum requests per batch. A request larger than `batchUnits` gets its own batch. */
   readonly batchRequests: number
   readonly batchUnits: number
-  /** Client sessions remembered. */
+  /** Maximum client sessions. It must be the same on all nodes. */
   readonly sessions: number
-  /** Applied decisions kept for laggards. */
+  /** Number of applied decisions that are retained for lagging members. */
   readonly decisions: number
   readonly decisionUnits: number
 }
 
 /** The state of a replica, for operators and tests. */
 export type RabiaStatus = {
-  /** The slot being decided; everything before it is applied. */
+  /** The slot being decided. All earlier slots are applied. */
   readonly slot: SlotNumber
   readonly phase: Phase
   readonly epoch: number
   readonly digest: string
   /**
-   * Whether this node votes in the slot, once enough members have reported what they heard from it
-   * before (`isDiskChecked`).
+   * Whether this node is a voter in the slot. It votes only once `isDiskChecked` is true, which
+   * requires enough members to report the last ballot that they received from it (R15).
    */
   readonly isVoter: boolean
   readonly isDiskChecked: boolean
-  /** The slot of the durable snapshot; undefined without one. */
+  /** The slot of the durable snapshot, or undefined if there is no snapshot. */
   readonly snapshot: SlotNumber | undefined
-  /** The last slot that other nodes are known to have applied. */
+  /** The last slot that each other node is known to have applied. */
   readonly applied: ReadonlyMap<NodeId, SlotNumber>
-  /**
-   * Batches waiting for a slot, requests waiting for an answer, reads waiting, sessions and
-   * decisions kept.
-   */
+  /** Number of batches waiting for a slot. */
   readonly queued: number
+  /** Number of requests waiting for a reply. */
   readonly waiting: number
+  /** Number of waiting reads. */
   readonly reads: number
   readonly sessions: number
+  /** Number of retained decisions. */
   readonly kept: number
 }
 
 /**
- * The default limits. A batch of 64 KiB is written and sent in about the time of an fsync; 16 MiB
- * of waiting requests are 256 of them.
+ * The default limits. A 64 KiB batch is written and sent in about the time of an fsync. The 16 MiB
+ * of waiting requests equal 256 such batches.
  */
 export const LIMITS: RabiaLimits = {
   requests: 4_096,

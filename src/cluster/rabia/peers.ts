@@ -4,63 +4,64 @@ import type { Ballots, Witness } from './message.ts'
 import type { SlotNumber } from './slot-number.ts'
 import { quorum, type VoterSet } from './voter-set.ts'
 
-/** What this node learns about other nodes from their messages. */
+/** Tracks the progress and the last ballot of other nodes, based on their messages. */
 export class Peers {
   readonly #applied = new Map<NodeId, SlotNumber>()
-  readonly #heard = new Map<NodeId, Heard>()
+  readonly #lastBallots = new Map<NodeId, SlotBallot>()
 
-  /** The last slot each is known to have applied. */
+  /** The last slot that each node is known to have applied. */
   get applied(): ReadonlyMap<NodeId, SlotNumber> {
     return this.#applied
   }
 
-  /** `node` reports what it has applied: less than before if it has a new disk. */
+  /** Sets the last slot that `node` has applied. It can decrease if the node has a new disk. */
   hasApplied(node: NodeId, slot: SlotNumber): void {
-    remember(this.#applied, node, slot)
+    setBounded(this.#applied, node, slot)
   }
 
-  /** `node` has applied this much or more. */
+  /** Records that `node` has applied at least `slot`. */
   hasReached(node: NodeId, slot: SlotNumber): void {
-    if (slot > (this.#applied.get(node) ?? -1)) remember(this.#applied, node, slot)
+    if (slot > (this.#applied.get(node) ?? -1)) setBounded(this.#applied, node, slot)
   }
 
-  /** `node` may have another disk than before. */
+  /** Forgets the progress of `node`, which may have a different disk after a reconnect. */
   forgetApplied(node: NodeId): void {
     this.#applied.delete(node)
   }
 
-  /** What `node` said in a slot. */
+  /** Records the last ballot in the message, unless a later ballot from `node` is known. */
   hear(node: NodeId, { slot, ballots }: Ballots): void {
     const ballot = ballots.at(-1)
-    const last = this.#heard.get(node)
-    if (!ballot || (last && last.slot > slot)) return
+    const last = this.#lastBallots.get(node)
+    if (!ballot) return
+    if (last && last.slot > slot) return
     if (last?.slot === slot && roundOf(last.ballot) >= roundOf(ballot)) return
-    remember(this.#heard, node, { slot, ballot })
+    setBounded(this.#lastBallots, node, { slot, ballot })
   }
 
-  /** The answer to `node`, started as `boot`, about its own earlier ballots. */
+  /** Returns the response to a `recall` from `node`: the last ballot received from it. */
   witness(node: NodeId, boot: string): Witness {
-    const heard = this.#heard.get(node)
-    return { kind: 'witness', boot, slot: heard?.slot ?? 0, ballot: heard?.ballot }
+    const lastBallot = this.#lastBallots.get(node)
+    return { kind: 'witness', boot, slot: lastBallot?.slot ?? 0, ballot: lastBallot?.ballot }
   }
 
   /**
-   * The last slot that n − f members are known to have applied, of which this one has applied
-   * `own`.
+   * Returns the last slot that n − f members are known to have applied. `own` is this node's last
+   * applied slot.
    */
   appliedByQuorum({ members }: VoterSet, self: NodeId, own: SlotNumber): SlotNumber {
     const slots = members.map((node) => (node === self ? own : (this.#applied.get(node) ?? 0)))
-    slots.sort((one, other) => other - one)
+    slots.sort((a, b) => b - a)
     return slots[quorum(members.length) - 1] ?? 0
   }
 }
 
-type Heard = { readonly slot: SlotNumber; readonly ballot: Ballot }
+type SlotBallot = { readonly slot: SlotNumber; readonly ballot: Ballot }
 
-/** More nodes than a cluster has, so that names of former nodes do not accumulate. */
+/** Maximum tracked nodes. It exceeds any cluster size, and stops former nodes from piling up. */
 const PEERS_MAX = 1_024
 
-function remember<T>(table: Map<NodeId, T>, node: NodeId, value: T): void {
+function setBounded<T>(table: Map<NodeId, T>, node: NodeId, value: T): void {
   table.set(node, value)
   if (table.size <= PEERS_MAX) return
   for (const oldest of table.keys()) {

@@ -3,8 +3,9 @@ import { sizeOf } from './history.ts'
 import type { SlotNumber } from './slot-number.ts'
 
 /**
- * Known batches that no slot has decided yet, ordered by (stamp, origin, seq, id) so that all nodes
- * tend to propose the same one (R11). A stamp is a slot number, so no clock can starve a node.
+ * The known batches that no slot has decided yet. They are ordered by (stamp, origin, seq, id), so
+ * that all nodes tend to propose the same batch (R11). A stamp is a slot number, so clock skew
+ * cannot starve a node.
  */
 export class BatchQueue {
   readonly #sorted: Batch[] = []
@@ -17,16 +18,17 @@ export class BatchQueue {
     return this.#sorted[0]
   }
 
-  /** The batch of this id, or the bundle if all its parts are here. */
+  /** Returns the batch with this id. A bundle is returned only if all its parts are queued. */
   find(id: BatchId): Batch | undefined {
     const parts = partsOf(id).map((part) => this.#sorted.find((batch) => batch.id === part))
     const [first, ...rest] = parts.filter((part) => part !== undefined)
-    return first && rest.length === parts.length - 1 ? bundle([first, ...rest]) : undefined
+    const hasAllParts = first !== undefined && rest.length === parts.length - 1
+    return hasAllParts ? bundle([first, ...rest]) : undefined
   }
 
   /**
-   * What to propose in `slot`: all batches that were sealed in earlier slots, together (R18),
-   * otherwise the head.
+   * Returns the proposal for `slot`: the head, bundled with the following batches that were sealed
+   * in earlier slots (R18).
    */
   next(slot: SlotNumber): Batch | undefined {
     const [first, ...rest] = this.#sorted
@@ -42,46 +44,49 @@ export class BatchQueue {
   }
 
   /**
-   * Adds the batch unless it is known, is a bundle, or its origin has too many. The origin repeats
-   * dropped ones.
+   * Adds the batch, unless it is already queued, is a bundle, or its origin has too many queued
+   * batches. The origin resends dropped batches.
    */
   add(batch: Batch): void {
     if (partsOf(batch.id).length > 1) return
-    let ofOrigin = 0
-    let place = this.#sorted.length
+    let sameOriginCount = 0
+    let index = this.#sorted.length
     for (let i = this.#sorted.length - 1; i >= 0; i--) {
       const other = this.#sorted[i] as Batch
       if (other.id === batch.id) return
-      if (other.origin === batch.origin) ofOrigin++
-      if (before(batch, other)) place = i
+      if (other.origin === batch.origin) sameOriginCount++
+      if (sortsBefore(batch, other)) index = i
     }
-    if (ofOrigin < PER_ORIGIN_MAX) this.#sorted.splice(place, 0, batch)
+    if (sameOriginCount < PER_ORIGIN_MAX) this.#sorted.splice(index, 0, batch)
   }
 
   clear(): void {
     this.#sorted.length = 0
   }
 
-  /** Removes the batch, or the parts of the bundle. */
+  /** Removes the batch, or all parts of a bundle. */
   remove(id: BatchId): void {
     for (const part of partsOf(id)) {
-      const place = this.#sorted.findIndex((batch) => batch.id === part)
-      if (place >= 0) this.#sorted.splice(place, 1)
+      const index = this.#sorted.findIndex((batch) => batch.id === part)
+      if (index >= 0) this.#sorted.splice(index, 1)
     }
   }
 }
 
-/** Four full batches, so that writes and messages of a slot stay small. */
+/** Maximum bundle size of four full batches, which keeps a slot's writes and messages small. */
 const BUNDLE_UNITS_MAX = 256 * 1_024
 
-/** More than an origin has open, since batches of its earlier starts may still wait. */
+/**
+ * Maximum queued batches per origin. It exceeds the number that an origin has open, because batches
+ * from before its restarts may still be queued.
+ */
 const PER_ORIGIN_MAX = 8
 
-function before(a: Batch, b: Batch): boolean {
+function sortsBefore(a: Batch, b: Batch): boolean {
   if (a.stamp !== b.stamp) return a.stamp < b.stamp
   if (a.origin !== b.origin) return a.origin < b.origin
   if (a.seq !== b.seq) return a.seq < b.seq
-  // Only batches of different starts of one node get this far. The order must be the same on all
-  // nodes, or slots would be forfeited for ever.
+  // Only batches from different boots of one node tie this far. The order must be the same on all
+  // nodes, or slots would be forfeited forever.
   return a.id < b.id
 }

@@ -1,14 +1,12 @@
 /**
- * The replicated log: one slot after the other, each decided by weak multi-valued consensus
- * (`slot.ts`).
+ * The replicated log. Each slot is decided by weak multi-valued consensus (`slot.ts`).
  *
- * 1. One slot at a time: slot s + 1 begins when s is applied, so its voter set is known (R7, R9).
- * 2. Every batch that a message contains is queued (R2), and a node that hears of the current slot
- *    takes part in it (R6).
- * 3. Messages are repeated until the slot is over (R4); afterwards the decision is sent instead
- *    (R5).
+ * 1. Slot s + 1 begins when slot s is applied, so its voter set is known (R7, R9).
+ * 2. Every batch in a received message is queued (R2). A node that receives a ballot for its
+ *    current slot joins that slot (R6).
+ * 3. Messages are repeated until the slot is decided (R4). After that, the decision is sent (R5).
  *
- * The rules R1 to R18 are at the head of `index.ts`.
+ * The rules R1 to R18 are listed at the top of `index.ts`.
  */
 import type { NodeId } from '../../base/ids.ts'
 import { type Batch, partsOf, type Request } from './batch.ts'
@@ -30,8 +28,8 @@ import { Transfer } from './transfer.ts'
 import { VotingRight } from './voting-right.ts'
 
 /**
- * A node's replica of the log. Sans-IO: synchronous, no clock, no randomness; equal inputs give
- * equal effects.
+ * A node's replica of the log. Sans-IO: it is synchronous, and uses no clock or randomness, so
+ * equal inputs give equal effects.
  */
 export class Rabia {
   readonly #options: RabiaOptions
@@ -45,10 +43,10 @@ export class Rabia {
   readonly #sequencer: Sequencer
   readonly #transfer: Transfer
   /**
-   * Ballots of the next slot, from members that are ahead; and of this one while
-   * `RestoredDiskCheck` is not done.
+   * Ballots that cannot be handled yet: ballots for the next slot from members that are ahead, and
+   * ballots for the current slot until `RestoredDiskCheck` is done.
    */
-  #early: { readonly from: NodeId; readonly message: Ballots }[] = []
+  #earlyBallots: { readonly from: NodeId; readonly message: Ballots }[] = []
 
   constructor(options: RabiaOptions) {
     const { self, cluster, boot, machine } = options
@@ -69,18 +67,18 @@ export class Rabia {
         speaks: () => this.#votingRight.speak(),
         proposing: () => this.#seal(),
         applied: (batch, settled) => this.#applied(batch, settled),
-        entered: () => this.#enter(),
+        entered: () => this.#enterSlot(),
       },
     })
   }
 
-  /** Takes one input and returns its effects, in order. */
+  /** Handles one input and returns its effects, in order. */
   step(input: Input): readonly Effect[] {
-    this.#take(input)
+    this.#handle(input)
     return this.#out.drain()
   }
 
-  /** The state for operators and tests. Takes constant time. */
+  /** Returns the status for operators and tests, in constant time. */
   status(): RabiaStatus {
     const { slot, voterSet, digest, sessions, history } = this.#ledger
     return {
@@ -100,14 +98,14 @@ export class Rabia {
     }
   }
 
-  #take(input: Input): void {
+  #handle(input: Input): void {
     switch (input.kind) {
       case 'restore':
         this.#transfer.hold(input.snapshot)
-        this.#jump(input.snapshot)
+        this.#restore(input.snapshot)
         break
       case 'replay':
-        // The log may not be trimmed yet.
+        // Skip records that the snapshot covers, since the log may not have been trimmed yet.
         if (input.record.slot > (this.#transfer.slot ?? 0)) this.#sequencer.replay(input.record)
         break
       case 'start':
@@ -133,7 +131,7 @@ export class Rabia {
         break
       case 'read':
         this.#reader.add(input.id)
-        this.#read()
+        this.#advanceReads()
         break
       case 'persisted':
         this.#sequencer.persisted(input.token)
@@ -154,29 +152,28 @@ export class Rabia {
     const { peers } = this.#out
     this.#out.release()
     this.#out.push(...this.#sequencer.journal.flush())
-    this.#transfer.tick(this.#agreed())
+    this.#transfer.tick(this.#appliedByQuorum())
     this.#transfer.compact()
     const action = this.#retransmission.tick(this.#ledger.slot, this.#isBusy())
     if (action === 'repeat') {
       this.#sequencer.hurry()
-      // Requests have waited long enough, whatever is ahead of them.
+      // The waiting requests have waited long enough, so seal them even if batches are ahead.
       this.#seal()
       this.#repeatTo(peers)
-    } else this.#reader.ask(peers)
-    // A node without a vote has to ask for decisions.
-    if (action === 'ask' || !this.#votingRight.isVoter) this.#ask(this.#retransmission.turn(peers))
+    } else {
+      this.#reader.ask(peers)
+    }
+    // A non-voter has to poll for decisions.
+    const shouldPoll = action === 'ask' || !this.#votingRight.isVoter
+    if (shouldPoll) this.#fetchDecisions(this.#retransmission.turn(peers))
   }
 
   #isBusy(): boolean {
-    if (this.#sequencer.isJoined || this.#clientRequests.waiting > 0 || this.#reader.size > 0)
-      return true
-    return this.#votingRight.isWaiting
+    const hasClients = this.#clientRequests.waiting > 0 || this.#reader.size > 0
+    return this.#sequencer.isJoined || hasClients || this.#votingRight.isWaiting
   }
 
-  /**
-   * Repeats everything that `peers` may have missed (R4), and asks for what this node may have
-   * missed.
-   */
+  /** Resends everything that `peers` may have missed (R4), and requests what this node missed. */
   #repeatTo(peers: readonly NodeId[]): void {
     const ballots = this.#sequencer.repetition()
     if (ballots) this.#out.send(peers, ballots)
@@ -184,59 +181,63 @@ export class Rabia {
       this.#sequencer.queue.add(batch)
       this.#out.send(peers, { kind: 'forward', batch })
     }
-    this.#ask(peers)
+    this.#fetchDecisions(peers)
     this.#votingRight.ask(peers)
     this.#reader.ask(peers)
     this.#sequencer.propose()
   }
 
-  /** Asks for everything from the current slot on. */
-  #ask(peers: readonly NodeId[]): void {
+  /** Requests all decisions from the current slot on. */
+  #fetchDecisions(peers: readonly NodeId[]): void {
     if (this.#transfer.isUnderWay) return
     this.#out.send(peers, { kind: 'fetch', slot: this.#ledger.slot })
   }
 
   #request(request: Request): void {
     const known = this.#ledger.sessions.known(request)
-    const reason = known ? undefined : this.#refusal(request)
-    if (known) this.#clientRequests.reply(request, known)
-    else if (reason !== undefined) this.#clientRequests.reply(request, { kind: 'busy', reason })
-    // While another batch is ahead, sealing an own one early would gain nothing and make it small.
-    else if (this.#ahead === 0) this.#seal()
+    if (known) {
+      this.#clientRequests.reply(request, known)
+      return
+    }
+    const reason = this.#tryAccept(request)
+    if (reason !== undefined) this.#clientRequests.reply(request, { kind: 'busy', reason })
+    // While another batch is ahead, sealing early would only make this node's batch smaller.
+    else if (this.#batchesAhead === 0) this.#seal()
   }
 
-  #refusal(request: Request): string | undefined {
+  /** Accepts the request, or returns the reason for rejecting it. */
+  #tryAccept(request: Request): string | undefined {
     if (this.#sequencer.journal.isFull) return 'the disk is full'
     if (this.#ledger.slot === 0) return 'this node has not joined its cluster yet'
     return this.#ledger.stalled ?? this.#clientRequests.accept(request)
   }
 
   /**
-   * Batches that get a slot first. Zero without a vote, since the queue may then contain batches
-   * that were decided long ago.
+   * Number of queued batches that get a slot first. It is 0 on a non-voter, whose queue may contain
+   * batches that were decided long ago.
    */
-  get #ahead(): number {
+  get #batchesAhead(): number {
     return this.#votingRight.isVoter ? this.#sequencer.queue.size : 0
   }
 
   /**
-   * Requests gather while another batch is ahead, and are sealed right before the own proposal is
-   * sent: late enough for a large batch, early enough for all nodes to know it when the next slot
-   * begins.
+   * Seals the waiting requests into a batch. While another batch is ahead, this happens just before
+   * this node sends its proposal: late enough for a large batch, and early enough for all nodes to
+   * have it when the next slot begins.
    */
   #seal(): void {
     const batch = this.#clientRequests.seal(this.#ledger.slot)
     if (!batch) return
-    const hasTime = this.#ahead > 0
+    const isQueuedBehind = this.#batchesAhead > 0
     this.#sequencer.queue.add(batch)
-    // Sent before the own proposal of this slot, it arrives in time for the next one.
-    if (hasTime) this.#out.hold({ kind: 'forward', batch })
+    // A batch that is sent just before this slot's proposal arrives in time for the next slot.
+    if (isQueuedBehind) this.#out.hold({ kind: 'forward', batch })
     else this.#out.broadcast({ kind: 'forward', batch })
     this.#sequencer.propose()
   }
 
-  /** Answers the reads whose round is over and begins the next round. */
-  #read(): void {
+  /** Completes the reads whose round has finished, and begins the next round. */
+  #advanceReads(): void {
     const { voterSet } = this.#ledger
     for (;;) {
       const reads = this.#reader.finish(this.#ledger.slot - 1, voterSet)
@@ -261,7 +262,7 @@ export class Rabia {
       case 'fetch':
         this.#peers.hasApplied(from, message.slot - 1)
         this.#transfer.answer(from, message.slot)
-        this.#hearOf(from, message.slot)
+        this.#notePeerSlot(from, message.slot)
         break
       case 'decided':
         this.#peers.hasReached(from, message.end - 1)
@@ -283,9 +284,9 @@ export class Rabia {
         break
       case 'mark':
         this.#peers.hasReached(from, message.slot - 1)
-        this.#hearOf(from, message.slot)
+        this.#notePeerSlot(from, message.slot)
         this.#reader.answer(from, message.round, message.slot)
-        this.#read()
+        this.#advanceReads()
         break
       case 'recall':
         this.#out.send([from], this.#peers.witness(from, message.boot))
@@ -297,7 +298,7 @@ export class Rabia {
   }
 
   #receiveBallots(from: NodeId, message: Ballots): void {
-    // Epochs only grow, so no member can have said this in the current slot or a later one.
+    // Epochs only increase, so an older epoch is invalid in the current slot or a later slot.
     const { epoch } = this.#ledger.voterSet
     if (message.slot >= this.#ledger.slot && message.epoch < epoch) return
     this.#peers.hear(from, message)
@@ -310,34 +311,35 @@ export class Rabia {
     } else if (message.slot === slot && this.#votingRight.mayVote) {
       this.#sequencer.hear(from, message)
     } else {
-      const isSoon = this.#votingRight.isVoter && message.slot <= slot + 1
-      if (isSoon && this.#early.length < EARLY_MAX) this.#early.push({ from, message })
-      this.#hearOf(from, message.slot)
+      const isNeededSoon = this.#votingRight.isVoter && message.slot <= slot + 1
+      const hasRoom = this.#earlyBallots.length < EARLY_BALLOTS_MAX
+      if (isNeededSoon && hasRoom) this.#earlyBallots.push({ from, message })
+      this.#notePeerSlot(from, message.slot)
     }
   }
 
   #receiveDecided(from: NodeId, message: Decided): void {
-    const isNews = this.#sequencer.adopt(message)
+    const hasAdvanced = this.#sequencer.adopt(message)
     this.#retransmission.reached(message.end)
-    if (!isNews) return
-    if (this.#ledger.slot < message.end) this.#ask([from])
-    this.#enter()
+    if (!hasAdvanced) return
+    if (this.#ledger.slot < message.end) this.#fetchDecisions([from])
+    this.#enterSlot()
   }
 
   #receiveWitness(from: NodeId, witness: Witness): void {
     this.#votingRight.hear(from, witness, this.#position())
     if (!this.#votingRight.mayVote) return
     this.#sequencer.propose()
-    this.#read()
-    this.#hearEarly()
+    this.#advanceReads()
+    this.#replayEarlyBallots()
   }
 
   #position(): Position {
     return { slot: this.#ledger.slot, own: this.#sequencer.ballots }
   }
 
-  #hearOf(from: NodeId, slot: SlotNumber): void {
-    if (this.#retransmission.hearOf(slot, this.#ledger.slot)) this.#ask([from])
+  #notePeerSlot(from: NodeId, slot: SlotNumber): void {
+    if (this.#retransmission.hearOf(slot, this.#ledger.slot)) this.#fetchDecisions([from])
   }
 
   #applied(batch: Batch | undefined, settled: readonly Settled[]): void {
@@ -349,48 +351,48 @@ export class Rabia {
     this.#votingRight.update()
   }
 
-  /** Begins the slot after the last applied one. */
-  #enter(): void {
+  /** Begins the slot after the last applied slot. */
+  #enterSlot(): void {
     this.#transfer.compact()
-    this.#read()
-    if (this.#ahead === 0) this.#seal()
+    this.#advanceReads()
+    if (this.#batchesAhead === 0) this.#seal()
     this.#sequencer.enter()
-    this.#hearEarly()
+    this.#replayEarlyBallots()
   }
 
-  #hearEarly(): void {
-    const early = this.#early
-    this.#early = []
+  #replayEarlyBallots(): void {
+    const early = this.#earlyBallots
+    this.#earlyBallots = []
     for (const { from, message } of early) this.#receiveBallots(from, message)
   }
 
-  /** A snapshot is durable. If it is ahead of this state, the node continues from there. */
+  /** Handles a completed save. If the snapshot is ahead of the current state, restores it. */
   #saved(slot: SlotNumber): void {
     const snapshot = this.#transfer.saved(slot)
     if (snapshot) {
-      this.#jump(snapshot)
+      this.#restore(snapshot)
       this.#clientRequests.settleKnown(this.#ledger.sessions)
       for (const batch of this.#clientRequests.open) this.#sequencer.queue.add(batch)
-      this.#ask(this.#retransmission.turn(this.#out.peers))
-      this.#enter()
+      this.#fetchDecisions(this.#retransmission.turn(this.#out.peers))
+      this.#enterSlot()
     }
-    this.#transfer.trim(this.#agreed())
+    this.#transfer.trim(this.#appliedByQuorum())
   }
 
-  #jump(snapshot: Snapshot): void {
+  #restore(snapshot: Snapshot): void {
     this.#ledger.restore(snapshot)
     this.#sequencer.reset()
-    this.#early = []
+    this.#earlyBallots = []
     this.#votingRight.update()
     this.#out.push({ kind: 'restored', slot: snapshot.slot, digest: snapshot.digest })
   }
 
-  /** The last slot that n − f members are known to have applied. */
-  #agreed(): SlotNumber {
+  /** Returns the last slot that n − f members are known to have applied. */
+  #appliedByQuorum(): SlotNumber {
     const { voterSet, slot } = this.#ledger
     return this.#peers.appliedByQuorum(voterSet, this.#options.self, slot - 1)
   }
 }
 
-/** Ballots of a slot from up to five members; dropped ones are repeated. */
-const EARLY_MAX = 64
+/** Enough for one slot's ballots from five members. Senders repeat any dropped ballots. */
+const EARLY_BALLOTS_MAX = 64

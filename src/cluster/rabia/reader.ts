@@ -5,10 +5,10 @@ import type { SlotNumber } from './slot-number.ts'
 import { quorum, type VoterSet } from './voter-set.ts'
 
 /**
- * Linearizable reads without writing to the log (R14). A round asks all members for the highest
- * slot they take part in; every acknowledged write has f + 1 voters, and any n − f answers include
- * one of them. Once everything up to the highest answer is applied, the local state is recent
- * enough for the reads that waited for the round to begin.
+ * Serves linearizable reads without writing to the log (R14). A round queries all members for their
+ * *mark*, the highest slot that they have joined. Every acknowledged write has f + 1 voters, and
+ * any n − f responses include one of these voters. Once all slots up to the highest mark are
+ * applied, the local state is recent enough for the reads that were queued before the round began.
  */
 export class Reader {
   readonly #boot: string
@@ -17,18 +17,18 @@ export class Reader {
   #round: Round | undefined
   #rounds = 0
 
-  /** `boot` distinguishes answers to this process from outdated answers to an earlier one. */
+  /** `boot` distinguishes responses to this process from stale responses to an earlier process. */
   constructor(boot: string, out: EffectList) {
     this.#boot = boot
     this.#out = out
   }
 
-  /** Reads that wait. */
+  /** Number of waiting reads. */
   get size(): number {
     return this.#queued.length + (this.#round?.reads.length ?? 0)
   }
 
-  /** Asks `peers` for their marks, now or again, as long as some are missing. */
+  /** Sends or resends the mark query to `peers`, unless the round has enough responses. */
   ask(peers: readonly NodeId[]): void {
     const round = this.#round
     if (round && round.target === undefined) {
@@ -36,13 +36,13 @@ export class Reader {
     }
   }
 
-  /** `id` is higher than those before. */
+  /** Queues a read. `id` must be higher than all earlier ids. */
   add(id: number): void {
     if (this.#queued.length === QUEUED_MAX) this.#queued = this.#queued.slice(QUEUED_MAX / 2)
     this.#queued.push(id)
   }
 
-  /** Begins a round for the waiting reads, unless one is under way, and returns its name. */
+  /** Begins a round for the queued reads and returns its name, unless a round is in progress. */
   begin(voterSet: VoterSet): string | undefined {
     if (this.#round || this.#queued.length === 0) return undefined
     const name = `${this.#boot}/${++this.#rounds}`
@@ -51,7 +51,7 @@ export class Reader {
     return name
   }
 
-  /** `from` took part in `slot` when it answered. */
+  /** Records `slot` as the mark that `from` has reported for the round `name`. */
   answer(from: NodeId, name: string, slot: SlotNumber): void {
     const round = this.#round
     if (!round || round.name !== name || round.target !== undefined) return
@@ -62,9 +62,9 @@ export class Reader {
   }
 
   /**
-   * The reads that may now use the local state, in which everything up to `applied` is applied. If
-   * the voter set has changed, a later write may have only voters that were not asked, so the reads
-   * wait for another round.
+   * Returns the reads that may use the local state, given that all slots up to `applied` are
+   * applied. If the voter set has changed, the reads are queued for another round, because a later
+   * write may involve only voters that were not queried.
    */
   finish(applied: SlotNumber, voterSet: VoterSet): readonly number[] {
     const round = this.#round
@@ -85,8 +85,8 @@ export class Reader {
 }
 
 /**
- * Without a quorum, abandoned reads are not reported here. When twice as many are queued as may
- * wait, the older half was abandoned.
+ * Maximum queued reads. Callers do not cancel reads that time out, so these pile up without a
+ * quorum. This is twice the number of reads that may wait, so the older half has timed out.
  */
 const QUEUED_MAX = 2 * 65_536
 

@@ -8,10 +8,12 @@ import { decodeBatch, encodeBatch } from './batch-codec.ts'
 import type { SlotNumber } from './slot-number.ts'
 
 /**
- * The records of the protocol in a node's log. A `ballot` is durable before it is sent; its `batch`
- * is the body of a proposal. A `decision` may be lost with everything after it (the ballots decide
- * again); without a batch the slot was forfeited, and its `body` is left out when the own proposal
- * of the slot has it.
+ * A record in a node's consensus log.
+ *
+ * - A `ballot` is durable before it is sent. Its `batch` is the body of a proposal.
+ * - A `decision` may be lost together with all later records, because the ballots lead to the same
+ *   decision again. It has no `batch` if the slot was forfeited. Its `body` is omitted if this
+ *   node's proposal for the slot contains it.
  */
 export type LogRecord =
   | {
@@ -28,31 +30,31 @@ export type LogRecord =
       readonly body: Batch | undefined
     }
 
-/** The first byte of every encoded record; a reader refuses others than these. */
+/** The current record format, stored in the first byte. Readers reject unknown formats. */
 const FORMAT = 3
 
 /**
- * The same before commands could be lists. The number differs so that older programs refuse records
- * with lists.
+ * An earlier format with the same layout, from before commands could be lists. The number was
+ * raised so that older versions reject records that contain lists.
  */
 const OBJECT_FORMAT = 2
 
-/** One record in JSON, bodies included, as earlier programs wrote it. */
+/** The oldest format, in which the whole record, including its body, is JSON. */
 const JSON_FORMAT = 1
 
 /**
- * One record as bytes: the format, its fields as sized JSON, and its body by `encodeBatch`, if it
- * has one.
+ * Encodes a record as the format byte, its fields as length-prefixed JSON, and its body, if any,
+ * from `encodeBatch`.
  */
 export function encodeRecord(record: LogRecord): Uint8Array {
-  const { head, body } = divided(record)
+  const { head, body } = splitRecord(record)
   const start = encodeBinary((writer) => writer.uint8(FORMAT).sizedText(JSON.stringify(head)))
   return body === undefined ? start : concat([start, encodeBatch(body)])
 }
 
 /**
- * The inverse. The bytes have passed the log's checksum, so unknown ones were written by a newer
- * program.
+ * Decodes a record. The bytes have passed the log's checksum, so an unknown format means that a
+ * newer version wrote them.
  */
 export function decodeRecord(bytes: Uint8Array): LogRecord {
   switch (bytes[0]) {
@@ -74,13 +76,13 @@ function decodeParts(bytes: Uint8Array): LogRecord {
   const reader = new BinaryReader(bytes.subarray(1))
   const head = JSON.parse(reader.sizedText()) as LogRecord
   if (reader.isAtEnd) return head
-  // The log reader reuses its memory, so the bytes of a batch are copied.
+  // Copy the batch's bytes, because the log reader reuses its buffer.
   const body = decodeBatch(new Uint8Array(reader.rest()))
   assert(body !== undefined, 'a consensus log record cannot be decoded')
   return head.kind === 'ballot' ? { ...head, batch: body } : { ...head, body }
 }
 
-function divided(record: LogRecord): {
+function splitRecord(record: LogRecord): {
   readonly head: object
   readonly body: Batch | undefined
 } {

@@ -5,67 +5,72 @@ import type { SlotNumber } from './slot-number.ts'
 import { quorum, type VoterSet } from './voter-set.ts'
 
 /**
- * Asks the members what they remember of this node's ballots when it starts (R15). A disk that was
- * restored from a copy looks intact; only others know that it has promised more.
+ * Detects at startup that this node's disk was restored from a copy (R15). Such a disk looks
+ * intact, so the check compares the log with the last ballots that other members received from this
+ * node.
  */
 export class RestoredDiskCheck {
   readonly #self: NodeId
   readonly #boot: string
-  readonly #answered = new Set<NodeId>()
-  /** The end of a voter's log, until it says something new. */
+  readonly #responded = new Set<NodeId>()
+  /** A voter's log position at startup. It is cleared when the node casts a new ballot. */
   #start: Position | undefined
-  #isRefuted = false
+  #isRolledBack = false
 
   constructor(self: NodeId, boot: string) {
     this.#self = self
     this.#boot = boot
   }
 
-  /** A voter starts here. */
+  /** Records a voter's log position at startup. */
   start(position: Position): void {
     this.#start = { ...position, own: [...position.own] }
   }
 
   /**
-   * The node says something new: from here on others may have heard more than its log had at the
-   * start.
+   * Records that the node is casting a new ballot. From here on, peers may legitimately report
+   * ballots that the log did not contain at startup.
    */
   speak(): void {
     this.#start = undefined
   }
 
   /**
-   * Whether n − f members, this one included, have answered since the start, and none has
-   * contradicted the log.
+   * Reports whether n − f members, including this node, have responded since startup, and no
+   * response has contradicted the log.
    */
   isDone({ members }: VoterSet): boolean {
-    if (this.#isRefuted) return false
-    let answers = 0
-    for (const node of members) if (node === this.#self || this.#answered.has(node)) answers++
-    return answers >= quorum(members.length)
+    if (this.#isRolledBack) return false
+    let responses = 0
+    for (const node of members) {
+      if (node === this.#self || this.#responded.has(node)) responses++
+    }
+    return responses >= quorum(members.length)
   }
 
-  /** Takes an answer for a node that is at `now`; false when the node must stop. */
+  /**
+   * Checks a peer's response against the log, which is at `now`. False means the node must stop.
+   */
   hear(from: NodeId, { boot, slot, ballot }: Witness, now: Position): boolean {
     if (boot !== this.#boot) return true
-    if (ballot && !includes(this.#start ?? now, slot, ballot)) this.#isRefuted = true
-    this.#answered.add(from)
-    return !this.#isRefuted
+    if (ballot && !couldHaveCast(this.#start ?? now, slot, ballot)) this.#isRolledBack = true
+    this.#responded.add(from)
+    return !this.#isRolledBack
   }
 
-  /** The `peers` that have not answered yet. */
+  /** Returns the `peers` that have not responded yet. */
   unanswered(peers: readonly NodeId[]): readonly NodeId[] {
-    return peers.filter((node) => !this.#answered.has(node))
+    return peers.filter((node) => !this.#responded.has(node))
   }
 }
 
-/** The slot a node is at, and its ballots there. */
+/** A node's current slot, and its own ballots in that slot. */
 export type Position = { readonly slot: SlotNumber; readonly own: readonly Ballot[] }
 
-/** Whether a node at this position could have said `ballot` in the slot `heard`. */
-function includes({ slot, own }: Position, heard: SlotNumber, ballot: Ballot): boolean {
+/** Reports whether a node at this position could have cast `ballot` in `ballotSlot`. */
+function couldHaveCast({ slot, own }: Position, ballotSlot: SlotNumber, ballot: Ballot): boolean {
   // The decisions of all earlier slots are durable before the first ballot of a slot.
-  if (heard !== slot) return heard < slot
-  const said = own[roundOf(ballot)]
-  return said !== undefined && sameBallot(said, ballot)
+  if (ballotSlot !== slot) return ballotSlot < slot
+  const recorded = own[roundOf(ballot)]
+  return recorded !== undefined && sameBallot(recorded, ballot)
 }

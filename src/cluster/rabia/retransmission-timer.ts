@@ -2,65 +2,65 @@ import type { NodeId } from '../../base/ids.ts'
 import type { SlotNumber } from './slot-number.ts'
 
 /**
- * Decides when a replica repeats its messages and when it asks for missed decisions. Time is
+ * Decides when a replica repeats its messages, and when it requests missed decisions. Time is
  * counted in ticks.
  */
 export class RetransmissionTimer {
   #ticks = 0
   #slotAtTick: SlotNumber = 0
-  /** Ticks for which this slot has had something to do. */
+  /** Ticks for which the replica has had pending work in the same slot. */
   #stuckTicks = 0
-  #hasAsked = false
-  /** The highest slot that any node has reached. */
+  #hasFetched = false
+  /** The highest slot that any node is known to have reached. */
   #highest: SlotNumber = 0
 
   /**
-   * Time has passed, the replica is at `slot`, and `isBusy` with it or not. A slot that has lasted
-   * a whole tick needs repetition, less and less often: repetitions carry whole batches. An idle
-   * replica asks the others in turn.
+   * Advances the timer, and returns the action for a replica at `slot`. A slot with pending work
+   * that lasts a whole tick causes repeats. They back off, because they carry whole batches. An
+   * idle replica periodically polls a peer for decisions (`ask`).
    */
   tick(slot: SlotNumber, isBusy: boolean): 'repeat' | 'ask' | 'wait' {
     const hasWork = isBusy || this.#highest > slot
     this.#stuckTicks = hasWork && slot === this.#slotAtTick ? this.#stuckTicks + 1 : 0
     this.#slotAtTick = slot
-    this.#hasAsked = false
+    this.#hasFetched = false
     this.#ticks++
     if (hasWork) return isDue(this.#stuckTicks) ? 'repeat' : 'wait'
     return this.#ticks % IDLE_TICKS === 0 ? 'ask' : 'wait'
   }
 
-  /** The next of `peers` to ask, in rotation. */
+  /** Returns the next peer to poll, in round-robin order. */
   turn(peers: readonly NodeId[]): readonly NodeId[] {
-    const place = Math.floor(this.#ticks / IDLE_TICKS) % peers.length
-    return peers.slice(place, place + 1)
+    const index = Math.floor(this.#ticks / IDLE_TICKS) % peers.length
+    return peers.slice(index, index + 1)
   }
 
-  /** Some node has reached `slot`. */
+  /** Records that some node has reached `slot`. */
   reached(slot: SlotNumber): void {
     this.#highest = Math.max(this.#highest, slot)
   }
 
   /**
-   * Some node has reached `slot`; returns whether a replica at `own` asks it at once, once per
-   * tick.
+   * Records that a peer has reached `slot`, and reports whether a replica at slot `own` should
+   * immediately request decisions from it. Returns true at most once per tick.
    */
   hearOf(slot: SlotNumber, own: SlotNumber): boolean {
     this.reached(slot)
-    // The next slot is no sign of a gap, since its first ballots can overtake the last ones of this
-    // slot.
-    if (slot <= own + 1 || this.#hasAsked) return false
-    this.#hasAsked = true
+    // A peer in the next slot does not indicate a gap, because that slot's first ballots can
+    // overtake the current slot's last ballots.
+    if (slot <= own + 1 || this.#hasFetched) return false
+    this.#hasFetched = true
     return true
   }
 }
 
-/** Often enough for a silent gap to close in a second, seldom enough to cost nothing. */
+/** Idle poll interval. It closes an unnoticed gap within a second, at negligible cost. */
 const IDLE_TICKS = 16
 
-/** Soon enough after a long outage, also when nobody notices that a connection has come back. */
+/** Longest repeat interval. It keeps recovery from an outage fast, even if no reconnect is seen. */
 const REPEAT_TICKS_MAX = 8
 
-/** The first, second, fourth and every eighth. */
+/** Reports whether to repeat: in ticks 1, 2 and 4, and then in every eighth tick. */
 function isDue(ticks: number): boolean {
   if (ticks >= REPEAT_TICKS_MAX) return ticks % REPEAT_TICKS_MAX === 0
   return ticks === 1 || ticks === 2 || ticks === 4

@@ -14,30 +14,28 @@ import type { LogRecord } from './record.ts'
 import type { SlotNumber } from './slot-number.ts'
 
 /**
- * Runs the slots of the log one after the other: from the queue through agreement and disk to the
- * ledger.
+ * Runs the log's slots in sequence. It takes batches from the queue, runs the agreement, persists
+ * the ballots and applies each decision to the ledger.
  */
 export class Sequencer {
   readonly journal = new Journal()
   readonly queue = new BatchQueue()
   readonly #options: SequencerOptions
   #agreement: Agreement
-  /** The token of the current slot's ballot that is on its way to the disk. */
+  /** The journal token of the current slot's ballot while it is being persisted. */
   #ballotToken: number | undefined
-  /** The last phase of the slot before in which this node has voted. */
+  /** The last phase in which this node voted in the previous slot. */
   #votedPhase: Phase = 0
   #forfeitsInRow = 0
-  /**
-   * All members took part in the slot before, so it is worth waiting for all of them in this one.
-   */
-  #isPatient = false
+  /** Whether to wait for all proposals, because all members joined the previous slot (R17). */
+  #waitsForAll = false
 
   constructor(options: SequencerOptions) {
     this.#options = options
     this.#agreement = this.#nextAgreement()
   }
 
-  /** Whether this node has said something in the current slot. */
+  /** Whether this node has cast a ballot in the current slot. */
   get isJoined(): boolean {
     return this.#agreement.isJoined || this.#agreement.ballots.length > 0
   }
@@ -46,25 +44,22 @@ export class Sequencer {
     return this.#agreement.phase
   }
 
-  /** The own ballots of the current slot. */
+  /** This node's ballots in the current slot. */
   get ballots(): readonly Ballot[] {
     return this.#agreement.ballots
   }
 
-  /** The highest slot in which this node has a durable ballot, or whose decision it has. */
+  /** The highest slot for which this node has a durable ballot or a decision. */
   get mark(): SlotNumber {
     const { slot, history } = this.#options.ledger
     return this.#agreement.ballots.length > 0 ? slot : history.end - 1
   }
 
-  /**
-   * Restores a record of the log. Throws an AetherError `data-damaged` when some before it are
-   * missing.
-   */
+  /** Replays a log record. Throws a `data-damaged` AetherError if earlier records are missing. */
   replay(record: LogRecord): void {
     const { ledger } = this.#options
     if (ledger.stalled !== undefined) return
-    if (record.slot > ledger.slot) throw missing(ledger.slot, record.slot)
+    if (record.slot > ledger.slot) throw missingSlotError(ledger.slot, record.slot)
     assert(record.slot === ledger.slot, 'the slots in the consensus log are out of order')
     if (record.kind === 'ballot') {
       this.#agreement.replay(record.ballot, record.batch)
@@ -78,25 +73,25 @@ export class Sequencer {
     this.#apply(body)
   }
 
-  /** The log has been replayed. */
+  /** Queues the current slot's batches. Call it after the log has been replayed. */
   start(): void {
     for (const body of this.#agreement.bodies) this.queue.add(body)
   }
 
-  /** The ledger has jumped to another slot: drops the state of the old one. */
+  /** Discards the state of the old slot after the ledger was restored from a snapshot. */
   reset(): void {
     this.queue.clear()
     this.#votedPhase = 0
     this.#forfeitsInRow = 0
-    this.#isPatient = false
+    this.#waitsForAll = false
     this.#ballotToken = undefined
     this.#agreement = this.#nextAgreement()
   }
 
   /**
-   * Queues a batch that no slot is known to have decided (R2). After some forfeited slots it queues
-   * any batch: a member may propose it as the only one that does not know of its decision. Deciding
-   * it again changes nothing (R12).
+   * Queues a batch, unless it is known to be decided (R2). After several forfeited slots even a
+   * decided batch is queued, because a member that missed the decision may be proposing it.
+   * Deciding a batch again has no effect (R12).
    */
   learn(batch: Batch): void {
     const isDecided = this.#options.ledger.history.has(batch.id)
@@ -105,34 +100,31 @@ export class Sequencer {
     this.#perform(this.#agreement.complete())
   }
 
-  /** The slot has lasted too long to wait for missing proposals. */
+  /** Stops waiting for missing proposals, because the slot is taking too long. */
   hurry(): void {
     this.#perform(this.#agreement.hurry())
   }
 
-  /**
-   * Takes part in the slot if there is something to propose, or something was said before a
-   * restart.
-   */
+  /** Joins the slot if there is a batch to propose, or if ballots were replayed from the log. */
   propose(): void {
     if (this.queue.head || this.#agreement.ballots.length > 0) this.#join()
   }
 
-  /** What a member said in the current slot. */
+  /** Handles a member's ballots for the current slot. */
   hear(from: NodeId, message: Ballots): void {
     this.#join()
     this.#perform(this.#agreement.hear(from, message))
   }
 
-  /** Applies the decisions that come next in order. Returns whether there were any. */
+  /** Applies a peer's decisions that continue this node's log. Reports whether there were any. */
   adopt({ first, decisions }: Decided): boolean {
-    if (this.#isBehindDisk) return false
+    if (this.#isDiskLagging) return false
     const { ledger } = this.#options
     const before = ledger.slot
     for (const [i, batch] of decisions.entries()) {
-      // Nothing is applied after a command that this program does not know.
+      // Nothing is applied after a command that this version does not support.
       if (ledger.stalled !== undefined) break
-      // The end of the slots is the end of what was applied, and nothing is applied out of order.
+      // Decisions are applied in order, so skip all except the decision for the next slot.
       if (first + i !== ledger.history.end) continue
       assert(
         this.#agreement.agreesWith(batch?.id),
@@ -143,12 +135,12 @@ export class Sequencer {
     return ledger.slot > before
   }
 
-  /** The own ballots of the slot as one message, if there are any (R4). */
+  /** Returns this node's ballots as one message for retransmission, if there are any (R4). */
   repetition(): Ballots | undefined {
     return this.#agreement.repetition()
   }
 
-  /** Whether the sender of this message for an earlier slot still needs decisions. */
+  /** Reports whether the sender of these ballots for an earlier slot still needs decisions. */
   needsHelp(message: Ballots): boolean {
     if (message.repeats || message.slot < this.#options.ledger.slot - 1) return true
     return message.ballots.some((ballot) => ballot.phase > this.#votedPhase)
@@ -161,7 +153,7 @@ export class Sequencer {
     this.#perform(this.#agreement.persisted())
   }
 
-  /** Begins the slot after the last applied one. */
+  /** Begins the slot after the last applied slot. */
   enter(): void {
     const { head } = this.queue
     if (head && this.#forfeitsInRow >= FORFEITS_BEFORE_FORWARD) {
@@ -170,19 +162,19 @@ export class Sequencer {
     this.propose()
   }
 
-  get #isBehindDisk(): boolean {
+  get #isDiskLagging(): boolean {
     return this.journal.isFull || this.journal.backlog > BACKLOG_MAX
   }
 
   #join(): void {
     const { ledger, host } = this.#options
     if (this.#agreement.isJoined || ledger.stalled !== undefined || !host.mayVote()) return
-    if (this.#isBehindDisk) return
-    // After a forfeited slot the queues may differ, and their heads are most likely equal.
+    if (this.#isDiskLagging) return
+    // After a forfeited slot the queues may differ, so propose only the head, which is most likely
+    // the same on all nodes.
     const { head } = this.queue
-    this.#perform(
-      this.#agreement.join(this.#forfeitsInRow > 0 ? head : this.queue.next(ledger.slot)),
-    )
+    const proposal = this.#forfeitsInRow > 0 ? head : this.queue.next(ledger.slot)
+    this.#perform(this.#agreement.join(proposal))
   }
 
   #perform(effects: readonly AgreementEffect[]): void {
@@ -230,7 +222,7 @@ export class Sequencer {
     if (batch) this.queue.remove(batch.id)
     this.#forfeitsInRow = batch ? 0 : this.#forfeitsInRow + 1
     this.#votedPhase = this.#agreement.votedPhase
-    this.#isPatient = this.#agreement.hasHeardAll
+    this.#waitsForAll = this.#agreement.hasHeardAll
     this.#ballotToken = undefined
     this.#agreement = this.#nextAgreement()
     host.applied(batch, settled)
@@ -252,7 +244,7 @@ export class Sequencer {
       number,
       voterSet,
       find,
-      isPatient: this.#isPatient,
+      isPatient: this.#waitsForAll,
       carriesBody: this.#forfeitsInRow > 0,
     })
   }
@@ -266,34 +258,30 @@ export type SequencerOptions = {
   readonly host: SequencerHost
 }
 
-/**
- *
- * - `mayVote`: whether this node may say anything in the current slot.
- * - `speaks`: it is about to, for a ballot is on its way to the disk.
- * - `proposing`: its proposal is durable and leaves now.
- * - `applied`: the slot is applied, with these outcomes, and the ledger stands at the next one.
- * - `entered`: a decision of this node has led to the next slot; call `enter` to begin it.
- */
+/** Callbacks from the sequencer to its owner. */
 export type SequencerHost = {
+  /** Reports whether this node may cast a ballot in the current slot. */
   mayVote(): boolean
+  /** Called when this node starts to persist a new ballot. */
   speaks(): void
+  /** Called when this node's proposal is durable, just before it is sent. */
   proposing(): void
+  /** Called with the outcomes of an applied slot. The ledger is at the next slot. */
   applied(batch: Batch | undefined, settled: readonly Settled[]): void
+  /** Called when this node has decided a slot. The owner calls `enter` to begin the next. */
   entered(): void
 }
 
 /**
- * A node whose disk does not keep up begins no slot and learns no decision, since they would pile
- * up in memory.
+ * Maximum records waiting for the disk. Beyond it the node joins no slot and adopts no decision,
+ * because records would pile up in memory.
  */
 const BACKLOG_MAX = 1_024
 
-/**
- * After this many forfeited slots in a row the queues must differ, so the head is sent again (R11).
- */
+/** Forfeited slots in a row that show that the queues differ. The head is then resent (R11). */
 const FORFEITS_BEFORE_FORWARD = 3
 
-function missing(slot: SlotNumber, found: SlotNumber): AetherError {
+function missingSlotError(slot: SlotNumber, found: SlotNumber): AetherError {
   return new AetherError(
     'data-damaged',
     `the consensus log continues with slot ${found}, but slot ${slot} was expected`,

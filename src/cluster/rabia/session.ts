@@ -3,22 +3,20 @@ import type { Applied } from './machine.ts'
 import type { SlotNumber } from './slot-number.ts'
 
 /**
- * Makes every request take effect once (R12), by the number and result of each client's last
- * request. Part of the replicated state: all nodes hold the same sessions in the same order and
- * forget the same one.
+ * Ensures that each request takes effect once (R12), by storing the sequence number and result of
+ * each client's last request. Sessions are replicated state: all nodes hold the same sessions in
+ * the same order, and evict the same session.
  */
 export class Sessions {
   readonly #byClient = new Map<string, Session>()
-  /**
-   * The ends of a list in the order of last use. Moving an entry in it costs less than in a `Map`.
-   */
+  /** The ends of the LRU list. Moving an entry in a linked list is cheaper than in a `Map`. */
   #oldest: Session | undefined
   #newest: Session | undefined
   readonly #limit: number
-  /** The last slot in which a forgotten session was used. */
+  /** The last slot in which an evicted session was used. */
   #floor: SlotNumber = 0
 
-  /** At most `limit` sessions; the least recently used is forgotten. Equal on all nodes. */
+  /** `limit` is the maximum number of sessions, and must be the same on all nodes. */
   constructor(limit: number) {
     this.#limit = limit
   }
@@ -27,35 +25,36 @@ export class Sessions {
     return this.#byClient.size
   }
 
-  /** The outcome of a request that needs no new slot, if it is known. */
-  known({ client, seq }: Request): Known | undefined {
+  /** Returns the outcome of a request that was already applied or superseded. */
+  known({ client, seq }: Request): KnownOutcome | undefined {
     const session = this.#byClient.get(client)
-    return session && knownTo(session, seq)
+    return session && knownOutcome(session, seq)
   }
 
   /**
-   * Applies `request` as part of a batch sealed at `stamp` and decided in `slot`, unless it was
-   * before. A client without a session must send its first request, in a batch younger than
-   * anything forgotten. Otherwise it could be a second copy whose session is gone.
+   * Applies `request`, unless it was applied before. Its batch was sealed at `at.stamp` and decided
+   * in `at.slot`. A client without a session may only send its first request, in a batch that is
+   * newer than all evicted sessions. Any other request could be a duplicate whose session was
+   * evicted.
    */
   execute(request: Request, at: Position, apply: () => Applied): Executed {
     const { client, seq } = request
     const session = this.#byClient.get(client)
-    const known = session && knownTo(session, seq)
+    const known = session && knownOutcome(session, seq)
     if (known) return known
     if (!session && (seq > 1 || at.stamp <= this.#floor)) return { kind: 'expired' }
     const applied = apply()
     if (applied.kind === 'stalled') return applied
-    const used = session ?? this.#begin(client)
-    used.seq = seq
-    used.result = applied.result
-    used.slot = at.slot
-    this.#use(used)
-    if (this.#byClient.size > this.#limit) this.#forgetOldest()
+    const updated = session ?? this.#create(client)
+    updated.seq = seq
+    updated.result = applied.result
+    updated.slot = at.slot
+    this.#touch(updated)
+    if (this.#byClient.size > this.#limit) this.#evictOldest()
     return applied
   }
 
-  /** What `restore` takes back: the same on all nodes that executed the same. */
+  /** Returns the state for `restore`. It is equal on all nodes that executed the same requests. */
   snapshot(): SessionTable {
     const sessions: SessionTable['sessions'][number][] = []
     for (let session = this.#oldest; session; session = session.newer) {
@@ -71,19 +70,20 @@ export class Sessions {
     this.#oldest = undefined
     this.#newest = undefined
     for (const [client, seq, result, slot] of sessions) {
-      this.#use(Object.assign(this.#begin(client), { seq, result, slot }))
+      const session = Object.assign(this.#create(client), { seq, result, slot })
+      this.#touch(session)
     }
   }
 
-  /** Adds a session, unused so far. */
-  #begin(client: string): Session {
+  /** Adds an empty session, which is not in the LRU list yet. */
+  #create(client: string): Session {
     const session = { client, seq: 0, result: '', slot: 0, older: undefined, newer: undefined }
     this.#byClient.set(client, session)
     return session
   }
 
-  /** Puts it at the end of the list. */
-  #use(session: Session): void {
+  /** Moves the session to the newest end of the LRU list. */
+  #touch(session: Session): void {
     if (session === this.#newest) return
     const { older, newer } = session
     if (older) older.newer = newer
@@ -96,7 +96,7 @@ export class Sessions {
     this.#newest = session
   }
 
-  #forgetOldest(): void {
+  #evictOldest(): void {
     const session = this.#oldest
     if (!session?.newer) return
     this.#byClient.delete(session.client)
@@ -106,7 +106,7 @@ export class Sessions {
   }
 }
 
-/** All sessions, the least recently used first: `[client, seq, result, slot]`. */
+/** A snapshot of all sessions, least recently used first. */
 export type SessionTable = {
   readonly floor: SlotNumber
   readonly sessions: readonly (readonly [
@@ -117,9 +117,7 @@ export type SessionTable = {
   ])[]
 }
 
-/**
- * The last request of a client, and the sessions that were used right before and after this one.
- */
+/** A client's last request, and the session's neighbours in the LRU list. */
 type Session = {
   readonly client: string
   seq: number
@@ -131,11 +129,11 @@ type Session = {
 
 type Position = { readonly stamp: SlotNumber; readonly slot: SlotNumber }
 
-type Known = Exclude<Outcome, { kind: 'busy' }>
+type KnownOutcome = Exclude<Outcome, { kind: 'busy' }>
 
-type Executed = Known | Extract<Applied, { kind: 'stalled' }>
+type Executed = KnownOutcome | Extract<Applied, { kind: 'stalled' }>
 
-function knownTo(session: Session, seq: number): Known | undefined {
+function knownOutcome(session: Session, seq: number): KnownOutcome | undefined {
   if (seq > session.seq) return undefined
   return seq === session.seq ? { kind: 'applied', result: session.result } : { kind: 'superseded' }
 }
@@ -143,11 +141,12 @@ function knownTo(session: Session, seq: number): Known | undefined {
 /**
  * The outcome of a request.
  *
- * - `applied`: exactly once, with this result of the state machine (a retry gets the first result).
- * - `busy`: the bounded queue is full; nothing was sent, try again later.
- * - `expired`: too old to tell a first try from a retry; this try changed nothing, an earlier one
- *   may have.
- * - `superseded`: the client has since sent a request with a higher number; this try changed
+ * - `applied`: the request was applied exactly once, with this result. A retry gets the same
+ *   result.
+ * - `busy`: the queue is full. Nothing was sent, and the client can retry later.
+ * - `expired`: the request is too old to distinguish a first attempt from a retry. This attempt
+ *   changed nothing, but an earlier attempt may have been applied.
+ * - `superseded`: the client has since sent a request with a higher number. This attempt changed
  *   nothing.
  */
 export type Outcome =

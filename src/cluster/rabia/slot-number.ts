@@ -1,2 +1,2 @@
-/** The place of a decision in the log, from 1. */
+/** The position of a decision in the log, starting at 1. */
 export type SlotNumber = number

@@ -1,22 +1,23 @@
 /**
- * One slot: an instance of weak multi-valued consensus, Algorithm 2 of "Rabia: Simplifying
- * State-Machine Replication Through Randomization" (SOSP 2021), extended for members that crash and
- * come back.
+ * One log slot: an instance of weak multi-valued consensus. This is Algorithm 2 of "Rabia:
+ * Simplifying State-Machine Replication Through Randomization" (SOSP 2021), extended for members
+ * that crash and restart.
  *
- * The paper's exchanges are numbered here as rounds: 0 is the proposal, 2p − 1 the state and 2p the
- * vote of phase p. A member has exactly one ballot per round, and only its ballots have to survive
- * a restart.
+ * The paper's exchanges are numbered as rounds. Round 0 is the proposal. In each phase p,
+ * round 2p − 1 is the state and round 2p is the vote. A member casts exactly one ballot per round,
+ * and only its own ballots must survive a restart.
  *
- * 1. A ballot counts, also for its own member, only when it is durable; until then the member takes
- *    no further step.
- * 2. A round ends with n − f ballots of different members, the own one among them.
- * 3. States and votes for 1 name their batch, so a member that decides 1 knows the batch (R1).
- * 4. n − f votes of one phase decide if f + 1 of them are for one value, whichever members they are
- *    of and wherever this one is, since any n − f votes include one of these, and so nobody enters
- *    the next phase with another value. A member that is slow to sync can still answer its clients.
- * 5. All n proposals decide at once if every n − f of them lead to the same state: then no member
- *    can vote, or decide, for anything else (R17). A member therefore waits for all of them, until
- *    it is told to `hurry`.
+ * 1. A ballot counts only once it is durable, even for the member that cast it. Until then the
+ *    member takes no further step.
+ * 2. A round ends with n − f ballots from different members, including the member's own ballot.
+ * 3. States and votes of 1 name their batch, so a member that decides 1 has the batch id (R1).
+ * 4. Any n − f votes of one phase decide the slot if f + 1 of them have the same value, regardless
+ *    of their senders and of this member's round. Every set of n − f votes includes one of these
+ *    f + 1, so no member enters the next phase with another value. This lets a member with slow
+ *    syncs still respond to its clients.
+ * 5. The n proposals decide the slot immediately if every n − f of them lead to the same state,
+ *    because then no member can vote for or decide anything else (R17). A member therefore waits
+ *    for all proposals until it gets the input `hurry`.
  */
 import { assert } from '../../base/assert.ts'
 import type { NodeId } from '../../base/ids.ts'
@@ -30,14 +31,14 @@ export class Slot {
   readonly context: SlotContext
   readonly state: SlotState
 
-  /** `state` is owned by the slot from now on. */
+  /** Takes ownership of `state`. */
   constructor(context: SlotContext, state: SlotState = emptySlot()) {
     assert(context.voterSet.members.includes(context.self), 'only a voter can vote on a log slot')
     this.context = context
     this.state = state
   }
 
-  /** Takes one input and returns its effects, in order. */
+  /** Handles one input and returns its effects, in order. */
   step(input: SlotInput): SlotEffect[] {
     const effects: SlotEffect[] = []
     switch (input.kind) {
@@ -49,13 +50,13 @@ export class Slot {
         this.#cast(proposal(input.batch), effects)
         break
       case 'resume':
-        this.#hearOwn(effects)
+        this.#countOwnBallot(effects)
         break
       case 'persisted':
-        this.#release(effects)
+        this.#sendPending(effects)
         break
       case 'ballot':
-        this.#hear(input, effects)
+        this.#receive(input, effects)
         break
       case 'hurry':
         this.#advance(effects, true)
@@ -69,23 +70,23 @@ export class Slot {
     effects.push({ kind: 'persist', ballot })
   }
 
-  #release(effects: SlotEffect[]): void {
+  #sendPending(effects: SlotEffect[]): void {
     const ballot = this.state.pending
     assert(ballot, 'there is no pending ballot to send')
     this.state.pending = undefined
     this.state.own.push(ballot)
     effects.push({ kind: 'send', ballot })
-    this.#hearOwn(effects)
+    this.#countOwnBallot(effects)
   }
 
-  #hearOwn(effects: SlotEffect[]): void {
+  #countOwnBallot(effects: SlotEffect[]): void {
     const { voterSet, self } = this.context
     const round = this.state.own.length - 1
     this.#tally(round)[voterSet.members.indexOf(self)] = this.state.own[round]
     this.#advance(effects)
   }
 
-  #hear(input: BallotInput, effects: SlotEffect[]): void {
+  #receive(input: BallotInput, effects: SlotEffect[]): void {
     const { voterSet, number } = this.context
     if (input.epoch !== voterSet.epoch || input.slot !== number) return
     const sender = voterSet.members.indexOf(input.from)
@@ -122,7 +123,7 @@ export class Slot {
     }
   }
 
-  /** Rule 4. */
+  /** Decides the slot if the votes of one phase are sufficient (rule 4). */
   #decide(tally: readonly (Ballot | undefined)[], effects: SlotEffect[]): void {
     const n = this.context.voterSet.members.length
     const votes = tally.filter((vote) => vote !== undefined)
@@ -132,7 +133,9 @@ export class Slot {
     effects.push({ kind: 'decided', batch: outcome.decided })
   }
 
-  /** What n − f ballots of the current round lead to. */
+  /**
+   * Returns the next ballot or the decision that follows from the current round's n − f ballots.
+   */
   #conclude(ballots: readonly Ballot[]): Ballot | SlotDecision {
     const n = this.context.voterSet.members.length
     const { stage, phase } = ballots[0] as Ballot
@@ -149,18 +152,19 @@ export class Slot {
     if (ones > 0) return stateFrom(phase + 1, batch)
     if (zeros > 0) return stateFrom(phase + 1, undefined)
     const { coin, voterSet, number } = this.context
-    return stateFrom(phase + 1, coin(voterSet.epoch, number, phase) === 1 ? batch : undefined)
+    const flip = coin(voterSet.epoch, number, phase)
+    return stateFrom(phase + 1, flip === 1 ? batch : undefined)
   }
 
   /**
-   * A batch is what n − f proposals name, and n − f are a majority: without one there is no state
-   * but 0.
+   * Returns the first state, or the decision under rule 5. The state names a batch only if a
+   * majority has proposed it. Otherwise the state is 0.
    */
   #concludeProposals(ballots: readonly Ballot[]): Ballot | SlotDecision {
     const n = this.context.voterSet.members.length
     const batch = proposedByMajority(ballots, majority(n))
-    const isSure = batch === undefined || ballots.every((ballot) => ballot.batch === batch)
-    return ballots.length === n && isSure ? { decided: batch } : stateFrom(1, batch)
+    const isConclusive = batch === undefined || ballots.every((ballot) => ballot.batch === batch)
+    return ballots.length === n && isConclusive ? { decided: batch } : stateFrom(1, batch)
   }
 
   #round(): number {
@@ -177,7 +181,7 @@ export class Slot {
   }
 }
 
-/** What never changes in a slot. `self` is one of the members. */
+/** The immutable parameters of a slot. `self` is one of the voters. */
 export type SlotContext = {
   readonly self: NodeId
   readonly voterSet: VoterSet
@@ -185,27 +189,28 @@ export type SlotContext = {
   readonly coin: Coin
 }
 
-/**
- * The mutable state as data. `own` are the durable ballots of this member by round, which is all
- * that survives a restart; `pending` is on its way to the disk; `heard` are the ballots of the
- * current round and of later ones, by round and then by member.
- */
+/** The mutable state of a slot, as plain data. */
 export type SlotState = {
+  /** This member's durable ballots, by round. Only these survive a restart. */
   readonly own: Ballot[]
+  /** This member's ballot that is being persisted. */
   pending: Ballot | undefined
+  /** Ballots received for the current and later rounds, by round and then by member. */
   readonly heard: Map<number, (Ballot | undefined)[]>
   decision: SlotDecision | undefined
 }
 
-/** Undefined when the slot was forfeited. */
+/** A slot's decision. `decided` is undefined if the slot was forfeited. */
 export type SlotDecision = { readonly decided: BatchId | undefined }
 
 /**
- * - `propose`: once, on a slot without ballots; without a batch the member has nothing to propose.
- * - `resume`: once, on a slot with `own` ballots from before a restart.
- * - `persisted`: the ballot of the last `persist` survives power loss.
- * - `ballot`: what a member said, in any order and any number of times.
- * - `hurry`: from now on the proposals of a quorum are enough.
+ * An input to a slot.
+ *
+ * - `propose`: passed once, to a slot without ballots. `batch` is undefined for an empty proposal.
+ * - `resume`: passed once, to a slot with `own` ballots from before a restart.
+ * - `persisted`: the ballot of the last `persist` effect is durable.
+ * - `ballot`: another member's ballot. Ballots may arrive in any order and any number of times.
+ * - `hurry`: the proposals of a quorum are enough to continue.
  */
 export type SlotInput =
   | { readonly kind: 'propose'; readonly batch: BatchId | undefined }
@@ -223,7 +228,8 @@ type BallotInput = {
 }
 
 /**
- * `send` goes to all other members; `violation` is a member that said two things in one round (R3).
+ * An effect of a slot. `send` goes to all other members. `violation` reports a member that sent two
+ * different ballots in one round (R3).
  */
 export type SlotEffect =
   | { readonly kind: 'persist'; readonly ballot: Ballot }
@@ -231,17 +237,15 @@ export type SlotEffect =
   | { readonly kind: 'decided'; readonly batch: BatchId | undefined }
   | { readonly kind: 'violation'; readonly from: NodeId }
 
-/**
- * The state of a slot in which nothing has happened, or of a restarted member that recorded `own`.
- */
+/** Returns a slot's initial state. `own` holds the ballots that a restarted member had recorded. */
 export function emptySlot(own: readonly Ballot[] = []): SlotState {
   return { own: [...own], pending: undefined, heard: new Map(), decision: undefined }
 }
 
 /**
- * Ballots of later rounds are dropped, to be repeated by their sender. A phase ends with
- * probability ½ or more, so a member that is 16 of them behind gets the decision rather than the
- * ballots.
+ * Maximum number of rounds that a received ballot may be ahead. Later ballots are dropped, and
+ * their sender repeats them. Each phase ends the slot with a probability of at least ½, so a member
+ * that is 16 phases behind receives the decision instead of the ballots.
  */
 const ROUNDS_AHEAD_MAX = 32
 
@@ -260,7 +264,7 @@ function count(ballots: readonly Ballot[]): { zeros: number; ones: number } {
   }
 }
 
-/** The decision of the votes of one phase among `n` members, if any. */
+/** Returns the decision that the votes of one phase imply among `n` members, if any. */
 function decisionOf(votes: readonly Ballot[], n: number): SlotDecision | undefined {
   const { zeros, ones } = count(votes)
   assert(ones === 0 || zeros === 0, 'consensus violation: one phase has votes for both 0 and 1')
@@ -277,7 +281,8 @@ function proposedByMajority(ballots: readonly Ballot[], needed: number): BatchId
 }
 
 /**
- * Two majorities of proposals share a member, hence all states and votes of a slot name one batch.
+ * Returns the batch that the ballots name, if any. Two majorities of proposals share a member, so
+ * all states and votes of a slot name the same batch.
  */
 function soleBatch(ballots: readonly Ballot[]): BatchId | undefined {
   let sole: BatchId | undefined

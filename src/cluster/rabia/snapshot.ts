@@ -5,8 +5,8 @@ import type { SessionTable } from './session.ts'
 import type { SlotNumber } from './slot-number.ts'
 
 /**
- * The state after all slots up to `slot`, as bytes that are the same on all nodes. `slot` is the
- * last applied one; 0 is the genesis, before any slot. `digest` is that of the applied prefix.
+ * The state after all slots up to `slot`, encoded as bytes that are identical on all nodes. Slot 0
+ * is the genesis state, before any slot. `digest` covers the applied log prefix.
  */
 export type Snapshot = {
   readonly slot: SlotNumber
@@ -14,7 +14,7 @@ export type Snapshot = {
   readonly bytes: Uint8Array
 }
 
-/** The decoded bytes of a snapshot. `machine` is the text of `StateMachine.snapshot`. */
+/** The decoded content of a snapshot. `machine` is the result of `StateMachine.snapshot`. */
 export type SnapshotContent = {
   readonly slot: SlotNumber
   readonly digest: string
@@ -22,22 +22,24 @@ export type SnapshotContent = {
   readonly machine: string
 }
 
-/** Any change of the bytes, including the text of the state machine, is a new format. */
+/**
+ * The snapshot format. Any change to the encoding, even the state machine's, needs a new format.
+ */
 const FORMAT = 1
 
-/** The same layout, for a machine with `needsNewerReader`. */
+/** The format for a machine with `needsNewerReader`. Its layout is the same as `FORMAT`. */
 const NEWER_FORMAT = 2
 
 const FORMATS = [FORMAT, NEWER_FORMAT]
 
-/** The state before slot 1 of a cluster whose machine is `machine`. */
+/** Returns the snapshot of a new cluster's state before slot 1. */
 export function genesis(machine: StateMachine): Snapshot {
   const sessions = { floor: 0, sessions: [] }
   const content = { slot: 0, digest: '', sessions, machine: machine.snapshot() }
   return encodeSnapshot(content, machine.needsNewerReader)
 }
 
-/** A line of JSON, then the text of the state machine, in UTF-8. */
+/** Encodes a snapshot in UTF-8, as one line of JSON followed by the state machine's text. */
 export function encodeSnapshot(content: SnapshotContent, needsNewerReader = false): Snapshot {
   const { slot, digest, sessions, machine } = content
   const format = needsNewerReader ? NEWER_FORMAT : FORMAT
@@ -45,12 +47,12 @@ export function encodeSnapshot(content: SnapshotContent, needsNewerReader = fals
   return { slot, digest, bytes: utf8(`${head}\n${machine}`) }
 }
 
-/** Whether it has a format that this program reads. */
+/** Reports whether this version supports the snapshot's format. */
 export function isReadable(bytes: Uint8Array): boolean {
   return PREFIXES.some((prefix) => prefix.every((byte, i) => bytes[i] === byte))
 }
 
-/** The inverse. Throws an AetherError `data-format-newer` when a newer program made it. */
+/** Decodes a snapshot. Throws a `data-format-newer` AetherError if a newer version created it. */
 export function decodeSnapshot(bytes: Uint8Array): SnapshotContent {
   const end = bytes.indexOf(NEWLINE)
   const head = JSON.parse(text(bytes.subarray(0, end))) as Head
@@ -65,7 +67,7 @@ export function decodeSnapshot(bytes: Uint8Array): SnapshotContent {
   return { slot, digest, sessions: { floor, sessions }, machine: text(bytes.subarray(end + 1)) }
 }
 
-/** The snapshot that these bytes are. */
+/** Wraps encoded snapshot bytes, and reads the slot and digest from them. */
 export function snapshotOf(bytes: Uint8Array): Snapshot {
   const { slot, digest } = decodeSnapshot(bytes)
   return { slot, digest, bytes }
@@ -79,5 +81,5 @@ type Head = SessionTable & {
 
 const PREFIXES = FORMATS.map((format) => utf8(`{"format":${format},`))
 
-/** JSON has none outside of its own white space. */
+/** The byte that ends the JSON header. `JSON.stringify` escapes all newlines in the header. */
 const NEWLINE = 0x0a

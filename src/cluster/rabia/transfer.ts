@@ -10,9 +10,9 @@ import type { SlotNumber } from './slot-number.ts'
 import { isReadable, type Snapshot, snapshotOf } from './snapshot.ts'
 
 /**
- * The snapshots of a replica: takes them, trims the log that they cover, and sends them to nodes
- * for which the decisions are no longer kept. A snapshot from another node is durable here before
- * the state jumps to it.
+ * Manages a replica's snapshots. It takes snapshots, trims the log that they cover, and sends them
+ * to nodes that need decisions that have been dropped. A snapshot from another node is saved
+ * locally before it replaces the state.
  */
 export class Transfer {
   readonly #ledger: Ledger
@@ -20,13 +20,13 @@ export class Transfer {
   readonly #out: EffectList
   readonly #archive = new Archive()
   readonly #catchUp = new CatchUp()
-  /** A complete snapshot from another node, waiting for the disk. */
+  /** A complete snapshot from another node that is waiting to be saved. */
   #received: Snapshot | undefined
-  /** Applied since the last snapshot was taken. */
+  /** Number of slots, and their size in UTF-16 units, applied since the last snapshot. */
   #slots = 0
   #units = 0
-  #trimmed: SlotNumber = 0
-  /** Other nodes have snapshots that this program cannot read. */
+  #trimmedBelow: SlotNumber = 0
+  /** Whether a peer has sent a snapshot that this version cannot read. */
   #isOutdated = false
 
   constructor(ledger: Ledger, limits: LedgerLimits, out: EffectList) {
@@ -35,40 +35,41 @@ export class Transfer {
     this.#out = out
   }
 
-  /** The slot of the durable snapshot; undefined without one. */
+  /** The slot of the durable snapshot, or undefined if there is no snapshot. */
   get slot(): SlotNumber | undefined {
     return this.#archive.slot
   }
 
   /**
-   * Whether another node's snapshot is on its way here or to the disk: there is no need to ask for
-   * more.
+   * Whether another node's snapshot is being fetched or saved. There is no need to request
+   * decisions during that time.
    */
   get isUnderWay(): boolean {
     return this.#catchUp.isUnderWay || this.#received !== undefined
   }
 
-  /** The node has this snapshot on its disk. */
+  /** Records the snapshot that the node has on its disk at startup. */
   hold(snapshot: Snapshot): void {
     this.#archive.hold(snapshot)
   }
 
-  /** A slot was applied. */
+  /** Counts an applied slot towards the next snapshot. */
   count(batch: Batch | undefined): void {
     this.#slots++
     if (batch) this.#units += sizeOf(batch)
   }
 
-  /** Takes a snapshot when enough was applied since the last one. */
+  /** Takes a snapshot if enough has been applied since the last snapshot. */
   compact(): void {
     const { decisions, decisionUnits } = this.#limits
-    // A snapshot that is being fetched is kept a while longer, so that slow readers can finish.
-    const share = this.#archive.isLent ? 1 : 2
-    if (this.#slots * share < decisions && this.#units * share < decisionUnits) return
+    // Snapshot at half the history limits. While a peer is fetching the current snapshot, wait for
+    // the full limits, so that a slow reader can finish.
+    const factor = this.#archive.isLent ? 1 : 2
+    if (this.#slots * factor < decisions && this.#units * factor < decisionUnits) return
     this.takeSnapshot()
   }
 
-  /** Takes a snapshot now, unless another one is on its way to the disk. */
+  /** Takes a snapshot, unless another snapshot is being saved or the ledger has stalled. */
   takeSnapshot(): void {
     if (!this.#archive.isFree || this.#received || this.#ledger.stalled !== undefined) return
     this.#out.push(this.#archive.save(this.#ledger.snapshot()))
@@ -76,7 +77,7 @@ export class Transfer {
     this.#units = 0
   }
 
-  /** Answers a node that has applied everything before slot `first`, if there is more. */
+  /** Sends decisions or a snapshot offer to a node that needs slot `first`, if it is decided. */
   answer(from: NodeId, first: SlotNumber): void {
     const { history } = this.#ledger
     if (first >= history.end) return
@@ -84,7 +85,7 @@ export class Transfer {
     if (message) this.#out.send([from], message)
   }
 
-  /** Answers a node that is fetching a snapshot. */
+  /** Responds to a node that is fetching a snapshot. */
   lend(from: NodeId, request: SnapshotFetch): void {
     const message = this.#archive.answer(request)
     if (message) this.#out.send([from], message)
@@ -98,20 +99,20 @@ export class Transfer {
   }
 
   add(chunk: SnapshotChunk): void {
-    const arrival = this.#catchUp.add(chunk)
-    switch (arrival.kind) {
+    const outcome = this.#catchUp.add(chunk)
+    switch (outcome.kind) {
       case 'more':
-        this.#out.send([arrival.from], arrival.request)
+        this.#out.send([outcome.from], outcome.request)
         break
       case 'damaged':
         this.#out.push({
           kind: 'violation',
-          from: arrival.from,
+          from: outcome.from,
           reason: 'the received snapshot does not match the snapshot that the peer advertised',
         })
         break
       case 'complete':
-        this.#receive(arrival.bytes)
+        this.#receive(outcome.bytes)
         break
       case 'stray':
         break
@@ -119,8 +120,8 @@ export class Transfer {
   }
 
   /**
-   * The disk has the snapshot of `slot`. Returns it if it is ahead of the state, which then has to
-   * jump to it.
+   * Handles the completed save of the snapshot of `slot`. Returns the snapshot if it is ahead of
+   * the current state, in which case the caller must restore it.
    */
   saved(slot: SlotNumber): Snapshot | undefined {
     const snapshot = this.#archive.saved(slot)
@@ -128,7 +129,7 @@ export class Transfer {
     if (snapshot === this.#received) this.#received = undefined
     if (snapshot.slot < this.#ledger.slot) {
       this.#ledger.history.cover(snapshot.slot)
-      this.#save()
+      this.#saveReceived()
       return undefined
     }
     this.#slots = 0
@@ -136,26 +137,26 @@ export class Transfer {
     return snapshot
   }
 
-  /** The disk had no room for it, and is asked again later. */
+  /** Schedules a retry after a save failed for lack of disk space. */
   refused(slot: SlotNumber): void {
     this.#archive.refuse(slot)
   }
 
-  /** Time has passed; n − f members have applied everything up to `agreed`. */
+  /** Advances the timers. `agreed` is the last slot that n − f members have applied. */
   tick(agreed: SlotNumber): void {
     const save = this.#archive.tick()
     if (save) this.#out.push(save)
-    const again = this.#catchUp.tick(this.#ledger.slot)
-    if (again) this.#out.send([again.from], again.request)
-    this.#save()
+    const retry = this.#catchUp.tick(this.#ledger.slot)
+    if (retry) this.#out.send([retry.from], retry.request)
+    this.#saveReceived()
     this.trim(agreed)
   }
 
-  /** Trims the log that neither this node nor, as far as it knows, n − f members need. */
+  /** Trims the log up to the last slot that the snapshot covers and n − f members have applied. */
   trim(agreed: SlotNumber): void {
     const below = Math.min(this.#archive.slot ?? 0, agreed) + 1
-    if (below <= Math.max(1, this.#trimmed)) return
-    this.#trimmed = below
+    if (below <= Math.max(1, this.#trimmedBelow)) return
+    this.#trimmedBelow = below
     this.#out.push({ kind: 'trim', below })
   }
 
@@ -167,11 +168,11 @@ export class Transfer {
       return
     }
     this.#received = snapshotOf(bytes)
-    this.#save()
+    this.#saveReceived()
   }
 
-  /** Saves another node's snapshot, unless this node has come as far by itself. */
-  #save(): void {
+  /** Saves the snapshot received from a peer, or drops it if this node has caught up without it. */
+  #saveReceived(): void {
     if (!this.#received) return
     if (this.#received.slot < this.#ledger.slot) this.#received = undefined
     else if (this.#archive.isFree) this.#out.push(this.#archive.save(this.#received))

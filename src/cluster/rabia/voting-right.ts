@@ -6,7 +6,7 @@ import type { RabiaOptions } from './options.ts'
 import { type Position, RestoredDiskCheck } from './restored-disk-check.ts'
 import type { VoterSet } from './voter-set.ts'
 
-/** Whether this node votes in the current slot, and who else does. */
+/** Tracks whether this node may vote in the current slot, and which peers it broadcasts to. */
 export class VotingRight {
   readonly #options: RabiaOptions
   readonly #ledger: Ledger
@@ -30,57 +30,58 @@ export class VotingRight {
   }
 
   /**
-   * Whether enough members have reported what they heard from this node, and none of it is missing
-   * in its log.
+   * Whether enough members have reported the last ballot that they received from this node, and
+   * none of these ballots is missing from its log.
    */
   get isDiskChecked(): boolean {
     return this.#diskCheck.isDone(this.#ledger.voterSet)
   }
 
-  /** Whether it may say anything. */
+  /** Whether this node may cast ballots. */
   get mayVote(): boolean {
     return this.#isVoter && this.isDiskChecked
   }
 
-  /** Whether it has a vote that it may not use yet. */
+  /** Whether this node is a voter that is still waiting for the disk check. */
   get isWaiting(): boolean {
     return this.#isVoter && !this.isDiskChecked
   }
 
-  /** The log has been read, and leaves the node at `position`. */
+  /** Starts the disk check after log replay has brought the node to `position`. */
   start(position: Position): void {
     this.#hasStarted = true
     if (this.#isVoter) this.#diskCheck.start(position)
   }
 
-  /** The node says something new. */
+  /** Records that the node is casting a new ballot. */
   speak(): void {
     this.#diskCheck.speak()
   }
 
-  /** The ledger has moved, so the voter set and the peers may have changed. */
+  /** Updates the voter status and the peers after the ledger has advanced. */
   update(): void {
     const { self, contacts = [], isSelf } = this.#options
     const { voterSet } = this.#ledger
     if (voterSet === this.#voterSet) return
     this.#voterSet = voterSet
     this.#isVoter = voterSet.members.includes(self) && (isSelf?.() ?? true)
-    // The voters of the first slots, where a joining node begins, may be long gone.
-    const known = this.#isVoter ? voterSet.members : [...voterSet.members, ...contacts]
-    this.#out.peers = [...new Set(known)].filter((node) => node !== self)
+    // A joining node starts at the first slots, whose voters may have left long ago. It therefore
+    // also uses its contacts.
+    const nodes = this.#isVoter ? voterSet.members : [...voterSet.members, ...contacts]
+    this.#out.peers = [...new Set(nodes)].filter((node) => node !== self)
     if (this.#hasStarted) this.ask(this.#out.peers)
   }
 
-  /** Asks `peers` that have not answered yet what they have heard from this node (R15). */
+  /** Sends `recall` to the `peers` that have not responded to the disk check yet (R15). */
   ask(peers: readonly NodeId[]): void {
     if (!this.#isVoter) return
     const { boot } = this.#options
     this.#out.send(this.#diskCheck.unanswered(peers), { kind: 'recall', boot })
   }
 
-  /** Takes an answer for a node that is at `position`. */
+  /** Handles a response to `recall`. `position` is the node's current log position. */
   hear(from: NodeId, witness: Witness, position: Position): void {
-    // A stalled node has not read its log to the end, and another incarnation has another log.
+    // A stalled node has not replayed its whole log, and another incarnation has a different log.
     if (this.#ledger.stalled !== undefined || !this.#isVoter) return
     if (this.#diskCheck.hear(from, witness, position)) return
     this.#out.push({ kind: 'fatal', reason: 'rolled-back' })

@@ -2,19 +2,19 @@ import type { DiskUsage } from './move-report.ts'
 import type { PlanMember } from './planner.ts'
 
 /**
- * A disk is filling when less than this share of it is free, or less than `FREE_BYTES_MIN`: early
- * enough to move data while it still takes uploads.
+ * A disk counts as filling when less than this share or less than `FREE_BYTES_MIN` is free. That is
+ * early enough to move data while the disk still accepts uploads.
  */
 const FREE_SHARE_MIN = 0.02
 const FREE_BYTES_MIN = 2 * 1_024 ** 3
 
-/** The same for a disk of a few gigabytes, whose own reserve is up to a quarter of it. */
+/** Cap on the required free share for small disks, whose own reserve is up to a quarter. */
 const SMALL_DISK_SHARE = 0.3
 
-/** Plans leave this multiple of the minimum free, so that the disk is not filling again at once. */
+/** Multiple of the minimum that plans leave free, so that the disk does not refill immediately. */
 const HEADROOM = 1.5
 
-/** How much a node can hold. A disk of unknown size has room. */
+/** Returns how many bytes a node can hold. A disk of unknown size counts as unlimited. */
 export function diskCapacity(
   usage: DiskUsage | undefined,
 ): Pick<PlanMember, 'capacityBytes' | 'isFilling'> {

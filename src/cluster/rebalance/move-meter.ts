@@ -1,20 +1,20 @@
-/** The progress of the moves, as any node derives it from the table and the members' reports. */
+/** Measures the progress of partition moves from the table and the members' reports. */
 import type { NodeId } from '../../base/ids.ts'
 import type { PartitionTable } from '../partition/index.ts'
 import type { MoveReports } from './move-reports.ts'
 
 export type MoveStatus = {
-  /** Partitions whose move is planned or under way. */
+  /** Number of partitions whose move is planned or in progress. */
   readonly partitions: number
-  /** The moving partitions that are being copied now. */
+  /** Number of moving partitions that are currently being copied. */
   readonly copying: number
-  /** The bytes of chunks that are still to be copied. */
+  /** Chunk bytes that remain to be copied. */
   readonly bytesLeft: number
-  /** Over the last seconds. */
+  /** Copy rate over the last few seconds. */
   readonly bytesPerSecond: number
-  /** At that pace; undefined while nothing advances. */
+  /** Estimated time to completion at the current rate. Undefined while there is no progress. */
   readonly secondsLeft: number | undefined
-  /** The replicas that each node is still to get and to give away, ascending by id. */
+  /** Number of replicas that each node has yet to receive and to give up, sorted by node id. */
   readonly nodes: readonly {
     readonly node: NodeId
     readonly incoming: number
@@ -22,7 +22,7 @@ export type MoveStatus = {
   }[]
 }
 
-/** The pace is that of this many samples, one a second: moves advance in bursts. */
+/** Number of one-second samples over which rates are averaged, because moves advance in bursts. */
 const SAMPLES_MAX = 20
 
 type Sample = { readonly atMs: number; readonly bytes: number; readonly steps: number }
@@ -35,16 +35,16 @@ export class MoveMeter {
     this.#reports = reports
   }
 
-  /** Call it once a second. */
+  /** Takes a progress sample. Call it once a second. */
   sample(table: PartitionTable, atMs: number): void {
     const steps = stepsLeft(table)
-    // More steps than before are a new plan, with another pace.
+    // An increase in remaining steps means a new plan, to which the old samples do not apply.
     if (steps === 0 || steps > (this.#samples.at(-1)?.steps ?? 0)) this.#samples = []
     if (steps > 0) this.#samples.push({ atMs, bytes: this.#bytesLeft(table), steps })
     if (this.#samples.length > SAMPLES_MAX) this.#samples.shift()
   }
 
-  /** Undefined when nothing moves. */
+  /** Returns the progress of the moves, or undefined if no partition is moving. */
   status(table: PartitionTable): MoveStatus | undefined {
     const moving = table.rows.filter(({ target }) => target !== undefined)
     if (moving.length === 0) return undefined
@@ -63,12 +63,12 @@ export class MoveMeter {
     }
   }
 
-  /** How much the figure has fallen per second. */
-  #rate(figure: 'bytes' | 'steps'): number {
+  /** Returns the average decrease of `metric` per second. */
+  #rate(metric: 'bytes' | 'steps'): number {
     const [first] = this.#samples
     const last = this.#samples.at(-1)
     if (first === undefined || last === undefined || first === last) return 0
-    return (1_000 * Math.max(0, first[figure] - last[figure])) / (last.atMs - first.atMs)
+    return (1_000 * Math.max(0, first[metric] - last[metric])) / (last.atMs - first.atMs)
   }
 
   #bytesLeft({ rows }: PartitionTable): number {
@@ -81,7 +81,7 @@ export class MoveMeter {
   }
 }
 
-/** The additions, removals and completions to come. */
+/** Counts the remaining steps: replica additions, removals, and one completion per row. */
 function stepsLeft({ rows }: PartitionTable): number {
   let steps = 0
   for (const { replicas, target } of rows) {

@@ -1,26 +1,29 @@
-/** What nodes send each other on `MOVE_CHANNEL`. Control state holds the plan, not the progress. */
+/**
+ * The progress reports that nodes exchange on `MOVE_CHANNEL`. The control state holds only the
+ * plan.
+ */
 import { Packr } from 'msgpackr'
 import { PARTITION_SET_LENGTH, type PartitionSet } from '../partition/index.ts'
 import { list, maybe, record, whole, word } from '../wire/index.ts'
 
-/** A node's part in the moves of one table. */
+/** A node's progress in the moves of one table version. */
 export type MoveReport = {
   readonly tableVersion: number
-  /** The rows with a target of which it has all records up to their epoch, and their chunks. */
+  /** Moving rows for which the node has all records up to the row's epoch, and their chunks. */
   readonly ready: PartitionSet
-  /** The rows that it leads, and whose eventual partition a follower still lacks. */
+  /** Rows that the node leads, and whose eventual partition a follower is still missing. */
   readonly eventualPending: PartitionSet
-  /** The bytes that it has fetched of the rows in which it is a learner. */
+  /** Bytes that the node has fetched for the rows in which it is a learner. */
   readonly learnedBytes: number
-  /** Sent every few seconds; undefined in the reports between. */
+  /** Disk usage. It is sent every few seconds, and is undefined in the reports in between. */
   readonly usage: DiskUsage | undefined
 }
 
 export type DiskUsage = {
-  /** For each partition the bytes of its chunks on this node. */
+  /** Chunk bytes on this node, by partition. */
   readonly sizes: readonly number[]
   readonly freeBytes: number
-  /** 0 while unknown. */
+  /** Disk size, or 0 while it is unknown. */
   readonly totalBytes: number
 }
 
@@ -28,17 +31,17 @@ export function encodeMoveReport(report: MoveReport): Uint8Array {
   return packr.pack(fields.pack(report))
 }
 
-/** The inverse; undefined for anything else. Values that a newer node appends are ignored. */
+/** Decodes a report, or returns undefined if it is malformed. Ignores fields from newer nodes. */
 export function decodeMoveReport(bytes: Uint8Array): MoveReport | undefined {
   try {
     const packed: unknown = packr.unpack(bytes)
-    return Array.isArray(packed) ? fields.unpack(packed.slice(0, KNOWN_LENGTH)) : undefined
+    return Array.isArray(packed) ? fields.unpack(packed.slice(0, KNOWN_FIELD_COUNT)) : undefined
   } catch {
     return undefined
   }
 }
 
-const KNOWN_LENGTH = 5
+const KNOWN_FIELD_COUNT = 5
 
 const packr = new Packr({ useRecords: false })
 

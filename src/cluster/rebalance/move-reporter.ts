@@ -7,13 +7,13 @@ import {
 } from '../partition/index.ts'
 import type { DiskUsage, MoveReport } from './move-report.ts'
 
-/** This node's data, by row of the table. Everything is synchronous and cheap. */
+/** The state of this node's data, by table row. All methods are synchronous and cheap. */
 export type LocalData = {
-  /** Whether the node has all records up to the row's epoch. */
+  /** Reports whether the node has all records up to the row's epoch. */
   hasRecords(partition: PartitionId): boolean
-  /** Whether the node leads the row, and a follower still lacks its eventual partition. */
+  /** Reports whether the node leads the row, and a follower is missing its eventual partition. */
   isEventualPending(partition: PartitionId): boolean
-  /** The chunks that the node's records of the row reference. */
+  /** Returns totals for the chunks that the node's records in this row reference. */
   chunks(partition: PartitionId): {
     readonly bytes: number
     readonly missingBytes: number
@@ -22,37 +22,37 @@ export type LocalData = {
   disk(): Pick<DiskUsage, 'freeBytes' | 'totalBytes'> | undefined
 }
 
-/** Often enough that the steps of a move hardly wait for reports. */
+/** Poll interval for progress. It is short, so that move steps rarely wait for reports. */
 const POLL_TICKS = 120 / ROLES_TICK_MS
 
-/** Every report is repeated after this time, with the usage of the disk. */
+/** Interval at which a report with the disk usage is sent, even if nothing has changed. */
 const USAGE_TICKS = 2_000 / ROLES_TICK_MS
 
-/** Makes this node's reports: one after each change during moves, otherwise one now and then. */
+/** Creates this node's move reports: after each change during moves, and otherwise periodically. */
 export class MoveReporter {
   readonly #self: NodeId
   readonly #data: LocalData
   #ticks = 0
-  #last = ''
+  #lastFingerprint = ''
 
   constructor(self: NodeId, data: LocalData) {
     this.#self = self
     this.#data = data
   }
 
-  /** `ROLES_TICK_MS` have passed. Returns the report to send now, if any. */
+  /** Returns the report to send, if one is due. Call it every `ROLES_TICK_MS`. */
   tick(table: PartitionTable): MoveReport | undefined {
     const ticks = this.#ticks++
     const isUsageDue = ticks % USAGE_TICKS === 0
     if (!isUsageDue && ticks % POLL_TICKS !== 0) return undefined
     const progress = this.#progress(table)
-    const text = Object.values(progress).join()
-    if (!isUsageDue && text === this.#last) return undefined
-    this.#last = text
+    const fingerprint = Object.values(progress).join()
+    if (!isUsageDue && fingerprint === this.#lastFingerprint) return undefined
+    this.#lastFingerprint = fingerprint
     return { ...progress, usage: isUsageDue ? this.#usage(table) : undefined }
   }
 
-  /** The next tick makes a whole report. */
+  /** Makes the next tick return a full report. */
   repeat(): void {
     this.#ticks = 0
   }

@@ -2,7 +2,7 @@ import type { NodeId } from '../../base/ids.ts'
 import { contains, PARTITION_COUNT } from '../partition/index.ts'
 import type { DiskUsage, MoveReport } from './move-report.ts'
 
-/** The latest report of each member, this node included. */
+/** The latest move report of each member, including this node. */
 export class MoveReports {
   readonly #reports = new Map<NodeId, MoveReport>()
 
@@ -11,12 +11,17 @@ export class MoveReports {
     this.#reports.set(from, { ...report, usage })
   }
 
-  /** Forgets the other nodes: one that joins under the same name has another disk. */
+  /**
+   * Drops the reports of non-members. A node that rejoins with the same id has a different disk.
+   */
   retain(members: readonly NodeId[]): void {
     for (const id of this.#reports.keys()) if (!members.includes(id)) this.#reports.delete(id)
   }
 
-  /** A report for another table says nothing: the row may have had another epoch there. */
+  /**
+   * Reports whether `node` is ready in the partition. A report for another table version does not
+   * count, because the row may have had a different epoch in that table.
+   */
   isReady(tableVersion: number, partition: number, node: NodeId): boolean {
     const report = this.#reports.get(node)
     return report?.tableVersion === tableVersion && contains(report.ready, partition)
@@ -31,20 +36,20 @@ export class MoveReports {
     return this.#reports.get(node)?.usage
   }
 
-  /** The bytes of the partitions on the node; undefined without a report. */
+  /** Returns the total size of the node's partitions, or undefined if it has not reported it. */
   heldBytes(node: NodeId): number | undefined {
     return this.usageOf(node)?.sizes.reduce((sum, size) => sum + size, 0)
   }
 
-  /** The bytes of each partition, by its most complete copy. */
+  /** Returns the size of each partition in bytes, taken from its most complete copy. */
   sizes(): readonly number[] {
     const usages = [...this.#reports.values()].flatMap(({ usage }) => usage ?? [])
     return Array.from({ length: PARTITION_COUNT }, (_, partition) =>
-      usages.reduce((most, { sizes }) => Math.max(most, sizes[partition] ?? 0), 0),
+      usages.reduce((largest, { sizes }) => Math.max(largest, sizes[partition] ?? 0), 0),
     )
   }
 
-  /** What the learners of all rows have fetched so far. */
+  /** Returns the total bytes that all learners have fetched so far. */
   learnedBytes(): number {
     return [...this.#reports.values()].reduce((sum, { learnedBytes }) => sum + learnedBytes, 0)
   }

@@ -1,46 +1,50 @@
 /**
- * Takes rows towards their targets, one step and one epoch at a time. Pure.
+ * Moves rows towards their target replicas, one step and one epoch at a time. Pure.
  *
  *     ABC  →  ABC, learner D  →  ABCD  →  ABD, former C  →  ABD
  *
- * 1. Replicas are added and removed one at a time, so majorities of consecutive rows overlap.
- * 2. The replicas change only when a majority of them is ready in the row's epoch. No primary of an
- *    earlier row can get a quorum then, and the next one finds everything acknowledged.
- * 3. A learner becomes a replica when it is ready. A live replica is removed when all that remain
- *    are, so a move never lowers the number of good copies.
- * 4. A removed replica keeps its copy until the last row is complete.
- * 5. A row of two needs both nodes. While a cluster has one voter, a row that has grown from that
- *    voter stays incomplete, and shrinks back if the joining node fails. This is the exception to
- *    rule 2: the voter is in every quorum that can still form, so it has every acknowledged write.
+ * 1. Replicas are added and removed one at a time, so the majorities of consecutive rows overlap.
+ * 2. The replicas change only when a majority of them is ready in the row's epoch. From then on no
+ *    earlier primary can get a quorum, and the next primary finds every acknowledged write.
+ * 3. A learner becomes a replica when it is ready. A live replica is removed only when all
+ *    remaining replicas are ready, so a move never reduces the number of good copies.
+ * 4. A removed replica keeps its copy until the final row is complete.
+ * 5. A row with two replicas needs both nodes. While a cluster has one voter, a row that has grown
+ *    from that voter stays incomplete, and shrinks back if the joining node fails. This is the
+ *    exception to rule 2. It is safe because the voter is in every quorum that can still form, so
+ *    it has every acknowledged write.
  */
 import type { NodeId } from '../../base/ids.ts'
 import { LOST, type MemberCondition, type PartitionRow } from '../partition/index.ts'
 import { majority } from '../rabia/index.ts'
 
-/** What is known of the nodes, for the table that is to be changed. */
+/** The state of the nodes, relative to the table that is being changed. */
 export type MoveFacts = {
-  /** `down` for a node that is no member. */
+  /** Returns the node's condition, which is `down` for a non-member. */
   readonly conditionOf: (node: NodeId) => MemberCondition
-  /** The node was removed, or has been down for longer than `replace_after`. */
+  /** Reports whether the node was removed, or has been down for longer than `replace_after`. */
   readonly isGone: (node: NodeId) => boolean
-  /** The node has all records up to the row's epoch, and their chunks. */
+  /** Reports whether the node has all records up to the row's epoch, and their chunks. */
   readonly isReady: (partition: number, node: NodeId) => boolean
-  /** The primary has confirmed that its followers have the row's eventual partition, if used. */
+  /**
+   * Reports whether the primary has confirmed that its followers have the row's eventual partition,
+   * if that partition is in use.
+   */
   readonly isEventualCopied: (partition: number, primary: NodeId) => boolean
-  /** The voter of a cluster that has only one. */
+  /** The cluster's voter, if there is exactly one. */
   readonly soleVoter?: NodeId | undefined
 }
 
 /**
- * Rows with learners at a time. Bounds the extra copies on the disks, and lets the first moves end
- * before the last ones begin.
+ * Maximum number of rows with learners. It limits the extra copies on the disks, and lets the first
+ * moves finish before the last moves begin.
  */
 export const COPYING_MAX = 128
 
-/** Rows that one table changes: each new epoch interrupts its partition for a moment. */
+/** Maximum rows changed per table, because each new epoch briefly interrupts its partition. */
 const STEPS_MAX = 256
 
-/** The rows after every step that is possible now; undefined when there is none. */
+/** Returns the rows after all steps that are currently possible, or undefined if there are none. */
 export function advanceMoves(
   rows: readonly PartitionRow[],
   facts: MoveFacts,
@@ -59,12 +63,16 @@ export function advanceMoves(
     if (change > 0 && copying >= COPYING_MAX) continue
     copying += change
     next[partition] = stepped
-    if (++steps === Math.min(stepsMax, STEPS_MAX)) break
+    steps++
+    if (steps === Math.min(stepsMax, STEPS_MAX)) break
   }
   return steps > 0 ? next : undefined
 }
 
-/** The rows with a target: those under way first, then those with the fewest live replicas. */
+/**
+ * Returns the partitions that have a target, in order of urgency: first moves in progress, then the
+ * rows with the fewest live replicas.
+ */
 function byUrgency(rows: readonly PartitionRow[], { conditionOf }: MoveFacts): readonly number[] {
   const planned = rows.flatMap(({ target, primary, replicas, learners }, partition) => {
     if (target === undefined || primary === LOST) return []
@@ -85,7 +93,7 @@ function step(row: PartitionRow, partition: number, facts: MoveFacts): Partition
   if (joiner !== undefined && !isUp(facts.conditionOf(joiner))) {
     return withoutJoiner(row, joiner, facts)
   }
-  // Until the row is settled, `former` is the only sign that an earlier quorum may still form.
+  // Until the row is settled, `former` is the only indication that an earlier quorum may form.
   if (replicas.length === 2 && row.former !== undefined && !isSettled) return undefined
   if (learners.some((id) => !missing.includes(id))) return withLearners(row, missing, facts)
   if (replicas.length > target.length) {
@@ -98,10 +106,10 @@ function step(row: PartitionRow, partition: number, facts: MoveFacts): Partition
   }
   const caughtUp = learners.find(isReady)
   if (caughtUp !== undefined) {
-    // A row of two needs both nodes, so it should last only until the next step.
+    // A row with two replicas needs both nodes, so wait until the other learners are ready too.
     const isFetching = (id: NodeId) => hasRoom(facts.conditionOf(id)) && !isReady(id)
-    const isEarly = replicas.length === 1 && learners.some(isFetching)
-    return isSettled && !isEarly ? withReplica(row, caughtUp) : undefined
+    const shouldWait = replicas.length === 1 && learners.some(isFetching)
+    return isSettled && !shouldWait ? withReplica(row, caughtUp) : undefined
   }
   const canBegin = missing.some((id) => !learners.includes(id) && hasRoom(facts.conditionOf(id)))
   return canBegin ? withLearners(row, missing, facts) : undefined
@@ -115,7 +123,7 @@ function joinerOf(row: PartitionRow, { soleVoter }: MoveFacts): NodeId | undefin
   return hasGrown && isLedByVoter ? replicas[1] : undefined
 }
 
-/** Makes the joining node a learner again, so that it keeps its copy, unless it is gone. */
+/** Demotes the joining node to a learner, so that it keeps its copy. Drops it if it is gone. */
 function withoutJoiner(row: PartitionRow, joiner: NodeId, { isGone }: MoveFacts): PartitionRow {
   const { primary, epoch, target = [], learners = [] } = row
   const shrunk = { ...row, epoch: epoch + 1, replicas: [primary] }
@@ -123,7 +131,10 @@ function withoutJoiner(row: PartitionRow, joiner: NodeId, { isGone }: MoveFacts)
   return { ...shrunk, learners: [...learners, joiner] }
 }
 
-/** Not without room on a majority: the new epoch begins with a write, and serves nothing before. */
+/**
+ * Sets the row's learners. Returns undefined unless the primary and a majority have disk space,
+ * because the new epoch serves nothing until its first write succeeds.
+ */
 function withLearners(
   row: PartitionRow,
   learners: readonly NodeId[],
@@ -140,7 +151,7 @@ function withLearners(
   }
 }
 
-/** A majority holds the data by now, so the row no longer needs its `origin`. */
+/** Promotes a learner to a replica. A majority holds the data, so `origin` is cleared. */
 function withReplica(row: PartitionRow, learner: NodeId): PartitionRow {
   return {
     ...row,
@@ -151,7 +162,7 @@ function withReplica(row: PartitionRow, learner: NodeId): PartitionRow {
   }
 }
 
-/** Removes one replica that the target does not name, one that is down if possible. */
+/** Removes one replica that is not in the target, preferably a replica that is down. */
 function withoutSurplus(
   row: PartitionRow,
   target: readonly NodeId[],
@@ -163,9 +174,8 @@ function withoutSurplus(
   const removed = down ?? surplus.find((id) => !isReady(id)) ?? (surplus.at(-1) as NodeId)
   const replicas = row.replicas.filter((id) => id !== removed)
   const ready = replicas.filter(isReady)
-  if (ready.length < (down === undefined ? replicas.length : majority(replicas.length))) {
-    return undefined
-  }
+  const readyMin = down === undefined ? replicas.length : majority(replicas.length)
+  if (ready.length < readyMin) return undefined
   const primary = [row.primary, ...target, ...ready].find((id) => ready.includes(id)) as NodeId
   const former = [...(row.former ?? []), removed]
   return { ...row, epoch: row.epoch + 1, replicas, primary, former, origin: undefined }

@@ -1,6 +1,6 @@
 /**
- * This node's part in moving partitions: it reports its own progress, collects that of the others,
- * and as a voter proposes the next table. Sans-IO: time passes by ticks.
+ * This node's role in partition moves. It reports its own progress, collects the other members'
+ * reports, and proposes the next table if it is a voter. Sans-IO: time advances by ticks.
  */
 import type { NodeId } from '../../base/ids.ts'
 import {
@@ -18,13 +18,13 @@ import { Rebalancer } from './rebalancer.ts'
 
 export type MovesOptions = {
   readonly self: NodeId
-  /** How long a member may be down before its copies are rebuilt; 30 minutes if undefined. */
+  /** Time a member may be down before its replicas are rebuilt. Defaults to 30 minutes. */
   readonly replaceAfterMs: number | undefined
-  /** Whether all members know moves. Nothing is sent or moved before. */
+  /** Reports whether all members support moves. Until then nothing is sent or moved. */
   readonly isEnabled: () => boolean
-  /** Whether builds use any member now; never if absent. */
+  /** Reports whether builds are currently using any member. Defaults to false. */
   readonly isBusy?: () => boolean
-  /** Best effort. */
+  /** Sends a report, best effort. */
   readonly send: (to: readonly NodeId[], report: Uint8Array) => void
   readonly report: Report
 }
@@ -49,32 +49,32 @@ export class Moves {
     return this.#options.isEnabled()
   }
 
-  /** The node's data is open. It takes part in no move before. */
+  /** Starts reporting once the node's data is open. Until then the node takes part in no move. */
   start(data: LocalData): void {
     this.#reporter = new MoveReporter(this.#options.self, data)
   }
 
-  /** Call it with each new table. */
+  /** Logs and records a table change. Call it with each new table. */
   follow(table: PartitionTable): void {
     if (this.#table !== undefined) this.#log(this.#table, table)
     this.#table = table
     this.#rebalancer.tableChanged()
   }
 
-  /** Call it whenever the members change. */
+  /** Drops the reports of former members and schedules a full report. Call it on member changes. */
   setMembers(members: readonly NodeId[]): void {
     this.#reports.retain(members)
     this.#reporter?.repeat()
   }
 
-  /** Call it whenever the voters change. */
+  /** Updates the sole voter. Call it whenever the voters change. */
   setVoters(voters: readonly NodeId[]): void {
     this.#rebalancer.soleVoter = voters.length === 1 ? voters[0] : undefined
   }
 
   /**
-   * Whether the only voter still has partitions to copy to a second node. That node gets its vote
-   * afterwards: two voters need each other, so its failure would stop the cluster.
+   * Whether the only voter still has partitions to copy to a second node. The second node becomes a
+   * voter only afterwards, because with two voters its failure would stop the cluster.
    */
   get awaitsSecondCopy(): boolean {
     const { soleVoter } = this.#rebalancer
@@ -83,25 +83,26 @@ export class Moves {
     return rows.some(({ replicas }) => replicas.length === 1 && replicas[0] === soleVoter)
   }
 
-  /** A peer is reached anew, and may have missed reports. */
+  /** Schedules a full report, because a newly connected peer may have missed earlier reports. */
   connected(): void {
     this.#reporter?.repeat()
   }
 
-  /** A frame of `MOVE_CHANNEL`; false when it is no report. */
+  /** Handles a message on `MOVE_CHANNEL`. Returns false if it is not a valid report. */
   receive(from: NodeId, payload: Uint8Array): boolean {
     const report = decodeMoveReport(payload)
     if (report !== undefined) this.#reports.add(from, report)
     return report !== undefined
   }
 
-  /** `ROLES_TICK_MS` have passed. `conditions` has all members. */
+  /** Sends a report if one is due. Call it every `ROLES_TICK_MS` with all members' conditions. */
   tick(conditions: MemberConditions, hasQuorum: boolean): void {
     const table = this.#table
     if (table === undefined || !this.isEnabled) return
     const { self, send } = this.#options
     this.#rebalancer.tick(conditions, hasQuorum)
-    if (++this.#ticks % SAMPLE_TICKS === 0) this.#meter.sample(table, this.#ticks * ROLES_TICK_MS)
+    this.#ticks++
+    if (this.#ticks % SAMPLE_TICKS === 0) this.#meter.sample(table, this.#ticks * ROLES_TICK_MS)
     const report = this.#reporter?.tick(table)
     if (report === undefined) return
     this.#reports.add(self, report)
@@ -109,7 +110,7 @@ export class Moves {
     if (peers.length > 0) send(peers, encodeMoveReport(report))
   }
 
-  /** As `Rebalancer.next`. */
+  /** Returns the next table, if moves are enabled. See `Rebalancer.next`. */
   next(
     table: PartitionTable,
     candidates: readonly Candidate[],
@@ -119,12 +120,12 @@ export class Moves {
     return this.#rebalancer.next(table, candidates, conditions, this.#options.isBusy?.() === true)
   }
 
-  /** Undefined when nothing moves. */
+  /** Returns the progress of the moves, or undefined if no partition is moving. */
   status(): MoveStatus | undefined {
     return this.#table && this.#meter.status(this.#table)
   }
 
-  /** The bytes of chunks that the member holds; undefined without a report. */
+  /** Returns the chunk bytes that the member holds, or undefined if it has not reported them. */
   heldBytes(member: NodeId): number | undefined {
     return this.#reports.heldBytes(member)
   }
@@ -134,7 +135,7 @@ export class Moves {
     for (const [member, exclusion] of table.excluded ?? []) {
       if (before.excluded?.get(member) === exclusion) continue
       if (exclusion === 'draining') report('info', 'a member is being drained', { member })
-      else report('warn', ABSENT, { member })
+      else report('warn', ABSENT_MEMBER_WARNING, { member })
     }
     const wasMoving = before.rows.some(({ target }) => target !== undefined)
     const partitions = table.rows.filter(({ target }) => target !== undefined).length
@@ -143,5 +144,5 @@ export class Moves {
   }
 }
 
-const ABSENT =
+const ABSENT_MEMBER_WARNING =
   'a member has been down for longer than the replace_after setting allows. If enough nodes remain, the cluster rebuilds its replicas on them'

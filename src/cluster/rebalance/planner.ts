@@ -1,36 +1,36 @@
 /**
- * Where the replicas should be. Pure; it moves as little as it can, and leaves its own result
- * alone.
+ * Plans where the replicas should be. Pure. It moves as little data as possible, and planning again
+ * from its own result changes nothing.
  *
- * 1. Every partition gets its number of replicas, in as many zones as there are.
- * 2. A filling disk gives replicas to nodes with room.
- * 3. The bytes are levelled, if the steps above have moved anything or the gain is worth the
- *    copying.
+ * 1. Every partition gets its number of replicas, spread over as many zones as possible.
+ * 2. Replicas move from filling disks to nodes with room.
+ * 3. Bytes are levelled across nodes, if the steps above have moved anything or the gain justifies
+ *    the copying.
  */
 import { assert } from '../../base/assert.ts'
 import type { NodeId } from '../../base/ids.ts'
 import { type Candidate, type Placement, withBalancedPrimaries } from '../partition/index.ts'
 
 export type PlanMember = Candidate & {
-  /** The bytes of partitions that its disk has room for, those that it holds included. */
+  /** Partition bytes that the node's disk can hold, including the bytes that it already holds. */
   readonly capacityBytes: number
-  /** The node gives away what exceeds its capacity; other nodes only take no more. */
+  /** Whether the node must give up the excess over its capacity. Other nodes keep their excess. */
   readonly isFilling: boolean
 }
 
 export type RebalanceOptions = {
-  /** The nodes that are to hold partitions; at least one. */
+  /** Nodes to place the partitions on. Must not be empty. */
   readonly members: readonly PlanMember[]
   readonly factor: number
-  /** May name other nodes too. */
+  /** Current placement. It may include nodes that are not in `members`. */
   readonly current: Placement
-  /** The bytes of each partition. */
+  /** Size of each partition in bytes. */
   readonly sizes: readonly number[]
-  /** Level the bytes even for a small gain. */
+  /** Whether to level the bytes even for a small gain. */
   readonly isThorough?: boolean
 }
 
-/** The replicas of every partition, the preferred primary first. */
+/** Returns the planned replicas of each partition, with the preferred primary first. */
 export function planRebalance(options: RebalanceOptions): Placement {
   assert(options.members.length > 0, 'cannot plan a rebalance with no members')
   const draft = new Draft(options)
@@ -39,26 +39,30 @@ export function planRebalance(options: RebalanceOptions): Placement {
   draft.relieveFillingDisks()
   const isNeeded = draft.isChanged || options.isThorough === true
   const before = new Map(draft.loads)
-  const kept = draft.sets.map((set) => [...set])
+  const unlevelled = draft.sets.map((set) => [...set])
   draft.level()
   const ids = options.members.map(({ id }) => id).sort()
-  return withBalancedPrimaries(
-    isNeeded || isWorthwhile(before, draft.loads) ? draft.sets : kept,
-    ids,
-  )
+  const shouldLevel = isNeeded || isWorthwhile(before, draft.loads)
+  return withBalancedPrimaries(shouldLevel ? draft.sets : unlevelled, ids)
 }
 
-/** Added to every size: it stands for the partition's records, and spreads empty partitions too. */
+/** Weight added to each partition's size. It accounts for records, and spreads empty partitions. */
 const BASE_WEIGHT_BYTES = 64 * 1_024
 
-/** Two nodes may differ by this share of the mean; more precision would only cost copies. */
+/** Tolerated difference between two nodes, as a share of the mean. Less would only cost copying. */
 const LEVEL_TOLERANCE = 0.05
 
-/** Levelling by itself has to change a node by this share of the mean, and by this many bytes. */
+/**
+ * Minimum change in one node's load that justifies levelling when nothing else moves. Both the
+ * share of the mean and the byte count must be exceeded.
+ */
 const GAIN_SHARE_MIN = 0.08
 const GAIN_BYTES_MIN = 64 * 1_024 * 1_024
 
-/** A node this far from its share, such as a new one, gets it however little data there is. */
+/**
+ * Share of the mean above which a change in load justifies levelling, however little data there is.
+ * This gives a new node its partitions.
+ */
 const NEW_NODE_SHARE = 0.5
 
 function isWorthwhile(before: Loads, after: Loads): boolean {
@@ -71,17 +75,17 @@ type Loads = ReadonlyMap<NodeId, number>
 
 class Draft {
   readonly sets: NodeId[][]
-  /** The weights of each node's replicas. */
+  /** Total weight of each node's replicas. */
   readonly loads = new Map<NodeId, number>()
   isChanged = false
-  /** Ascending by id. */
+  /** Members, sorted by id. */
   readonly #members: readonly PlanMember[]
   readonly #zones = new Map<NodeId, string>()
-  /** The bytes that each node can still take; negative beyond its capacity. */
+  /** Bytes that each node can still accept. Negative if the node is over its capacity. */
   readonly #room = new Map<NodeId, number>()
   readonly #sizes: readonly number[]
   readonly #replicaCount: number
-  /** The largest first, so that the small ones can even out what those leave. */
+  /** Partitions, largest first, so that small partitions can even out the remaining differences. */
   readonly #partitions: readonly number[]
 
   constructor({ members, factor, current, sizes }: RebalanceOptions) {
@@ -96,11 +100,11 @@ class Draft {
     }
     this.sets = current.map((set) => set.filter((id) => this.#zones.has(id)))
     for (const [partition, set] of this.sets.entries()) {
-      for (const id of set) this.#count(partition, id, 1)
+      for (const id of set) this.#updateLoad(partition, id, 1)
     }
   }
 
-  /** Gives every partition its number of replicas, on nodes without room if there are no others. */
+  /** Gives every partition its number of replicas. Uses nodes without room as a last resort. */
   resize(): void {
     for (const partition of this.#partitions) {
       const set = this.#set(partition)
@@ -114,7 +118,7 @@ class Draft {
       while (set.length < this.#replicaCount) {
         const zonesWith = (id: NodeId) => this.#zoneCount([...set, id])
         const hasRoom = (id: NodeId) => Number(this.#hasRoom(id, partition))
-        const [best] = this.#outside(partition).sort(
+        const [best] = this.#nonReplicas(partition).sort(
           (a, b) => hasRoom(b) - hasRoom(a) || zonesWith(b) - zonesWith(a),
         )
         this.#add(partition, best as NodeId)
@@ -122,7 +126,7 @@ class Draft {
     }
   }
 
-  /** Moves replicas that share a zone to zones that have none, such as a new one. */
+  /** Moves replicas that share a zone to zones without a replica, such as a newly added zone. */
   spreadOverZones(): void {
     for (const partition of this.#partitions) {
       const set = this.#set(partition)
@@ -144,8 +148,9 @@ class Draft {
   }
 
   /**
-   * First from nodes above the mean to nodes below it, which moves no replica twice. Then between
-   * any two, since zones and small disks can keep nodes from reaching the mean.
+   * Levels the load in two passes. The first moves replicas from nodes above the mean to nodes
+   * below it, which moves no replica twice. The second moves between any two nodes, because zones
+   * and small disks can prevent nodes from reaching the mean.
    */
   level(): void {
     if (this.#members.length === this.#replicaCount) return
@@ -156,8 +161,9 @@ class Draft {
   }
 
   /**
-   * Makes the moves that `isGain` accepts by the loads of both nodes; each has to bring them
-   * closer. Partitions of all sizes take turns, so that the nodes also get similar numbers of them.
+   * Moves replicas as long as `isGain` accepts a move. Each accepted move must bring the two nodes'
+   * loads closer. Partitions are visited regardless of their size, so that the nodes also get
+   * similar partition counts.
    */
   #moveWhile(isGain: (fromLoad: number, toLoad: number, weight: number) => boolean): void {
     const moveOne = (partition: number) => {
@@ -171,11 +177,16 @@ class Draft {
     let hasMoved = true
     while (hasMoved) {
       hasMoved = false
-      for (const partition of this.sets.keys()) hasMoved = moveOne(partition) || hasMoved
+      for (const partition of this.sets.keys()) {
+        if (moveOne(partition)) hasMoved = true
+      }
     }
   }
 
-  /** Moves a replica to the lightest accepted node with room that leaves `zonesMin` zones. */
+  /**
+   * Moves a replica to the least loaded node that `accepts` allows, that has room, and that keeps
+   * the partition in at least `zonesMin` zones. Reports whether it found such a node.
+   */
   #moveOut(
     partition: number,
     from: NodeId,
@@ -183,7 +194,7 @@ class Draft {
     accepts: (to: NodeId) => boolean,
   ): boolean {
     const staying = this.#set(partition).filter((id) => id !== from)
-    const to = this.#outside(partition).find(
+    const to = this.#nonReplicas(partition).find(
       (id) =>
         accepts(id) &&
         this.#hasRoom(id, partition) &&
@@ -197,25 +208,25 @@ class Draft {
 
   #add(partition: number, id: NodeId): void {
     this.#set(partition).push(id)
-    this.#count(partition, id, 1)
+    this.#updateLoad(partition, id, 1)
     this.isChanged = true
   }
 
   #remove(partition: number, id: NodeId): void {
     const set = this.#set(partition)
     set.splice(set.indexOf(id), 1)
-    this.#count(partition, id, -1)
+    this.#updateLoad(partition, id, -1)
     this.isChanged = true
   }
 
-  #count(partition: number, id: NodeId, sign: 1 | -1): void {
+  #updateLoad(partition: number, id: NodeId, sign: 1 | -1): void {
     const size = this.#size(partition)
     this.loads.set(id, this.#load(id) + sign * (size + BASE_WEIGHT_BYTES))
     this.#room.set(id, (this.#room.get(id) ?? 0) - sign * size)
   }
 
-  /** The members without a replica of the partition, the lightest first. */
-  #outside(partition: number): NodeId[] {
+  /** Returns the members without a replica of the partition, least loaded first. */
+  #nonReplicas(partition: number): NodeId[] {
     const set = this.#set(partition)
     const ids = this.#members.map(({ id }) => id).filter((id) => !set.includes(id))
     return ids.sort((a, b) => this.#load(a) - this.#load(b))

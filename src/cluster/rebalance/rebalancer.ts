@@ -1,7 +1,7 @@
 /**
- * Decides how the table changes to move data: which members are excluded, which targets the rows
- * get, and their next steps. Sans-IO. Every voter runs one and would write the same table; one that
- * takes over needs nothing but the table and the members' next reports.
+ * Decides the table changes that move data: member exclusions, row targets and move steps. Sans-IO.
+ * Every voter runs a rebalancer and would write the same table. A voter that takes over needs only
+ * the table and the members' next reports.
  */
 import type { NodeId } from '../../base/ids.ts'
 import {
@@ -19,37 +19,40 @@ import { advanceMoves, type MoveFacts } from './move-step.ts'
 import type { PlanMember } from './planner.ts'
 import { retarget } from './targets.ts'
 
-/** Long enough for a reboot or a short repair, which would otherwise copy a whole node. */
+/**
+ * Default for `replace_after`. It outlasts a reboot or a short repair, which would otherwise copy a
+ * whole node's data.
+ */
 export const REPLACE_AFTER_MS = 30 * 60_000
 
-/** Data grows slowly, and a plan for twelve nodes takes some 20 ms. */
+/** Minimum interval between plans. Data grows slowly, and a plan for twelve nodes takes 20 ms. */
 const REPLAN_MS = 10_000
 
-/** Smaller changes of all data, and of a disk's capacity, are not worth a plan. */
+/** Granularity of the total data size and of disk capacities. Smaller changes cause no new plan. */
 const DATA_STEP_BYTES = 32 * 1_024 ** 2
 const CAPACITY_STEP_BYTES = 256 * 1_024 ** 2
 
-/** A disk that gave data away needs a while to delete it, and looks as full until then. */
+/** Pause after data has moved off a filling disk, which looks full until the data is deleted. */
 const RELIEF_PAUSE_MS = 5 * 60_000
 
 /**
- * While builds run, moves take so many steps a second for each member. A step costs each replica a
- * sync and about a millisecond of processor time, and holds the requests to its partition up.
+ * Move steps per second and member while builds are running. A step costs each replica a sync and
+ * about a millisecond of CPU time, and delays the requests to its partition.
  */
 export const BUSY_STEPS_PER_MEMBER = 16
 const BUSY_PAUSE_MS = 1_000
 
 export class Rebalancer {
-  /** As in `MoveFacts`. */
+  /** The cluster's voter, if there is exactly one. */
   soleVoter: NodeId | undefined
   readonly #reports: MoveReports
   readonly #replaceAfterMs: number
   readonly #downSinceMs = new Map<NodeId, number>()
   #nowMs = 0
-  /** For what the targets were last found good, and when. An idle cluster makes no plans. */
-  #checked = { layout: '', usage: '', atMs: 0 }
+  /** Inputs and time of the last plan that changed nothing, so that an idle cluster skips plans. */
+  #lastCheck = { layout: '', usage: '', atMs: 0 }
   #reliefPausedUntilMs = 0
-  /** When this node last saw a new table. */
+  /** Time at which this node last saw a new table. */
   #changedMs = 0
 
   constructor(reports: MoveReports, replaceAfterMs = REPLACE_AFTER_MS) {
@@ -57,7 +60,10 @@ export class Rebalancer {
     this.#replaceAfterMs = replaceAfterMs
   }
 
-  /** `ROLES_TICK_MS` have passed. Time without a quorum does not count against any member. */
+  /**
+   * Tracks how long members have been down, not counting time without a quorum. Call it every
+   * `ROLES_TICK_MS`.
+   */
   tick(conditions: MemberConditions, hasQuorum: boolean): void {
     this.#nowMs += ROLES_TICK_MS
     for (const id of this.#downSinceMs.keys()) {
@@ -68,14 +74,15 @@ export class Rebalancer {
     }
   }
 
-  /** Call it with each new table. */
+  /** Records the time of a table change. Call it with each new table. */
   tableChanged(): void {
     this.#changedMs = this.#nowMs
   }
 
   /**
-   * The next table; undefined when there is nothing to do. `conditions` has all members, and
-   * `candidates` those whose zone is known. `isBusy`: builds use some member now.
+   * Returns the next table, or undefined if there is nothing to do. `conditions` covers all
+   * members, and `candidates` lists the members whose zone is known. `isBusy` is true while builds
+   * are using any member.
    */
   next(
     table: PartitionTable,
@@ -91,7 +98,7 @@ export class Rebalancer {
     return rows && { ...table, version, rows }
   }
 
-  /** The new exclusions; undefined when they stay as they are. */
+  /** Returns the new exclusions, or undefined if they are unchanged. */
   #exclusions(
     { excluded: before = new Map() }: PartitionTable,
     conditions: MemberConditions,
@@ -116,10 +123,12 @@ export class Rebalancer {
     const isUnreported = ({ id }: Candidate) =>
       conditions.get(id) !== 'down' && this.#reports.usageOf(id) === undefined
     const layout = layoutKey(table, candidates)
-    const isSameLayout = layout === this.#checked.layout
-    // While every member holds everything, sizes decide nothing.
-    const isDue = candidates.length > table.factor && this.#nowMs - this.#checked.atMs >= REPLAN_MS
-    if ((isSameLayout && !isDue) || candidates.some(isUnreported)) return undefined
+    const isSameLayout = layout === this.#lastCheck.layout
+    // Sizes are irrelevant while every member holds every partition.
+    const isDue =
+      candidates.length > table.factor && this.#nowMs - this.#lastCheck.atMs >= REPLAN_MS
+    if (isSameLayout && !isDue) return undefined
+    if (candidates.some(isUnreported)) return undefined
     const mayRelieve = this.#nowMs >= this.#reliefPausedUntilMs
     const members = candidates.map((candidate) => {
       const { capacityBytes, isFilling } = diskCapacity(this.#reports.usageOf(candidate.id))
@@ -127,9 +136,9 @@ export class Rebalancer {
     })
     const sizes = this.#reports.sizes()
     const usage = usageKey(members, sizes)
-    const isKnown = isSameLayout && usage === this.#checked.usage
-    const rows = isKnown ? undefined : retarget({ table, members, sizes })
-    if (rows === undefined) this.#checked = { layout, usage, atMs: this.#nowMs }
+    const isUnchanged = isSameLayout && usage === this.#lastCheck.usage
+    const rows = isUnchanged ? undefined : retarget({ table, members, sizes })
+    if (rows === undefined) this.#lastCheck = { layout, usage, atMs: this.#nowMs }
     return rows
   }
 
@@ -141,8 +150,9 @@ export class Rebalancer {
     const { version, rows, excluded } = table
     const isFilling = (id: NodeId) => diskCapacity(this.#reports.usageOf(id)).isFilling
     const needsRoom = [...conditions.keys()].some(isFilling)
-    const yields = isBusy && !needsRoom && !rows.some((row) => lacksCopies(row, conditions))
-    if (yields && this.#nowMs - this.#changedMs < BUSY_PAUSE_MS) return undefined
+    const isThrottled =
+      isBusy && !needsRoom && !rows.some((row) => isMissingCopies(row, conditions))
+    if (isThrottled && this.#nowMs - this.#changedMs < BUSY_PAUSE_MS) return undefined
     const facts: MoveFacts = {
       conditionOf: (id) => conditions.get(id) ?? 'down',
       isGone: (id) => !conditions.has(id) || excluded?.get(id) === 'absent',
@@ -150,15 +160,15 @@ export class Rebalancer {
       isEventualCopied: (partition, id) => this.#reports.isEventualCopied(version, partition, id),
       soleVoter: this.soleVoter,
     }
-    const stepsMax = yields ? BUSY_STEPS_PER_MEMBER * conditions.size : undefined
+    const stepsMax = isThrottled ? BUSY_STEPS_PER_MEMBER * conditions.size : undefined
     const next = advanceMoves(rows, facts, stepsMax)
     if (next !== undefined && needsRoom) this.#reliefPausedUntilMs = this.#nowMs + RELIEF_PAUSE_MS
     return next
   }
 }
 
-/** Whether the row has fewer live replicas than its target. Its artifacts are at risk until then. */
-function lacksCopies(
+/** Reports whether the row has fewer live replicas than its target, which puts its data at risk. */
+function isMissingCopies(
   { replicas, target = [] }: PartitionRow,
   conditions: MemberConditions,
 ): boolean {
@@ -166,15 +176,19 @@ function lacksCopies(
   return target.length > 0 && replicas.filter(isLive).length < target.length
 }
 
-/** Changes whenever the members, the settings or an accepted loss call for a new plan. */
+/**
+ * Returns a key that changes when the members, the settings or an accepted loss need a new plan.
+ */
 function layoutKey(table: PartitionTable, candidates: readonly Candidate[]): string {
   const { factor, excluded = [], rows } = table
   let replicas = 0
-  for (const row of rows) if (row.primary !== LOST) replicas += (row.target ?? row.replicas).length
+  for (const row of rows) {
+    if (row.primary !== LOST) replicas += (row.target ?? row.replicas).length
+  }
   return JSON.stringify([factor, [...excluded], candidates, replicas])
 }
 
-/** Changes when the data or the disks have changed enough for another plan to be possible. */
+/** Returns a key that changes when the data or the disks have changed enough to affect the plan. */
 function usageKey(members: readonly PlanMember[], sizes: readonly number[]): string {
   const totalBytes = sizes.reduce((sum, size) => sum + size, 0)
   const disks = members.map(({ capacityBytes, isFilling }) => [

@@ -1,4 +1,4 @@
-/** Keeps the time that a node trusts across its restarts, in `clock.json`. */
+/** Persists a node's trusted time across restarts, in `clock.json`. */
 import { readFile } from 'node:fs/promises'
 import { hostname, uptime } from 'node:os'
 import { utf8 } from '../../base/bytes.ts'
@@ -6,17 +6,17 @@ import { localDisk } from '../../storage/disk.ts'
 import { replaceFile } from '../../storage/file-replacement.disk.ts'
 import type { GuardState } from './jump-guard.ts'
 
-/** A state, and what `uptimeMs` returned when it was current. */
+/** A guard state, and the machine's uptime at which that state was current. */
 export type SavedGuard = { readonly guard: GuardState; readonly uptimeMs: number }
 
-/** Since the machine was started. Unlike a process's monotonic time it includes sleep. */
+/** Returns the time since the machine booted. Unlike a monotonic clock, it includes sleep. */
 export function uptimeMs(): number {
   return Math.round(uptime() * 1_000)
 }
 
 /**
- * Undefined without a readable file. After a reboot, or on another machine, no time is known to
- * have passed since it was written.
+ * Reads the saved state, or returns undefined if the file is missing or invalid. After a reboot or
+ * on another machine the elapsed time is unknown, and counts as zero.
  */
 export async function readGuard(path: string): Promise<SavedGuard | undefined> {
   try {
@@ -35,7 +35,10 @@ export async function writeGuard(path: string, saved: SavedGuard): Promise<void>
   await replaceFile(localDisk, path, utf8(JSON.stringify({ ...saved, boot: await bootId() })))
 }
 
-/** Only Linux names its boots. On one machine, a difference of uptimes has passed in any case. */
+/**
+ * Returns the Linux boot id, or the host name on other systems. The fallback is safe, because on
+ * the same machine at least the difference between two uptimes has elapsed.
+ */
 function bootId(): Promise<string> {
   return readFile('/proc/sys/kernel/random/boot_id', 'utf8').then((id) => id.trim(), hostname)
 }

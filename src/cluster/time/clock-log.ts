@@ -9,11 +9,11 @@ const DIFFERS =
   'the clock of this node differs from the cluster time: check time synchronization on all machines. The cluster time is the time on a majority of the voters. It decides when data is old enough to delete'
 const TRUSTED = 'the clock of this node is trusted again'
 
-/** Logs when this node's clock becomes doubtful, and when that ends. */
+/** Logs when this node's clock becomes untrusted, and when it is trusted again. */
 export class ClockLog {
   readonly #self: NodeId
   readonly #report: Report
-  #isDoubted = false
+  #isUntrusted = false
 
   constructor(self: NodeId, report: Report) {
     this.#self = self
@@ -23,13 +23,13 @@ export class ClockLog {
   follow({ offsets, jump }: ClockStatus): void {
     const aheadMs = offsets.find(({ node }) => node === this.#self)?.aheadMs
     if (aheadMs === undefined) return
-    // An offset near the limit must not fill the log.
-    const limitMs = this.#isDoubted ? CLOCK_OFFSET_MAX_MS / 2 : CLOCK_OFFSET_MAX_MS
-    const isDoubted = Math.abs(aheadMs) > limitMs
-    if (isDoubted === this.#isDoubted) return
-    this.#isDoubted = isDoubted
+    // Use hysteresis, so that an offset near the limit does not flood the log.
+    const limitMs = this.#isUntrusted ? CLOCK_OFFSET_MAX_MS / 2 : CLOCK_OFFSET_MAX_MS
+    const isUntrusted = Math.abs(aheadMs) > limitMs
+    if (isUntrusted === this.#isUntrusted) return
+    this.#isUntrusted = isUntrusted
     const aheadSeconds = Math.round(aheadMs / 1_000)
-    if (!isDoubted) this.#report('info', TRUSTED, {})
+    if (!isUntrusted) this.#report('info', TRUSTED, {})
     else if (jump === undefined) this.#report('warn', DIFFERS, { aheadSeconds })
     else this.#report('warn', JUMPED, { aheadSeconds, waitSeconds: Math.ceil(jump.waitMs / 1_000) })
   }

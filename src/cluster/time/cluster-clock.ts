@@ -12,27 +12,26 @@ import { PeerClocks } from './peer-clocks.ts'
 
 export type ClusterClockOptions = {
   readonly self: NodeId
-  /** Empty while this node does not know them. */
+  /** Returns the voters, or an empty list while they are unknown. */
   readonly voters: () => readonly NodeId[]
   readonly wall: Clock
   readonly monotonic: Pick<MonotonicClock, 'nowMs'>
   /**
-   * The guard's state of the node's previous process. Without it the wall clock is trusted as it
-   * is.
+   * The guard state saved by the node's previous process. Without it, the wall clock is trusted.
    */
   readonly guard?: GuardState | undefined
 }
 
-/** What a node knows of the clocks. */
+/** A node's view of the cluster's clocks. */
 export type ClockStatus = {
-  /** False while too few voters report their time: nothing is deleted for its age then. */
+  /** Whether enough voters report their time. While false, nothing is deleted based on its age. */
   readonly isKnown: boolean
   /**
-   * How far each clock that this node knows is ahead of the time that the majority has reached;
-   * negative when it is behind. Ascending by node, and empty unless `isKnown`.
+   * The offset of each known clock from the time that a majority has reached. It is negative for a
+   * clock that is behind. Sorted by node, and empty unless `isKnown`.
    */
   readonly offsets: readonly { readonly node: NodeId; readonly aheadMs: number }[]
-  /** Present while the only voter waits before it trusts its clock. */
+  /** The clock jump that the only voter has detected and does not trust yet, if any. */
   readonly jump?: Jump
 }
 
@@ -49,7 +48,7 @@ export class ClusterClock implements DeletionClock {
     this.#guard = options.guard ?? { trustedMs: options.wall.nowMs() }
   }
 
-  /** What the node's next process starts with. */
+  /** The state to save for the node's next process. */
   get guard(): GuardState {
     return this.#guard
   }
@@ -62,13 +61,16 @@ export class ClusterClock implements DeletionClock {
     return this.#current.stampMs()
   }
 
-  /** A heartbeat of `peer` has arrived with the time of its wall clock. */
+  /** Records the wall clock time from a heartbeat of `peer`. */
   hear(peer: NodeId, clockMs: number): void {
     this.#peers.hear(peer, clockMs, this.#options.monotonic.nowMs())
     if (this.reachedMs() === 0) this.advance(0)
   }
 
-  /** `elapsedMs` are known to have passed since the last call, or since `guard` was read. */
+  /**
+   * Updates the cluster time. `elapsedMs` is the time that is known to have passed since the last
+   * call, or since the saved `guard` was current.
+   */
   advance(elapsedMs: number): void {
     const wallMs = this.#options.wall.nowMs()
     const hasOthers = this.#options.voters().length > 1
@@ -96,8 +98,8 @@ export class ClusterClock implements DeletionClock {
   }
 
   /**
-   * A majority has reached `reachedMs`, and a majority has not passed `stampMs`. Both are the
-   * median, unless voters are silent or their number is even.
+   * Returns a reading in which a majority of the voters has reached `reachedMs`, and a majority has
+   * not passed `stampMs`. Both are the median, unless voters are silent or their number is even.
    */
   #majorityReading(wallMs: number): TimeReading {
     const voters = this.#options.voters()
@@ -105,8 +107,8 @@ export class ClusterClock implements DeletionClock {
     const majority = quorum(Math.max(1, voters.length))
     const reachedMs = times.at(-majority) ?? 0
     const latestMs = times[majority - 1] ?? Math.max(wallMs, ...times)
-    const isOwnRight = Math.abs(latestMs - wallMs) <= CLOCK_TOLERANCE_MS
-    return { wallMs, reachedMs, stampMs: isOwnRight ? wallMs : latestMs }
+    const isOwnClockAccurate = Math.abs(latestMs - wallMs) <= CLOCK_TOLERANCE_MS
+    return { wallMs, reachedMs, stampMs: isOwnClockAccurate ? wallMs : latestMs }
   }
 
   #clockOf(node: NodeId, wallMs: number): number | undefined {

@@ -1,2 +1,2 @@
-/** The time that may decide deletions. `node-clock.driver.ts` runs it in a node. */
+/** The cluster time on which age-based deletions rely. `node-clock.driver.ts` runs it in a node. */
 export type { ClockStatus } from './cluster-clock.ts'

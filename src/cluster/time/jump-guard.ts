@@ -1,28 +1,31 @@
-/** Holds the wall clock of a single node against the time that has really passed. */
+/** Detects jumps of a single node's wall clock by comparing it with the elapsed time. */
 
 export type GuardState = {
-  /** The time that the node trusts. It is the wall clock's, unless that has jumped. */
+  /** The trusted time. It equals the wall clock, unless the wall clock has jumped. */
   readonly trustedMs: number
   readonly jump?: Jump | undefined
 }
 
 /** A difference between the wall clock and the trusted time. */
 export type Jump = {
-  /** Negative when the wall clock went back. */
+  /** Size of the jump. Negative if the wall clock went back. */
   readonly byMs: number
-  /** The time that has to pass until the wall clock is trusted again. */
+  /** Remaining time until the wall clock is trusted again. */
   readonly waitMs: number
 }
 
-/** NTP steps a clock by seconds, and nothing depends on being kept for one more minute. */
+/**
+ * Smallest difference that counts as a jump. NTP steps a clock by seconds, and a deletion that is
+ * one minute early is harmless.
+ */
 const JUMP_MIN_MS = 60_000
 
-/** Long enough for somebody to notice a wrong date, short enough for the disk. */
+/** Longest wait. It lets an operator notice a wrong date, but does not let the disk fill up. */
 const WAIT_MAX_MS = 24 * 3_600_000
 
 /**
- * The state after `elapsedMs` are known to have passed. A jump is trusted when the wall clock has
- * kept to it for as long as the jump was, or for a day. A further jump starts the wait again.
+ * Returns the state after `elapsedMs` have passed. A jump is trusted once the wall clock has stayed
+ * consistent for the length of the jump, or for a day at most. Another jump restarts the wait.
  */
 export function advanceGuard(state: GuardState, elapsedMs: number, wallMs: number): GuardState {
   const trustedMs = state.trustedMs + elapsedMs

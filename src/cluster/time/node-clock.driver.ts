@@ -9,7 +9,7 @@ import { type ClockStatus, ClusterClock } from './cluster-clock.ts'
 
 export type NodeClockOptions = {
   readonly self: NodeId
-  /** The data directory. */
+  /** Path of the data directory. */
   readonly directory: string
   readonly member: ClusterMember
   readonly report: Report
@@ -17,7 +17,7 @@ export type NodeClockOptions = {
 
 const TICK_MS = 1_000
 
-/** After a power failure, deletions are late by this much at most, and for as long. */
+/** Save interval. After a power failure, deletions lag by at most this much, for as long again. */
 const SAVE_INTERVAL_MS = 10 * 60_000
 
 /** Runs the `ClusterClock` of this node with the machine's clocks and the members' heartbeats. */
@@ -36,7 +36,6 @@ export class NodeClock {
     return new NodeClock(options, path, await readGuard(path))
   }
 
-  /** Use `open`. */
   private constructor(options: NodeClockOptions, path: string, saved: SavedGuard | undefined) {
     const { self, member, report } = options
     this.#member = member
@@ -80,7 +79,8 @@ export class NodeClock {
   async #save(): Promise<void> {
     this.#savedAtMs = this.#uptimeMs
     const saved = { guard: this.deletionClock.guard, uptimeMs: this.#uptimeMs }
-    // An older file only makes the next process wait longer. Other writers report a failing disk.
+    // Ignore errors: a stale file only makes the next process wait longer, and other writers report
+    // a failing disk.
     await writeGuard(this.#path, saved).catch(() => {})
     this.#saving = undefined
   }

@@ -1,38 +1,39 @@
 import type { NodeId } from '../../base/ids.ts'
 
 type Reports = {
-  /** As it was reported: heartbeats repeat a report until the next one is made. */
+  /** The last reported time, used to skip duplicates. Heartbeats repeat a report until the next. */
   readonly lastClockMs: number
-  readonly heardMs: number
-  /** Each report minus the monotonic time of its arrival, the latest last. */
+  readonly receivedMs: number
+  /** Each reported time minus the monotonic time of its arrival, oldest first. */
   readonly offsetsMs: readonly number[]
 }
 
-/** A delay makes a clock look behind, so the best of this many reports counts. */
+/** Reports kept per peer. Delays make a clock appear behind, so the highest offset is used. */
 const REPORTS_KEPT = 5
 
-/** The clock of a silent node may have been set since. This covers its restart. */
+/** Age at which a report expires, since the clock may have been set. It outlasts a node restart. */
 const REPORT_AGE_MAX_MS = 60_000
 
-/** The wall clocks of other nodes, from their heartbeats. `nowMs` is this node's monotonic time. */
+/** Estimates peers' wall clocks from their heartbeats. `nowMs` is this node's monotonic time. */
 export class PeerClocks {
   readonly #reports = new Map<NodeId, Reports>()
 
   hear(peer: NodeId, clockMs: number, nowMs: number): void {
-    const known = this.#recent(peer, nowMs)
+    const reports = this.#recent(peer, nowMs)
     if (this.#reports.get(peer)?.lastClockMs === clockMs) return
-    const offsetsMs = [...(known?.offsetsMs ?? []), clockMs - nowMs].slice(-REPORTS_KEPT)
-    this.#reports.set(peer, { lastClockMs: clockMs, heardMs: nowMs, offsetsMs })
+    const offsetsMs = [...(reports?.offsetsMs ?? []), clockMs - nowMs].slice(-REPORTS_KEPT)
+    this.#reports.set(peer, { lastClockMs: clockMs, receivedMs: nowMs, offsetsMs })
   }
 
-  /** What the peer's clock shows now; undefined without a recent report. */
+  /** Returns the peer's estimated wall clock time, or undefined without a recent report. */
   clockOf(peer: NodeId, nowMs: number): number | undefined {
-    const known = this.#recent(peer, nowMs)
-    return known && Math.floor(nowMs + Math.max(...known.offsetsMs))
+    const reports = this.#recent(peer, nowMs)
+    return reports && Math.floor(nowMs + Math.max(...reports.offsetsMs))
   }
 
   #recent(peer: NodeId, nowMs: number): Reports | undefined {
-    const known = this.#reports.get(peer)
-    return known !== undefined && nowMs - known.heardMs <= REPORT_AGE_MAX_MS ? known : undefined
+    const reports = this.#reports.get(peer)
+    if (reports === undefined) return undefined
+    return nowMs - reports.receivedMs <= REPORT_AGE_MAX_MS ? reports : undefined
   }
 }

@@ -21,11 +21,14 @@ import {
 export type ClusterVerifierOptions = LocalCheckOptions & {
   readonly map: BlobMap
   readonly network: PeerNetwork
-  /** Whether all members know the feature `chunk-references`. */
+  /** Reports whether all members support the feature `chunk-references`. */
   readonly isEnabled: () => boolean
 }
 
-/** Progress is at hand. The other calls read; both together stay within a client's patience. */
+/**
+ * Timeout for each call. `check` returns progress from memory. The other two calls read data, and
+ * their sum stays below a client's timeout.
+ */
 const TIMEOUTS_MS = { check: 5_000, findings: 12_000, holders: 12_000 }
 
 const OLDER_MEMBERS = err({
@@ -36,7 +39,8 @@ const OLDER_MEMBERS = err({
 type Handlers = { readonly [N in CallName]: (input: Input<N>) => Promise<Output<N>> }
 
 /**
- * Asks all members, this node included, and answers their requests. It keeps no state of theirs.
+ * Sends verification calls to all members, including this node, and serves their calls. It keeps no
+ * state about other members.
  */
 export class ClusterVerifier implements Verifier {
   readonly #options: ClusterVerifierOptions
@@ -44,9 +48,9 @@ export class ClusterVerifier implements Verifier {
   readonly #check: LocalCheck
   readonly #handlers: Handlers
   readonly #calls: Calls
-  readonly #working = new Set<Promise<unknown>>()
+  readonly #inFlight = new Set<Promise<unknown>>()
 
-  /** Listens to `VERIFY_CHANNEL` from now on. */
+  /** Starts listening on `VERIFY_CHANNEL`. */
   constructor(options: ClusterVerifierOptions) {
     const { map, placement, network } = options
     const { signal } = this.#closing
@@ -54,11 +58,11 @@ export class ClusterVerifier implements Verifier {
     this.#options = options
     this.#check = new LocalCheck(options)
     this.#handlers = {
-      check: async (starts) => {
-        if (starts) this.#check.start(signal)
+      check: async (shouldStart) => {
+        if (shouldStart) this.#check.start(signal)
         return this.#check.progress
       },
-      findings: (isRecounted) => this.#findings(isRecounted),
+      findings: (shouldRecount) => this.#findings(shouldRecount),
       holders: (query) => search.find(query, signal),
     }
     this.#calls = new Calls({
@@ -83,46 +87,46 @@ export class ClusterVerifier implements Verifier {
 
   async unreadable(
     spaces: readonly string[],
-    isRecounted: boolean,
+    shouldRecount: boolean,
   ): Promise<Result<Unreadable, Unavailable>> {
     if (!this.#options.isEnabled()) return OLDER_MEMBERS
-    const findings = await this.#askAll('findings', isRecounted)
+    const findings = await this.#callAll('findings', shouldRecount)
     const records = findings.flatMap(({ output }) => output?.records ?? [])
-    // A blob whose manifest is damaged cannot be read either.
+    // A blob with a damaged manifest is also unreadable.
     const manifests = records.filter(({ space }) => space === MANIFEST_SPACE)
     const all = new Set<Digest>([
       ...findings.flatMap(({ output }) => output?.blobs ?? []),
       ...manifests.map(({ partitionKey }) => partitionKey).filter(isDigest),
     ])
     const blobs = [...all].sort().slice(0, UNREADABLE_MAX)
-    const found = blobs.length === 0 ? [] : await this.#askAll('holders', { spaces, blobs })
+    const found = blobs.length === 0 ? [] : await this.#callAll('holders', { spaces, blobs })
+    const responses = [...findings, ...found]
+    const areAllComplete = responses.every(({ output }) => output?.isComplete === true)
     return ok({
       blobs,
       holders: found.flatMap(({ output }) => output?.holders ?? []),
       records: records.filter(({ space }) => space !== MANIFEST_SPACE),
-      isComplete:
-        blobs.length === all.size &&
-        [...findings, ...found].every(({ output }) => output?.isComplete === true),
+      isComplete: blobs.length === all.size && areAllComplete,
     })
   }
 
-  /** Resolves when nothing reads this node's data any more. */
+  /** Aborts all verification work, and resolves when it has stopped reading this node's data. */
   async close(): Promise<void> {
     this.#closing.abort()
     this.#calls.close()
-    await Promise.allSettled([this.#check.ended(), ...this.#working])
+    await Promise.allSettled([this.#check.ended(), ...this.#inFlight])
   }
 
-  async #checks(starts: boolean): Promise<Result<readonly MemberCheck[], Unavailable>> {
+  async #checks(shouldStart: boolean): Promise<Result<readonly MemberCheck[], Unavailable>> {
     if (!this.#options.isEnabled()) return OLDER_MEMBERS
-    const answers = await this.#askAll('check', starts)
-    return ok(answers.map(({ node, output }) => ({ node, check: output })))
+    const responses = await this.#callAll('check', shouldStart)
+    return ok(responses.map(({ node, output }) => ({ node, check: output })))
   }
 
-  async #findings(isRecounted: boolean): Promise<Output<'findings'>> {
+  async #findings(shouldRecount: boolean): Promise<Output<'findings'>> {
     const { replicaCounter, isIndexed } = this.#options.maintenance
     const counted =
-      isRecounted && isIndexed
+      shouldRecount && isIndexed
         ? replicaCounter.recount(this.#closing.signal)
         : replicaCounter.latest
     const blobs = [...(await counted).unreadable]
@@ -130,35 +134,35 @@ export class ClusterVerifier implements Verifier {
     return { blobs, records: this.#check.damagedKeys, isComplete }
   }
 
-  #askAll<N extends CallName>(name: N, input: Input<N>) {
+  #callAll<N extends CallName>(name: N, input: Input<N>) {
     const members = this.#options.placement.members()
     return Promise.all(
-      members.map(async (node) => ({ node, output: await this.#ask(node, name, input) })),
+      members.map(async (node) => ({ node, output: await this.#call(node, name, input) })),
     )
   }
 
-  /** Undefined without an answer in time. */
-  async #ask<N extends CallName>(
+  /** Calls one member. Resolves with undefined if the call fails or times out. */
+  async #call<N extends CallName>(
     node: NodeId,
     name: N,
     input: Input<N>,
   ): Promise<Output<N> | undefined> {
     const timeoutMs = TIMEOUTS_MS[name]
     if (node === this.#options.placement.self) {
-      const { promise: late, resolve } = Promise.withResolvers<undefined>()
+      const { promise: timedOut, resolve } = Promise.withResolvers<undefined>()
       const timer = setTimeout(() => resolve(undefined), timeoutMs)
-      const answer = this.#handle(name, input).catch(() => undefined)
-      return Promise.race([answer, late]).finally(() => clearTimeout(timer))
+      const response = this.#handle(name, input).catch(() => undefined)
+      return Promise.race([response, timedOut]).finally(() => clearTimeout(timer))
     }
     const decode = (bytes: Uint8Array) => decodeAnswer(name, bytes)
-    const answer = await this.#calls.call(node, encodeRequest(name, input), { timeoutMs, decode })
-    return answer.ok ? answer.value : undefined
+    const response = await this.#calls.call(node, encodeRequest(name, input), { timeoutMs, decode })
+    return response.ok ? response.value : undefined
   }
 
   async #handle<N extends CallName>(name: N, input: Input<N>): Promise<Output<N>> {
     this.#closing.signal.throwIfAborted()
-    const working = this.#handlers[name](input)
-    this.#working.add(working)
-    return working.finally(() => this.#working.delete(working))
+    const result = this.#handlers[name](input)
+    this.#inFlight.add(result)
+    return result.finally(() => this.#inFlight.delete(result))
   }
 }

@@ -4,20 +4,24 @@ import type { BlobMap, ChunkPlacement } from '../blob/index.ts'
 import type { BlobHolder } from './verifier.ts'
 import type { HolderQuery, Holders } from './verify-call.ts'
 
-/** Records are smaller. Larger values are the bytes of files, which may quote any digest. */
+/**
+ * Largest value that is searched. Larger values are file contents, which may contain any digest.
+ */
 const RECORD_BYTES_MAX = 16 * 1_024
 
-/** The longest keys of so many records still fit into one message. */
+/** Maximum results. This many records fit into one message, even with the longest keys. */
 const HOLDERS_MAX = 1_000
 
-/** Long enough to ask again after a time-out, and short enough for paths that change. */
+/**
+ * Result cache lifetime. It covers a retry after a timeout, but is short since paths can change.
+ */
 const CACHE_MS = 60_000
 
 const DIGEST = /[0-9a-f]{64}/g
 
 /**
- * Finds the records that name blobs by their digest in hex. Nothing leads from a blob to its users,
- * so this reads whole spaces; it is needed only when data is lost.
+ * Finds the records that contain a blob's hex digest. There is no index from a blob to its users,
+ * so the search scans whole spaces. It is needed only when data is lost.
  */
 export class HolderSearch {
   readonly #map: BlobMap
@@ -29,16 +33,16 @@ export class HolderSearch {
     this.#placement = placement
   }
 
-  /** In the partitions that this node leads. Joins or reuses a search for the same blobs. */
+  /** Searches the partitions that this node leads. Reuses a running or recent identical search. */
   find(query: HolderQuery, signal: AbortSignal): Promise<Holders> {
-    const name = JSON.stringify(query)
-    if (this.#latest?.query === name && performance.now() < this.#latest.expiresMs) {
+    const cacheKey = JSON.stringify(query)
+    if (this.#latest?.query === cacheKey && performance.now() < this.#latest.expiresMs) {
       return this.#latest.result
     }
     const result = this.#search(query, signal).finally(() => {
       latest.expiresMs = performance.now() + CACHE_MS
     })
-    const latest = { query: name, result, expiresMs: Number.POSITIVE_INFINITY }
+    const latest = { query: cacheKey, result, expiresMs: Number.POSITIVE_INFINITY }
     this.#latest = latest
     return result
   }
@@ -53,7 +57,8 @@ export class HolderSearch {
         if (!this.#placement.leads(partition)) continue
         try {
           for await (const holder of this.#holdersIn(space, partition, wanted)) {
-            if (holders.push(holder) === HOLDERS_MAX) return { holders, isComplete: false }
+            holders.push(holder)
+            if (holders.length === HOLDERS_MAX) return { holders, isComplete: false }
           }
         } catch (error) {
           if (!isDamage(error)) throw error
@@ -67,8 +72,8 @@ export class HolderSearch {
   async *#holdersIn(space: string, partition: PartitionId, wanted: ReadonlySet<Digest>) {
     for await (const { partitionKey, sortKey, value } of this.#map.entriesHere(space, partition)) {
       if (value.length > RECORD_BYTES_MAX) continue
-      const named = (Buffer.from(value).toString('latin1').match(DIGEST) ?? []) as Digest[]
-      const blob = named.find((digest) => wanted.has(digest))
+      const digests = (Buffer.from(value).toString('latin1').match(DIGEST) ?? []) as Digest[]
+      const blob = digests.find((digest) => wanted.has(digest))
       if (blob !== undefined) yield { space, partitionKey, sortKey, blob }
     }
   }

@@ -16,19 +16,19 @@ export type LocalCheckOptions = {
   readonly report: Report
 }
 
-/** One is hashed while the other is read; more would take the disk from clients. */
-const PARTITIONS_AT_ONCE = 2
+/** One partition is hashed while another is read. More would take disk bandwidth from clients. */
+const PARTITION_CONCURRENCY = 2
 
-/** Each downloads one chunk at a time. */
-const DOWNLOADS_AT_ONCE = 4
+/** Partitions checked concurrently in the object store. Each downloads one chunk at a time. */
+const DOWNLOAD_CONCURRENCY = 4
 
-/** The jobs that a check waits for take their steps no faster. */
+/** Poll interval. The background jobs that a check waits for do not advance faster than this. */
 const POLL_MS = 250
 
-/** How long the check waits for repairs or references without seeing any progress. */
+/** Time without progress after which the check stops waiting for repairs or references. */
 const STALLED_MS = 30_000
 
-/** Problems mostly have one cause, so a few are enough. */
+/** Maximum reported problems. They usually share one cause, so a few are enough. */
 const PROBLEMS_MAX = 5
 
 type Progress = { -readonly [K in keyof NodeCheck]: NodeCheck[K] }
@@ -51,12 +51,15 @@ export class LocalCheck {
     return { ...this.#progress, chunkBytes, missingChunks: repair.totals.missing }
   }
 
-  /** The first records of which the latest check found no good copy, unless all were replaced. */
+  /**
+   * The first few keys for which the latest check found no good copy. Empty once no record is
+   * damaged.
+   */
   get damagedKeys(): readonly RecordKey[] {
     return this.#options.records.health().damaged === 0 ? [] : this.#damagedKeys
   }
 
-  /** Does nothing while a check runs. */
+  /** Starts a check, unless a check is already running. */
   start(signal: AbortSignal): void {
     if (this.#running !== undefined) return
     this.#progress = newProgress('records')
@@ -69,7 +72,7 @@ export class LocalCheck {
       })
   }
 
-  /** Resolves when no check runs; the signal ends it. */
+  /** Resolves when no check is running. To stop a check, abort the signal passed to `start`. */
   async ended(): Promise<void> {
     await this.#running
   }
@@ -77,12 +80,13 @@ export class LocalCheck {
   async #run(signal: AbortSignal): Promise<void> {
     const { maintenance, placement } = this.#options
     const progress = this.#progress
-    // All nodes begin at the same time, so a later change of primaries leaves no partition out.
+    // All nodes record their led partitions at the start, so a later failover skips no partition.
     const led = new Set(PARTITIONS.filter((partition) => placement.leads(partition)))
     const fetchedBefore = maintenance.fetcher.fetched
     await this.#checkRecords(signal)
     progress.state = 'chunks'
-    if (!(await this.#waitUntil(() => maintenance.isIndexed, signal))) {
+    const isIndexed = await this.#waitUntil(() => maintenance.isIndexed, signal)
+    if (!isIndexed) {
       return this.#addProblem(
         'chunks cannot be checked yet, because older chunks are still being indexed',
       )
@@ -90,9 +94,8 @@ export class LocalCheck {
     await this.#checkObjects(led, signal)
     await this.#checkChunks(signal)
     progress.state = 'repair'
-    if (!(await this.#waitUntil(() => !maintenance.repair.totals.isCatchingUp, signal))) {
-      this.#addProblem('chunk repair is not making progress')
-    }
+    const isRepaired = await this.#waitUntil(() => !maintenance.repair.totals.isCatchingUp, signal)
+    if (!isRepaired) this.#addProblem('chunk repair is not making progress')
     progress.repairedChunks = maintenance.fetcher.fetched - fetchedBefore
     maintenance.sweeper.schedule()
   }
@@ -114,16 +117,19 @@ export class LocalCheck {
     }
   }
 
-  /** Ends with the first refusal of the store, since each further one could take minutes. */
+  /**
+   * Checks the offloaded chunks. Stops at the first error, since each failure could take minutes.
+   */
   async #checkObjects(led: ReadonlySet<PartitionId>, signal: AbortSignal): Promise<void> {
     const { maintenance } = this.#options
     const afterChunk = (sizeBytes: number) => this.#countChunk(sizeBytes)
-    // A node without the store cannot serve the content of any partition that it holds.
+    // A node without an object store checks all its partitions, since it cannot serve any of their
+    // offloaded chunks.
     const used = [...(await maintenance.usedPartitions())]
     const partitions = used.filter((partition) => led.has(partition) || !maintenance.offload)
     try {
       await maintenance.offload?.checkStore()
-      await concurrently(partitions, DOWNLOADS_AT_ONCE, (partition) =>
+      await concurrently(partitions, DOWNLOAD_CONCURRENCY, (partition) =>
         maintenance.objectScrubber.scrub(partition, { signal, readsContent: true, afterChunk }),
       )
     } catch (cause) {
@@ -141,12 +147,12 @@ export class LocalCheck {
     const afterChunk = (sizeBytes: number) => this.#countChunk(sizeBytes)
     await concurrently(
       await maintenance.usedPartitions(),
-      PARTITIONS_AT_ONCE,
+      PARTITION_CONCURRENCY,
       async (partition) => {
         signal.throwIfAborted()
         try {
-          if (await maintenance.scrubber.scrub(partition, { signal, afterChunk })) return
-          this.#addProblem('some chunk references could not be checked')
+          const isComplete = await maintenance.scrubber.scrub(partition, { signal, afterChunk })
+          if (!isComplete) this.#addProblem('some chunk references could not be checked')
         } catch (cause) {
           this.#addProblem(cause)
         }
@@ -154,14 +160,15 @@ export class LocalCheck {
     )
   }
 
-  /** False if it gives up, because no chunk was fetched for a long time. */
+  /** Waits for `isDone`. Resolves with false if no chunk was fetched for `STALLED_MS`. */
   async #waitUntil(isDone: () => boolean, signal: AbortSignal): Promise<boolean> {
     const { fetcher } = this.#options.maintenance
     let fetched = fetcher.fetched
-    for (let sinceMs = performance.now(); !isDone(); ) {
-      if (fetcher.fetched > fetched) sinceMs = performance.now()
+    let lastProgressMs = performance.now()
+    while (!isDone()) {
+      if (fetcher.fetched > fetched) lastProgressMs = performance.now()
       fetched = fetcher.fetched
-      if (performance.now() - sinceMs > STALLED_MS) return false
+      if (performance.now() - lastProgressMs > STALLED_MS) return false
       await sleep(POLL_MS, undefined, { signal })
     }
     return true
@@ -175,9 +182,9 @@ export class LocalCheck {
 
   #log(): void {
     const { state: _, ...result } = this.progress
-    const faults = result.damagedRecords + result.missingChunks + result.problems.length
+    const errorCount = result.damagedRecords + result.missingChunks + result.problems.length
     this.#options.report(
-      faults > 0 ? 'warn' : 'info',
+      errorCount > 0 ? 'warn' : 'info',
       'data verification finished on this node',
       result,
     )

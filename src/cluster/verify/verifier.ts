@@ -3,44 +3,46 @@ import type { Unavailable } from '../../base/port.ts'
 import type { Result } from '../../base/result.ts'
 
 /**
- * Checks the stored data of all members, from any node. Refused while one runs an older release.
+ * Verifies the stored data of all members, from any node. It is unavailable while any member runs a
+ * release without verification.
  */
 export interface Verifier {
-  /** Has every member read and repair all its data, unless it is doing so already. */
+  /** Makes every member read and repair all its data, unless it is already doing so. */
   start(): Promise<Result<readonly MemberCheck[], Unavailable>>
-  /** The latest check of every member. */
+  /** Returns the latest check of every member. */
   progress(): Promise<Result<readonly MemberCheck[], Unavailable>>
   /**
-   * What cannot be read now. `spaces` are searched for records that name the unreadable blobs.
-   * `isRecounted`: count the copies first, instead of using the numbers of the last seconds.
+   * Returns the data that is currently unreadable. `spaces` are searched for records that reference
+   * the unreadable blobs. With `shouldRecount`, chunk copies are counted first, instead of using
+   * the counts from the last few seconds.
    */
   unreadable(
     spaces: readonly string[],
-    isRecounted: boolean,
+    shouldRecount: boolean,
   ): Promise<Result<Unreadable, Unavailable>>
 }
 
-/** `check` is undefined if the member does not answer. */
+/** A member's latest check. `check` is undefined if the member did not respond. */
 export type MemberCheck = { readonly node: NodeId; readonly check: NodeCheck | undefined }
 
 export const CHECK_STATES = ['none', 'records', 'chunks', 'repair', 'done'] as const
 
-/** One node's latest check since its start. */
+/** A node's latest check since its process started. */
 export type NodeCheck = {
-  /** `none`: there was none. The next three are its phases. */
+  /** `none` means that no check has run. `records`, `chunks` and `repair` are a check's phases. */
   readonly state: (typeof CHECK_STATES)[number]
-  /** What it has read so far. */
+  /** Number of records, chunks and bytes read so far. */
   readonly records: number
   readonly chunks: number
   readonly bytes: number
-  /** The size of all chunks that it should have. */
+  /** Total size of the chunks that the node should have. */
   readonly chunkBytes: number
   readonly repairedRecords: number
   readonly repairedChunks: number
-  /** What is still damaged or missing on it. */
+  /** Number of records that are still damaged, and of chunks that are still missing. */
   readonly damagedRecords: number
   readonly missingChunks: number
-  /** Why some of its data was not checked. */
+  /** Reasons why some of the node's data was not checked. */
   readonly problems: readonly string[]
 }
 
@@ -50,15 +52,15 @@ export type RecordKey = {
   readonly sortKey: string
 }
 
-/** A record whose value names a blob. */
+/** A record whose value references a blob. */
 export type BlobHolder = RecordKey & { readonly blob: Digest }
 
 export type Unreadable = {
-  /** Blobs with a chunk that no member that is up has. */
+  /** Blobs with a chunk that no live member has. */
   readonly blobs: readonly Digest[]
   readonly holders: readonly BlobHolder[]
-  /** Records of which the latest check found no good copy. */
+  /** Records for which the latest check found no good copy. */
   readonly records: readonly RecordKey[]
-  /** False if a member did not answer in time, or there are more than are listed. */
+  /** False if a member did not respond in time, or if the lists are truncated. */
   readonly isComplete: boolean
 }

@@ -1,6 +1,6 @@
 /**
- * The calls on `VERIFY_CHANNEL`, as JSON: a request is `[name, input]`. Feature
- * `chunk-references`.
+ * The calls on `VERIFY_CHANNEL`, encoded as JSON. A request is `[name, input]`. All members must
+ * support the feature `chunk-references`.
  */
 import { text, utf8 } from '../../base/bytes.ts'
 import { type Digest, isDigest } from '../../base/ids.ts'
@@ -29,11 +29,14 @@ export type HolderQuery = { readonly spaces: readonly string[]; readonly blobs: 
 export type Holders = { readonly holders: readonly BlobHolder[]; readonly isComplete: boolean }
 
 export type VerifyCalls = {
-  /** The node's latest check; with true it starts one first. */
+  /** Returns the node's latest check. If the input is true, starts a check first. */
   readonly check: { readonly input: boolean; readonly output: NodeCheck }
-  /** What is unreadable in the partitions that it leads; with true it counts the copies first. */
+  /**
+   * Returns the unreadable data in the partitions that the node leads. If the input is true, counts
+   * the chunk copies first.
+   */
   readonly findings: { readonly input: boolean; readonly output: Findings }
-  /** The records that name these blobs, in the partitions that it leads. */
+  /** Returns the records that reference these blobs, in the partitions that the node leads. */
   readonly holders: { readonly input: HolderQuery; readonly output: Holders }
 }
 
@@ -45,7 +48,7 @@ export type Output<N extends CallName> = VerifyCalls[N]['output']
 const count = whole(0)
 const digest = plain<Digest>('digest', (it) => typeof it === 'string' && isDigest(it))
 const key = word(0, KEY_BYTES_MAX)
-const KEY = { space: key, partitionKey: key, sortKey: key }
+const RECORD_KEY_FIELDS = { space: key, partitionKey: key, sortKey: key }
 
 const CALLS: {
   readonly [N in CallName]: { readonly input: Field<Input<N>>; readonly output: Field<Output<N>> }
@@ -69,14 +72,14 @@ const CALLS: {
     input: flag,
     output: record<Findings>({
       blobs: list(digest),
-      records: list(record<RecordKey>(KEY)),
+      records: list(record<RecordKey>(RECORD_KEY_FIELDS)),
       isComplete: flag,
     }),
   },
   holders: {
     input: record<HolderQuery>({ spaces: list(key), blobs: list(digest) }),
     output: record<Holders>({
-      holders: list(record<BlobHolder>({ ...KEY, blob: digest })),
+      holders: list(record<BlobHolder>({ ...RECORD_KEY_FIELDS, blob: digest })),
       isComplete: flag,
     }),
   },
@@ -86,7 +89,7 @@ export function encodeRequest<N extends CallName>(name: N, input: Input<N>): Uin
   return utf8(JSON.stringify([name, CALLS[name].input.pack(input)]))
 }
 
-/** Undefined when it is none. */
+/** Decodes a request, or returns undefined if it is malformed. */
 export function decodeRequest(bytes: Uint8Array) {
   return tryDecode(() => {
     const [name, input] = JSON.parse(text(bytes)) as [CallName, unknown]
@@ -98,7 +101,7 @@ export function encodeAnswer<N extends CallName>(name: N, output: Output<N>): Ui
   return utf8(JSON.stringify(CALLS[name].output.pack(output)))
 }
 
-/** Undefined when it is none. */
+/** Decodes a response, or returns undefined if it is malformed. */
 export function decodeAnswer<N extends CallName>(
   name: N,
   bytes: Uint8Array,

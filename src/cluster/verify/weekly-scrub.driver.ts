@@ -4,9 +4,9 @@ import { RateLimit } from '../blob/repair/rate-limit.driver.ts'
 import { PARTITION_COUNT } from '../partition/index.ts'
 
 export type WeeklyScrubOptions = {
-  /** The file that keeps the position across restarts. */
+  /** Path of the file that stores the scrub's position across restarts. */
   readonly path: string
-  /** Reads one partition, and awaits `throttle` with the bytes that it has read. */
+  /** Reads one partition, and awaits `throttle` with the number of bytes read. */
   readonly scrub: (partition: PartitionId, throttle: Throttle, signal: AbortSignal) => Promise<void>
   /** Called before a round counts as finished. */
   readonly finish: (throttle: Throttle, signal: AbortSignal) => Promise<void>
@@ -14,7 +14,7 @@ export type WeeklyScrubOptions = {
 
 type Throttle = (sizeBytes: number) => Promise<void>
 
-/** Times are milliseconds since 1970. */
+/** The next partition to scrub, and its due time. Times are Unix milliseconds. */
 type Position = {
   readonly partition: number
   readonly dueMs: number
@@ -23,13 +23,13 @@ type Position = {
 
 const WEEK_MS = 7 * 24 * 3_600_000
 
-/** One partition about every ten minutes. */
+/** Interval between two partitions, about ten minutes. */
 const STEP_MS = Math.floor(WEEK_MS / PARTITION_COUNT)
 
-/** 19 TB in a week, and a fraction of what a slow disk reads. */
+/** Read rate limit. It allows 19 TB a week, and is a fraction of a slow disk's throughput. */
 const BYTES_PER_SECOND = 32_000_000
 
-/** Reads all partitions of this node in the course of a week. A node that was off catches up. */
+/** Reads all partitions of this node once a week. A node that was offline catches up. */
 export class WeeklyScrub {
   readonly #options: WeeklyScrubOptions
   readonly #rate = new RateLimit(BYTES_PER_SECOND)
@@ -39,7 +39,7 @@ export class WeeklyScrub {
     this.#options = options
   }
 
-  /** When the last round ended; undefined before the first has. */
+  /** Time at which the last round finished, or undefined if no round has finished. */
   get finishedMs(): number | undefined {
     return this.#position?.finishedMs
   }
@@ -50,7 +50,7 @@ export class WeeklyScrub {
     this.#position ??= await this.#load()
     const { partition, dueMs, finishedMs } = this.#position
     const nowMs = Date.now()
-    // A time further ahead means that the clock was set back.
+    // A due time more than one step ahead means that the clock was set back, so it is ignored.
     if (dueMs > nowMs && dueMs <= nowMs + STEP_MS) return
     const throttle: Throttle = (sizeBytes) => this.#rate.spend(sizeBytes)
     const isLast = partition === PARTITION_COUNT - 1
@@ -58,14 +58,14 @@ export class WeeklyScrub {
       await scrub(partition as PartitionId, throttle, signal)
       if (isLast) await finish(throttle, signal)
     } finally {
-      // Also after a failure: one unreadable partition must not keep the others unread.
+      // Advance even after a failure, so that one unreadable partition does not block the others.
       if (!signal.aborted) {
         this.#position = {
           partition: (partition + 1) % PARTITION_COUNT,
           dueMs: Math.min(nowMs, Math.max(dueMs, nowMs - WEEK_MS)) + STEP_MS,
           finishedMs: isLast ? Date.now() : finishedMs,
         }
-        // Without the file, on a full disk or after a power loss, the round starts over.
+        // Ignore errors. If a full disk or a power loss destroys the file, the round restarts.
         await writeFile(path, JSON.stringify(this.#position)).catch(() => {})
       }
     }
@@ -82,7 +82,7 @@ export class WeeklyScrub {
         return { partition, dueMs, finishedMs: Number(finishedMs) || undefined }
       }
     } catch {
-      // There is none yet, or it was cut short.
+      // The file does not exist yet or is truncated, so start a new round.
     }
     return { partition: 0, dueMs: Date.now() + STEP_MS }
   }

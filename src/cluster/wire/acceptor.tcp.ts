@@ -23,32 +23,34 @@ import type {
 } from './transport.ts'
 
 /**
- * Accepts the connections on which peers send. Each is pending until its handshake is complete
- * and it is admitted.
+ * Accepts the connections on which peers send to this node. A connection is pending until its
+ * handshake is complete and the peer is admitted.
  */
 export class Acceptor {
   readonly #options: AcceptorOptions
   readonly #server: Server
   readonly #secretTls: SecretTlsServer
-  /** By their remote address, oldest first. Their memory, time and number are limited. */
+  /**
+   * Pending connections by remote endpoint, oldest first. Memory, duration and count are limited.
+   */
   readonly #pending = new Map<string, PendingHandshake>()
-  readonly #guests: Claims<Guest>
+  readonly #claims: Claims<Inbound>
 
   constructor(options: AcceptorOptions) {
     this.#options = options
-    // A silent connection ends with the tick after its last excused one.
-    this.#guests = new Claims((SILENT_TICKS_MAX + 2) * options.limits.pingMs)
+    // A silent connection is closed one tick after `SILENT_TICKS_MAX`, so wait longer than that.
+    this.#claims = new Claims((SILENT_TICKS_MAX + 2) * options.limits.pingMs)
     const { tls, onMistrusted, invitations } = options.transport
     this.#secretTls = new SecretTlsServer(options.transport, {
       onNode: (socket) => this.#greet(withTls(socket)),
       onInvited: (socket, invitation) => {
-        this.#forget(remoteEnd(socket))
+        this.#forget(endpointKey(socket))
         invitations?.serve(socket, invitation)
       },
     })
     this.#server = serverWith(
       tls,
-      (socket) => this.#watch(socket),
+      (socket) => this.#trackPending(socket),
       (bound) => this.#greet(bound),
       (host, reason) => onMistrusted?.(host, reason),
     )
@@ -60,72 +62,73 @@ export class Acceptor {
     this.#server.once('error', reject)
     this.#server.listen({ host, port }, () => {
       this.#server.off('error', reject)
-      // Running out of file descriptors is no reason to stop, since the peer dials again.
+      // Ignore errors such as running out of file descriptors. The peer will dial again.
       this.#server.on('error', () => {})
       const bound = this.#server.address()
-      resolve({ host, port: typeof bound === 'object' && bound !== null ? bound.port : port })
+      const isTcpAddress = typeof bound === 'object' && bound !== null
+      resolve({ host, port: isTcpAddress ? bound.port : port })
     })
     return promise
   }
 
   async close(): Promise<void> {
     this.recheck(() => false)
-    for (const key of [...this.#pending.keys()]) this.#expel(key)
+    for (const key of [...this.#pending.keys()]) this.#evict(key)
     await new Promise((resolve) => this.#server.close(resolve))
   }
 
   tick(): void {
     const { limits, transport } = this.#options
-    for (const { connection } of this.#guests.holders) connection.tick()
-    for (const second of this.#guests.tick(limits.pingMs)) {
-      this.#refuse(second, 'duplicate')
-      transport.onDuplicate?.(second.hello.node, second.host)
+    for (const { connection } of this.#claims.holders) connection.tick()
+    for (const duplicate of this.#claims.tick(limits.pingMs)) {
+      this.#denyAdmission(duplicate, 'duplicate')
+      transport.onDuplicate?.(duplicate.hello.node, duplicate.host)
     }
   }
 
-  /** Ends the connections of peers that are no longer welcome. */
-  recheck(isWelcome: (hello: Hello) => boolean): void {
-    for (const { connection, hello } of this.#guests.holders) {
-      if (!isWelcome(hello)) connection.end('the membership has changed')
+  /** Closes the connections of the peers that `isAllowed` rejects. */
+  recheck(isAllowed: (hello: Hello) => boolean): void {
+    for (const { connection, hello } of this.#claims.holders) {
+      if (!isAllowed(hello)) connection.end('the membership has changed')
     }
   }
 
-  /** Limits the time and number of connections that are not admitted. */
-  #watch(socket: Socket): void {
+  /** Tracks a new connection, and limits the duration and number of pending connections. */
+  #trackPending(socket: Socket): void {
     const { limits } = this.#options
-    const key = remoteEnd(socket)
-    // The key may be in use: all sockets that ended before they were accepted share one, and a
-    // remote end may return before its last socket was seen to close.
-    this.#expel(key)
+    const key = endpointKey(socket)
+    // The key may be in use: all sockets that closed before they were accepted share one key, and a
+    // remote endpoint may reconnect before the close event of its previous socket.
+    this.#evict(key)
     const pending: PendingHandshake = {
       socket,
       host: socket.remoteAddress,
-      deadline: setTimeout(() => this.#expel(key), limits.handshakeMs),
-      isBlamed: false,
+      deadline: setTimeout(() => this.#evict(key), limits.handshakeMs),
+      isErrorCounted: false,
     }
     this.#pending.set(key, pending)
-    // Inside TLS it is the outer socket that reports errors.
+    // With TLS, errors are reported by the wrapping TLS socket.
     socket.on('error', () => {})
     socket.on('close', () => {
-      if (this.#pending.get(key) === pending) this.#expel(key)
+      if (this.#pending.get(key) === pending) this.#evict(key)
     })
-    // An honest handshake takes milliseconds, so the oldest pending one is the least honest.
+    // A legitimate handshake takes milliseconds, so the oldest pending one is the most suspicious.
     const all = [...this.#pending.keys()]
-    const ofHost = all.filter((one) => this.#pending.get(one)?.host === pending.host)
-    this.#expelOldest(ofHost, limits.pendingHandshakesPerHost)
-    this.#expelOldest(all, limits.pendingHandshakes)
+    const sameHost = all.filter((other) => this.#pending.get(other)?.host === pending.host)
+    this.#evictOldest(sameHost, limits.pendingHandshakesPerHost)
+    this.#evictOldest(all, limits.pendingHandshakes)
   }
 
-  /** Expels the first of `keys`, which is the oldest, when there are more than `most`. */
-  #expelOldest(keys: readonly string[], most: number): void {
+  /** Evicts the first of `keys`, which is the oldest, if there are more than `limit`. */
+  #evictOldest(keys: readonly string[], limit: number): void {
     const [oldest] = keys
-    if (keys.length > most && oldest !== undefined) this.#expel(oldest)
+    if (keys.length > limit && oldest !== undefined) this.#evict(oldest)
   }
 
-  #expel(key: string): void {
+  #evict(key: string): void {
     const pending = this.#pending.get(key)
     if (pending === undefined) return
-    this.#blame(key, 'unauthenticated')
+    this.#countError(key, 'unauthenticated')
     this.#forget(key)
     pending.socket.destroy()
   }
@@ -137,7 +140,7 @@ export class Acceptor {
 
   #greet({ socket, isEncrypted, channelBinding }: BoundSocket): void {
     const { transport } = this.#options
-    const key = remoteEnd(socket)
+    const key = endpointKey(socket)
     const offersTls = !isEncrypted && transport.requiresTls !== undefined
     const nonce = randomBytes(NONCE_BYTES)
     const handshake = new AcceptingHandshake(
@@ -148,93 +151,101 @@ export class Acceptor {
       },
       transport.previousSecret,
     )
-    let guest: Guest | undefined
+    let inbound: Inbound | undefined
     const connection = new Connection(socket, {
       onTls: offersTls ? (raw) => this.#secretTls.accept(raw) : undefined,
       onPiece: (piece) => {
-        const met = guest === undefined ? handshake.meet(piece) : err('malformed' as const)
-        if (!met.ok) return this.#reject({ connection, key, fault: met.error })
+        const introduction =
+          inbound === undefined ? handshake.meet(piece) : err('malformed' as const)
+        if (!introduction.ok) {
+          return this.#failHandshake({ connection, key, fault: introduction.error })
+        }
+        const { hello } = introduction.value
         if (!isEncrypted && transport.requiresTls?.()) {
-          transport.onClear?.(met.value.hello.node)
-          return this.#reject({ connection, key, fault: 'refused' })
+          transport.onClear?.(hello.node)
+          return this.#failHandshake({ connection, key, fault: 'refused' })
         }
         const host = socket.remoteAddress ?? ''
-        const introduced = { connection, hello: met.value.hello, key, host, handshake, isEncrypted }
-        guest = introduced
-        this.#admit(met.value).then(
+        const introduced = { connection, hello, key, host, handshake, isEncrypted }
+        inbound = introduced
+        this.#admit(introduction.value).then(
           (admission) => this.#conclude(introduced, admission),
           () => connection.end('could not check whether the peer is allowed to connect'),
         )
       },
       onMessage: (channel, payload) => {
-        if (guest !== undefined) transport.onMessage(guest.hello.node, channel, payload)
+        if (inbound !== undefined) transport.onMessage(inbound.hello.node, channel, payload)
       },
-      onDropped: (fault) => this.#blame(key, fault),
+      onDropped: (fault) => this.#countError(key, fault),
       onEnd: () => {
-        if (guest !== undefined) this.#ended(guest)
+        if (inbound !== undefined) this.#ended(inbound)
       },
     })
     connection.sendPiece(handshake.greet())
   }
 
   async #admit({ to, sought, hello }: Introduction): Promise<Admission> {
-    // The answer tells the peer which node this is. Admitting it would end the connection on which
-    // it sends to this node.
+    // The peer meant to dial another node, and the response tells it which node this is. Admitting
+    // it would close the connection on which it sends to this node.
     if (to !== this.#options.transport.hello().node) return { admit: false, reason: 'not-a-member' }
     return this.#options.transport.admit(hello, sought)
   }
 
-  /** Answers at once, unless another connection speaks for the node: then `Claims` decides when. */
-  #conclude(guest: Guest, decision: Admission): void {
-    const { connection, hello, key } = guest
+  /**
+   * Sends the admission decision. If the peer already has another connection, the response is
+   * deferred until `Claims` has resolved the conflict.
+   */
+  #conclude(inbound: Inbound, decision: Admission): void {
+    const { connection, hello, key } = inbound
     if (connection.hasEnded) return
-    // The membership may have changed meanwhile; it cannot change from here to the end of this
-    // function.
+    // Confirm the decision, because the membership may have changed in the meantime. The rest of
+    // this function is synchronous, so it cannot change again.
     const admission = decision.admit ? this.#options.confirm(hello) : decision
     if (!admission.admit) {
-      this.#refuse(guest, admission.reason)
+      this.#denyAdmission(inbound, admission.reason)
       return
     }
-    const holder = this.#guests.add(hello.node, guest)
+    const holder = this.#claims.add(hello.node, inbound)
     if (holder !== undefined) {
-      // A machine that has restarted answers with a reset, which ends the remnant at once.
+      // Probe the existing connection. A rebooted machine responds with a TCP reset, which closes
+      // the stale connection immediately.
       holder.connection.sendFrame([])
       return
     }
-    const keys = this.#answer(guest, admission)
-    connection.open(needsMacs(guest.isEncrypted, this.#options.transport) ? keys : undefined)
+    const keys = this.#respond(inbound, admission)
+    connection.open(needsMacs(inbound.isEncrypted, this.#options.transport) ? keys : undefined)
     this.#forget(key)
-    this.#options.onAdmitted(hello, guest.host)
+    this.#options.onAdmitted(hello, inbound.host)
   }
 
-  #ended(guest: Guest): void {
-    for (const next of this.#guests.end(guest.hello.node, guest)) {
+  #ended(inbound: Inbound): void {
+    for (const next of this.#claims.end(inbound.hello.node, inbound)) {
       this.#conclude(next, { admit: true })
     }
   }
 
-  #refuse(guest: Guest, reason: RefusalReason): void {
-    this.#answer(guest, { admit: false, reason })
-    this.#blame(guest.key, 'refused')
-    guest.connection.finish()
+  #denyAdmission(inbound: Inbound, reason: RefusalReason): void {
+    this.#respond(inbound, { admit: false, reason })
+    this.#countError(inbound.key, 'refused')
+    inbound.connection.finish()
   }
 
-  #answer({ connection, handshake }: Guest, admission: Admission): SessionKeys {
+  #respond({ connection, handshake }: Inbound, admission: Admission): SessionKeys {
     const { answer, keys } = handshake.answer(this.#options.transport.hello(), admission)
     connection.sendPiece(answer)
     return keys
   }
 
-  #reject({ connection, key, fault }: Rejection): void {
-    this.#blame(key, fault)
+  #failHandshake({ connection, key, fault }: HandshakeFailure): void {
+    this.#countError(key, fault)
     connection.end(`its handshake is ${fault}`)
   }
 
-  /** Counts a connection's fault; during the handshake only the first one. */
-  #blame(key: string, fault: DropReason): void {
+  /** Counts a connection error. During the handshake only the first error is counted. */
+  #countError(key: string, fault: DropReason): void {
     const pending = this.#pending.get(key)
-    if (pending?.isBlamed) return
-    if (pending) pending.isBlamed = true
+    if (pending?.isErrorCounted) return
+    if (pending) pending.isErrorCounted = true
     this.#options.transport.counts[fault]++
   }
 }
@@ -242,38 +253,38 @@ export class Acceptor {
 export type AcceptorOptions = {
   readonly transport: TransportOptions
   readonly limits: TransportLimits
-  /** The final decision on a node that would be admitted. */
+  /** Makes the final, synchronous decision on a node that passed the admission check. */
   confirm(hello: Hello): Admission
-  /** `host` is the IP address that the peer connects from. */
+  /** Called when a peer is admitted. `host` is the IP address that it connects from. */
   onAdmitted(hello: Hello, host: string): void
 }
 
 type PendingHandshake = {
   readonly socket: Socket
-  /** Undefined when the connection had ended before it was accepted. */
+  /** Remote IP address, or undefined if the connection closed before it was accepted. */
   readonly host: string | undefined
   readonly deadline: NodeJS.Timeout
-  isBlamed: boolean
+  isErrorCounted: boolean
 }
 
-/** A connection whose other end has proved to know the secret. */
-type Guest = {
+/** A connection whose peer has proved that it knows the secret. */
+type Inbound = {
   readonly connection: Connection
   readonly hello: Hello
-  /** The key of the connection in `#pending`, until it is admitted. */
+  /** The connection's key in `#pending`, until it is admitted. */
   readonly key: string
   readonly host: string
   readonly handshake: AcceptingHandshake
   readonly isEncrypted: boolean
 }
 
-type Rejection = {
+type HandshakeFailure = {
   readonly connection: Connection
   readonly key: string
   readonly fault: DropReason
 }
 
-/** The same for a raw socket and for the TLS socket around it. */
-function remoteEnd({ remoteAddress, remotePort }: Socket): string {
+/** Returns a key for the remote endpoint. A raw socket and its TLS socket have the same key. */
+function endpointKey({ remoteAddress, remotePort }: Socket): string {
   return `${remoteAddress} ${remotePort}`
 }

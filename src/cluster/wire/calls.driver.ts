@@ -1,10 +1,10 @@
 /**
- * Requests and their answers between nodes, over one channel of the network.
+ * Request-response calls between nodes, over one network channel. The message layout is:
  *
- *     kind (1)  number (6)  the bytes of the request or of the answer
+ *     kind (1 byte)  call number (6 bytes)  request or response body
  *
- * A request is sent once; the caller may repeat it. Numbers begin at a random value, so that an
- * answer to an earlier process of this node matches no request of this one.
+ * A request is sent once, and the caller may retry it. Call numbers start at a random value, so
+ * that a response to an earlier process of this node matches no request of this process.
  */
 import { randomInt } from 'node:crypto'
 import { assert } from '../../base/assert.ts'
@@ -22,10 +22,10 @@ export class Calls {
   readonly #options: CallsOptions
   readonly #limits: CallLimits
   readonly #peers = new Map<NodeId, PeerLoad>()
-  #numberLast = randomInt(2 ** 40)
+  #lastNumber = randomInt(2 ** 40)
   #isClosed = false
 
-  /** Listens to the channel from now on, as its only listener. */
+  /** Registers as the only listener of the channel. */
   constructor(options: CallsOptions) {
     this.#options = options
     this.#limits = { ...DEFAULT_LIMITS, ...options.limits }
@@ -37,62 +37,63 @@ export class Calls {
   }
 
   /**
-   * A request of `length` bytes, for the caller to fill, that may be asked of several nodes
+   * Allocates a request of `length` bytes for the caller to fill. It can be sent to several nodes
    * without being copied.
    */
   prepare(length: number): PreparedRequest {
-    const number = ++this.#numberLast
-    const whole = Buffer.allocUnsafeSlow(HEAD_BYTES + length)
-    writeHead(whole, REQUEST, number)
-    return { number, frame: whole, bytes: whole.subarray(HEAD_BYTES) }
+    const number = ++this.#lastNumber
+    const message = Buffer.allocUnsafeSlow(HEAD_BYTES + length)
+    writeHead(message, REQUEST, number)
+    return { number, frame: message, bytes: message.subarray(HEAD_BYTES) }
   }
 
   /**
-   * Asks `to`. `request` is copied; a prepared one is not and must no longer change, and may be
-   * sent to the same node again only if it was not sent. Fails at once when it cannot be sent, and
-   * after `timeoutMs` at the latest. `decode` returns undefined for bytes that are no answer to
-   * this request; they count as malformed.
+   * Sends a request to `to`, and resolves with the decoded response. The call fails immediately if
+   * the request cannot be sent, and otherwise after `timeoutMs` at the latest. `decode` returns
+   * undefined for an invalid response, which is counted as malformed.
+   *
+   * A plain `request` is copied. A prepared request is not copied and must not be modified. It may
+   * be passed for the same node again only if the earlier attempt was not sent.
    */
   call<T>(
     to: NodeId,
     request: Uint8Array | PreparedRequest,
     { timeoutMs, decode }: CallOptions<T>,
   ): Promise<Result<T, CallFailure>> {
-    if (this.#isClosed) return refused('this node has stopped')
+    if (this.#isClosed) return notSent('this node has stopped')
     const load = this.#loadOf(to)
     const { number, frame, bytes } = request instanceof Uint8Array ? this.#copy(request) : request
     const { length } = bytes
     assert(length <= CALL_BYTES_MAX, 'the request exceeds the maximum message size')
-    const isFull =
-      load.asked.size >= this.#limits.asked ||
-      (load.asked.size > 0 && load.askedBytes + length > this.#limits.askedBytes)
-    if (isFull) return refused(`too many requests to ${to} are pending`)
+    const exceedsBytes = load.asked.size > 0 && load.askedBytes + length > this.#limits.askedBytes
+    const isFull = load.asked.size >= this.#limits.asked || exceedsBytes
+    if (isFull) return notSent(`too many requests to ${to} are pending`)
     const { network, channel, clock = systemClock } = this.#options
     if (!network.send(to, channel, frame)) {
-      return refused(
+      return notSent(
         network.isConnected(to) ? `too much data is queued for ${to}` : `${to} cannot be reached`,
       )
     }
     load.askedBytes += length
     const { promise, resolve } = Promise.withResolvers<Result<T, CallFailure>>()
-    const timer = clock.after(timeoutMs, () => end(noAnswer(`${to} is not responding`)))
-    const end = (result: Result<T, CallFailure>) => {
+    const timer = clock.after(timeoutMs, () => finish(noResponse(`${to} is not responding`)))
+    const finish = (result: Result<T, CallFailure>) => {
       timer.cancel()
       load.asked.delete(number)
       load.askedBytes -= length
-      this.#drop(to, load)
+      this.#dropIfIdle(to, load)
       resolve(result)
     }
-    const answer = (bytes: Uint8Array) => {
+    const complete = (bytes: Uint8Array) => {
       const decoded = decode(bytes)
-      end(decoded === undefined ? noAnswer(`${to} sent an invalid response`) : ok(decoded))
+      finish(decoded === undefined ? noResponse(`${to} sent an invalid response`) : ok(decoded))
       return decoded !== undefined
     }
-    load.asked.set(number, { answer, fail: (failure) => end(err(failure)) })
+    load.asked.set(number, { complete, fail: (failure) => finish(err(failure)) })
     return promise
   }
 
-  /** Fails all calls under way, and answers nothing any more. */
+  /** Fails all pending calls, and stops serving requests. */
   close(): void {
     this.#isClosed = true
     for (const peer of [...this.#peers.keys()]) this.#fail(peer, 'this node has stopped')
@@ -100,7 +101,7 @@ export class Calls {
   }
 
   #copy(request: Uint8Array): PreparedRequest {
-    const number = ++this.#numberLast
+    const number = ++this.#lastNumber
     return { number, frame: frame(REQUEST, number, request), bytes: request }
   }
 
@@ -111,17 +112,17 @@ export class Calls {
     const number = reader.uint48()
     const bytes = payload.subarray(HEAD_BYTES)
     if (kind === REQUEST) return this.#isClosed || this.#serve(from, number, bytes)
-    if (kind !== ANSWER && bytes.length > 0) return false
-    // Undefined when the answer comes late.
-    const asked = this.#peers.get(from)?.asked.get(number)
+    if (kind !== RESPONSE && bytes.length > 0) return false
+    // The call is undefined if the response arrives late.
+    const call = this.#peers.get(from)?.asked.get(number)
     switch (kind) {
-      case ANSWER:
-        return asked?.answer(bytes) ?? true
+      case RESPONSE:
+        return call?.complete(bytes) ?? true
       case BUSY:
-        asked?.fail({ kind: 'not-sent', reason: `${from} is overloaded` })
+        call?.fail({ kind: 'not-sent', reason: `${from} is overloaded` })
         return true
-      case LOST:
-        asked?.fail({ kind: 'no-answer', reason: `${from} could not handle the request` })
+      case FAILED:
+        call?.fail({ kind: 'no-answer', reason: `${from} could not handle the request` })
         return true
       default:
         return false
@@ -131,33 +132,34 @@ export class Calls {
   #serve(from: NodeId, number: number, request: Uint8Array): boolean {
     const load = this.#loadOf(from)
     const { length } = request
-    const isFull =
-      load.served >= this.#limits.served ||
-      (load.served > 0 && load.servedBytes + length > this.#limits.servedBytes)
+    const exceedsBytes = load.served > 0 && load.servedBytes + length > this.#limits.servedBytes
+    const isFull = load.served >= this.#limits.served || exceedsBytes
     if (isFull) {
       this.#options.network.send(from, this.#options.channel, frame(BUSY, number))
       return true
     }
-    const answering = this.#options.serve(from, request)
-    if (answering === undefined) {
-      this.#drop(from, load)
+    const handling = this.#options.serve(from, request)
+    if (handling === undefined) {
+      this.#dropIfIdle(from, load)
       return false
     }
     load.served++
     load.servedBytes += length
-    const end = (payload: Uint8Array) => {
+    const finish = (payload: Uint8Array) => {
       load.servedBytes -= length
-      this.#answer(from, load, payload)
+      this.#respond(from, load, payload)
     }
-    answering.then(
-      (answer) => end(frame(ANSWER, number, answer)),
-      () => end(frame(LOST, number)),
+    handling.then(
+      (response) => finish(frame(RESPONSE, number, response)),
+      () => finish(frame(FAILED, number)),
     )
     return true
   }
 
-  /** An answer that the network does not take yet counts as being served. */
-  #answer(to: NodeId, load: PeerLoad, payload: Uint8Array): void {
+  /**
+   * Queues a response. The request counts as being served until the network accepts the response.
+   */
+  #respond(to: NodeId, load: PeerLoad, payload: Uint8Array): void {
     load.unsent.push(payload)
     load.servedBytes += payload.length
     this.#flush(to)
@@ -168,13 +170,13 @@ export class Calls {
     if (load === undefined) return
     const { network, channel } = this.#options
     for (let head = load.unsent[0]; head !== undefined; head = load.unsent[0]) {
-      // Without a connection it is lost; the asking node notices that too, or asks again.
+      // Without a connection the response is dropped. The caller sees the disconnect, or retries.
       if (!network.send(to, channel, head) && network.isConnected(to)) break
       load.unsent.shift()
       load.served--
       load.servedBytes -= head.length
     }
-    this.#drop(to, load)
+    this.#dropIfIdle(to, load)
   }
 
   #disconnected(peer: NodeId): void {
@@ -184,8 +186,8 @@ export class Calls {
   }
 
   #fail(peer: NodeId, reason: string): void {
-    const { asked = [] } = this.#peers.get(peer) ?? {}
-    for (const [, { fail }] of [...asked]) fail({ kind: 'no-answer', reason })
+    const { asked: pending = [] } = this.#peers.get(peer) ?? {}
+    for (const [, { fail }] of [...pending]) fail({ kind: 'no-answer', reason })
   }
 
   #loadOf(peer: NodeId): PeerLoad {
@@ -202,7 +204,7 @@ export class Calls {
     return load
   }
 
-  #drop(peer: NodeId, load: PeerLoad): void {
+  #dropIfIdle(peer: NodeId, load: PeerLoad): void {
     if (load.asked.size === 0 && load.served === 0) this.#peers.delete(peer)
   }
 }
@@ -211,20 +213,21 @@ export type CallsOptions = {
   readonly network: PeerNetwork
   readonly channel: Channel
   readonly serve: CallServer
-  /** Called when the connection to a peer has ended. */
+  /** Called when the connection to a peer has closed. */
   readonly disconnected?: (peer: NodeId) => void
   readonly limits?: Partial<CallLimits>
   readonly clock?: MonotonicClock | undefined
 }
 
 /**
- * Answers a request of another node. It owns the request's bytes; the answer's bytes belong to
- * the network and must never change again. Undefined when the request is malformed. A rejection
- * signals to the other node that there will be no answer.
+ * Handles a request from another node, or returns undefined if the request is malformed. The
+ * handler owns the request's bytes. The response's bytes pass to the network, and must not be
+ * modified afterwards. If the promise rejects, the caller is notified that there will be no
+ * response.
  */
 export type CallServer = (from: NodeId, request: Uint8Array) => Promise<Uint8Array> | undefined
 
-/** `bytes` is the part of the frame that the caller fills. */
+/** A request with its header. `bytes` is the part of `frame` that the caller fills. */
 export type PreparedRequest = {
   readonly number: number
   readonly frame: Uint8Array
@@ -233,37 +236,39 @@ export type PreparedRequest = {
 
 export type CallOptions<T> = {
   readonly timeoutMs: number
-  readonly decode: (answer: Uint8Array) => T | undefined
+  readonly decode: (response: Uint8Array) => T | undefined
 }
 
 /**
- * - `not-sent`: the other node has not seen the request.
- * - `no-answer`: it may have carried it out, or still do so.
+ * The reason why a call failed.
+ *
+ * - `not-sent`: the other node has not processed the request.
+ * - `no-answer`: the other node may have executed the request, or may still execute it.
  */
 export type CallFailure = { readonly kind: 'not-sent' | 'no-answer'; readonly reason: string }
 
-/** Limits for the calls with one peer. One request is always taken, however large. */
+/** Limits for the calls with one peer. A single request is always accepted, however large. */
 export type CallLimits = {
-  /** Requests without an answer yet. */
+  /** Maximum outgoing requests that are waiting for a response. */
   readonly asked: number
   readonly askedBytes: number
   /**
-   * Requests of the peer without an answer, or with one that the network has not taken; more are
-   * refused.
+   * Maximum incoming requests that are being handled, or whose response is not sent yet. Further
+   * requests are rejected.
    */
   readonly served: number
   readonly servedBytes: number
 }
 
-/** Kind and number. */
+/** Size of the header, which holds the kind and the call number. */
 const HEAD_BYTES = 7
 
-/** The largest request or answer. */
+/** Maximum size of a request or response. */
 const CALL_BYTES_MAX = PAYLOAD_BYTES_MAX - HEAD_BYTES
 
 /**
- * As many requests as a node has at once under heavy load; together with three peers some 100 MiB
- * at the very most.
+ * The default limits allow as many concurrent requests as a node has under heavy load. With three
+ * peers they use about 100 MiB at most.
  */
 const DEFAULT_LIMITS: CallLimits = {
   asked: 1_024,
@@ -273,48 +278,48 @@ const DEFAULT_LIMITS: CallLimits = {
 }
 
 const REQUEST = 1
-const ANSWER = 2
-/** The request was not taken. */
+const RESPONSE = 2
+/** Message kind for a request that was rejected because of overload. */
 const BUSY = 3
-/** The request was taken and has no answer. */
-const LOST = 4
+/** Message kind for a request that was accepted, but whose handler failed. */
+const FAILED = 4
 
-type Asked = {
-  /** False when the bytes are malformed. */
-  answer(bytes: Uint8Array): boolean
+type PendingCall = {
+  /** Completes the call with a response. Returns false if the response is malformed. */
+  complete(bytes: Uint8Array): boolean
   fail(failure: CallFailure): void
 }
 
 type PeerLoad = {
-  /** By number. */
-  readonly asked: Map<number, Asked>
+  /** Outgoing calls that are waiting for a response, by call number. */
+  readonly asked: Map<number, PendingCall>
   askedBytes: number
   served: number
   servedBytes: number
-  /** Answers that the network did not take. */
+  /** Responses that the network has not accepted yet. */
   readonly unsent: Uint8Array[]
 }
 
-function frame(kind: number, number: number, bytes: Uint8Array = NOTHING): Uint8Array {
-  const whole = transientBytes(HEAD_BYTES + bytes.length)
-  writeHead(whole, kind, number)
-  whole.set(bytes, HEAD_BYTES)
-  return whole
+function frame(kind: number, number: number, bytes: Uint8Array = EMPTY_BODY): Uint8Array {
+  const message = transientBytes(HEAD_BYTES + bytes.length)
+  writeHead(message, kind, number)
+  message.set(bytes, HEAD_BYTES)
+  return message
 }
 
-function writeHead(whole: Uint8Array, kind: number, number: number): void {
-  const view = new DataView(whole.buffer, whole.byteOffset, HEAD_BYTES)
+function writeHead(message: Uint8Array, kind: number, number: number): void {
+  const view = new DataView(message.buffer, message.byteOffset, HEAD_BYTES)
   view.setUint8(0, kind)
   view.setUint16(1, Math.floor(number / 2 ** 32))
   view.setUint32(3, number % 2 ** 32)
 }
 
-const NOTHING = new Uint8Array()
+const EMPTY_BODY = new Uint8Array()
 
-function refused(reason: string): Promise<Result<never, CallFailure>> {
+function notSent(reason: string): Promise<Result<never, CallFailure>> {
   return Promise.resolve(err({ kind: 'not-sent', reason }))
 }
 
-function noAnswer(reason: string): Result<never, CallFailure> {
+function noResponse(reason: string): Result<never, CallFailure> {
   return err({ kind: 'no-answer', reason })
 }

@@ -1,4 +1,4 @@
-/** Shares the one transport of a node among its users, by channel. */
+/** Multiplexes a node's single transport among its components, by channel. */
 import { assert } from '../../base/assert.ts'
 import type { NodeId } from '../../base/ids.ts'
 import {
@@ -9,26 +9,26 @@ import {
   type Transport,
 } from './transport.ts'
 
-/** The other nodes as a part of this one uses them, by channels. */
+/** The interface through which a component exchanges messages with other nodes. */
 export interface PeerNetwork {
-  /** As `Transport.send`; false too on a node that is alone. */
+  /** Sends a payload like `Transport.send`. Always returns false on a single node. */
   send(to: NodeId, channel: Channel, payload: Uint8Array): boolean
   isConnected(peer: NodeId): boolean
-  /** Makes `listener` the one listener of the channel; called before the node starts. */
+  /** Registers the only listener of the channel. Must be called before the node starts. */
   listen(channel: Channel, listener: ChannelListener): void
 }
 
 /**
- * Called one at a time; none may throw. Payloads are the listener's, and keep alive the memory
- * around them.
+ * Callbacks for one channel. They are called one at a time, and must not throw. The listener owns
+ * each payload, which is a view that keeps its whole underlying buffer alive.
  */
 export type ChannelListener = {
-  /** False when the payload is no message of this channel. */
+  /** Handles a payload. Returns false if it is not a valid message for this channel. */
   receive(from: NodeId, payload: Uint8Array): boolean
-  /** `send` reaches the peer from now on; what was sent before may be lost. */
+  /** Called when `send` can reach the peer. Earlier messages may have been lost. */
   connected?(peer: NodeId): void
   disconnected?(peer: NodeId): void
-  /** A `send` that was refused because of a full queue may be tried again. */
+  /** Called when a `send` that failed because of a full queue can be retried. */
   drained?(peer: NodeId): void
 }
 
@@ -54,14 +54,16 @@ export class Channels implements PeerNetwork {
   }
 
   /**
-   * From now on the links to these peers, and to no others, carry only what decides whether they
-   * are paused. For all other channels such a peer is disconnected.
+   * Pauses the links to exactly these peers, and resumes all other links. A paused link carries
+   * only the channels that decide whether it is paused. On all other channels the peer appears
+   * disconnected.
    */
   pause(peers: ReadonlySet<NodeId>): void {
     const before = this.#paused
     this.#paused = peers
     for (const peer of [...before, ...peers]) {
-      if (before.has(peer) === peers.has(peer) || !this.#transport()?.isConnected(peer)) continue
+      const isUnchanged = before.has(peer) === peers.has(peer)
+      if (isUnchanged || !this.#transport()?.isConnected(peer)) continue
       if (peers.has(peer)) this.disconnected(peer)
       else this.connected(peer)
     }
@@ -72,7 +74,7 @@ export class Channels implements PeerNetwork {
     this.#listeners.set(channel, listener)
   }
 
-  /** False when no listener accepts the payload. */
+  /** Passes a payload to its channel's listener. Returns false if no listener accepts it. */
   receive(from: NodeId, channel: Channel, payload: Uint8Array): boolean {
     if (!this.#carries(from, channel)) return true
     return this.#listeners.get(channel)?.receive(from, payload) ?? false

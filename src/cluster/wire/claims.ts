@@ -1,57 +1,70 @@
 /**
- * Decides which connection speaks for a node. Sans-IO.
+ * Decides which incoming connection is the active connection of a node. Sans-IO.
  *
- * A process sends on one connection, and has ended it before it dials again. A clone has the name
- * and the incarnation of its original, so the handshake cannot tell the two apart. Therefore a
- * second connection waits: it takes over when the first ends, as the remnant of a restart or a
- * broken link soon does. If the first stays alive, the second comes from another process and is
- * refused. Nothing is remembered of that, so it is admitted as soon as the first is gone.
+ * A process sends on one connection, and closes it before it dials again. A clone has the same id
+ * and incarnation as its original, so the handshake cannot distinguish them. A second connection
+ * therefore waits, and takes over when the first closes. That happens soon if the first is left
+ * over from a restart or a broken link. If the first stays alive, the second comes from another
+ * process and is rejected. The rejection is not remembered, so that process is admitted as soon as
+ * the first connection is gone.
  */
 import type { NodeId } from '../../base/ids.ts'
 
 export class Claims<Claim> {
-  readonly #remnantMs: number
+  readonly #waitMaxMs: number
   readonly #holders = new Map<NodeId, Claim>()
-  /** Oldest first. */
-  readonly #rivals = new Map<Claim, Rival>()
+  /**
+   * Connections that are waiting for the active connection of their node to close, oldest first.
+   */
+  readonly #waiters = new Map<Claim, Waiter>()
 
-  /** `remnantMs`: more than the time after which the owner ends a silent connection. */
-  constructor(remnantMs: number) {
-    this.#remnantMs = remnantMs
+  /** `waitMaxMs` must exceed the time after which the caller closes a silent connection. */
+  constructor(waitMaxMs: number) {
+    this.#waitMaxMs = waitMaxMs
   }
 
-  /** The connections that speak for a node. */
+  /** The active connection of each node. */
   get holders(): readonly Claim[] {
     return [...this.#holders.values()]
   }
 
-  /** Undefined when `claim` speaks for the node from now on; otherwise the one that it waits for. */
+  /**
+   * Adds a connection. Returns undefined if it becomes the node's active connection, and otherwise
+   * the active connection that it has to wait for.
+   */
   add(node: NodeId, claim: Claim): Claim | undefined {
     const holder = this.#holders.get(node)
     if (holder === undefined) this.#holders.set(node, claim)
-    else this.#rivals.set(claim, { node, waitedMs: 0 })
+    else this.#waiters.set(claim, { node, waitedMs: 0 })
     return holder
   }
 
-  /** The connection has ended. Returns those that have waited for it: add them again, in order. */
+  /**
+   * Removes a closed connection. Returns the connections that were waiting for it, which the caller
+   * must add again in order.
+   */
   end(node: NodeId, claim: Claim): readonly Claim[] {
-    this.#rivals.delete(claim)
+    this.#waiters.delete(claim)
     if (this.#holders.get(node) !== claim) return []
     this.#holders.delete(node)
-    return this.#takeRivals((rival) => rival.node === node)
+    return this.#takeWaiters((waiter) => waiter.node === node)
   }
 
-  /** Returns the connections that are to be refused now. */
+  /**
+   * Advances the timers, and returns the connections that have waited too long and are rejected.
+   */
   tick(elapsedMs: number): readonly Claim[] {
-    for (const rival of this.#rivals.values()) rival.waitedMs += elapsedMs
-    return this.#takeRivals(({ waitedMs }) => waitedMs >= this.#remnantMs)
+    for (const waiter of this.#waiters.values()) waiter.waitedMs += elapsedMs
+    return this.#takeWaiters(({ waitedMs }) => waitedMs >= this.#waitMaxMs)
   }
 
-  #takeRivals(isTaken: (rival: Rival) => boolean): readonly Claim[] {
-    const taken = [...this.#rivals].filter(([, rival]) => isTaken(rival)).map(([claim]) => claim)
-    for (const claim of taken) this.#rivals.delete(claim)
+  #takeWaiters(shouldTake: (waiter: Waiter) => boolean): readonly Claim[] {
+    const taken = [...this.#waiters]
+      .filter(([, waiter]) => shouldTake(waiter))
+      .map(([claim]) => claim)
+    for (const claim of taken) this.#waiters.delete(claim)
     return taken
   }
 }
 
-type Rival = { readonly node: NodeId; waitedMs: number }
+type Waiter = { readonly node: NodeId; waitedMs: number }

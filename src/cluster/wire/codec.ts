@@ -25,22 +25,22 @@ import {
 } from './field.ts'
 import { PAYLOAD_BYTES_MAX } from './frame.ts'
 
-/** The bytes of a payload are no message of this protocol. */
+/** The error for a payload that is not a valid message of this protocol. */
 export type Malformed = { readonly kind: 'malformed'; readonly reason: string }
 
-/** One message as the msgpack of a list: its kind and its parts. The bytes are the caller's. */
+/** Encodes a message as a msgpack list of its kind and its fields. The caller owns the bytes. */
 export function encodeMessage(message: Message): Uint8Array {
   const field = FIELDS[message.kind] as Field<Message>
   return packr.pack([message.kind, field.pack(message)])
 }
 
-/** The inverse. Every type, range and length is checked, so the result is safe for the core. */
+/** Decodes a message. Checks every type, range and length, so the result is safe for the core. */
 export function decodeMessage(bytes: Uint8Array): Result<Message, Malformed> {
   try {
     const packed: unknown = packr.unpack(bytes)
-    const [kind, parts] = Array.isArray(packed) && packed.length === 2 ? packed : []
+    const [kind, body] = Array.isArray(packed) && packed.length === 2 ? packed : []
     if (!isKind(kind)) return err({ kind: 'malformed', reason: 'unknown message type' })
-    return ok({ kind, ...FIELDS[kind].unpack(parts) } as Message)
+    return ok({ kind, ...FIELDS[kind].unpack(body) } as Message)
   } catch (error) {
     const reason = error instanceof MalformedError ? error.message : 'invalid msgpack'
     return err({ kind: 'malformed', reason })
@@ -48,16 +48,16 @@ export function decodeMessage(bytes: Uint8Array): Result<Message, Malformed> {
 }
 
 /**
- * Uses only lists, numbers, texts, booleans, null and bytes of msgpack. Bytes are copied, since a
- * replica that gathers a snapshot would otherwise keep whole frames in memory.
+ * Messages use only msgpack lists, numbers, strings, booleans, null and bytes. Bytes are copied,
+ * because a replica that is fetching a snapshot would otherwise keep whole frames in memory.
  */
 const packr = new Packr({ useRecords: false, copyBuffers: true })
 
-/** Node ids are shorter; so are the names that a replica makes of one, its boot and a count. */
+/** Maximum name length in UTF-16 units. Node ids, batch ids and read round names are shorter. */
 const NAME_UNITS_MAX = 512
 
 const slot = whole(0)
-/** Slot 0 is the state before the first command, without votes. */
+/** A slot that can have ballots. Slot 0 is the genesis state, which has none. */
 const votedSlot = whole(1)
 const epoch = whole(0)
 const name = word<string>(1, NAME_UNITS_MAX)
@@ -65,7 +65,7 @@ const name = word<string>(1, NAME_UNITS_MAX)
 const digest = plain<string>('digest', (packed) => typeof packed === 'string' && isDigest(packed))
 const batchId = word<BatchId>(1, NAME_UNITS_MAX)
 
-/** The bytes as its origin encoded them and every log stores them. */
+/** A batch travels as the bytes that its origin encoded, which every log also stores. */
 const batch: Field<Batch> = {
   pack: encodeBatch,
   unpack(packed) {
@@ -82,17 +82,19 @@ const ballot = record<Ballot>(
     value: choice([0, 1, '?']),
     batch: maybe(batchId, undefined),
   },
-  ({ stage, phase, value, batch }) =>
-    (stage === 'proposal') === (phase === 0) &&
-    (stage === 'vote' || value !== '?') &&
-    (value === 0) === (batch === undefined),
+  ({ stage, phase, value, batch }) => {
+    const isPhaseValid = stage === 'proposal' ? phase === 0 : phase !== 0
+    const isValueValid = stage === 'vote' || value !== '?'
+    const isBatchValid = value === 0 ? batch === undefined : batch !== undefined
+    return isPhaseValid && isValueValid && isBatchValid
+  },
 )
 
-type Parts<K extends Message['kind']> = Omit<Extract<Message, { kind: K }>, 'kind'>
+type Body<K extends Message['kind']> = Omit<Extract<Message, { kind: K }>, 'kind'>
 
-/** The compiler finds kinds of messages and parts that are missing here. */
-const FIELDS: { readonly [K in Message['kind']]: Field<Parts<K>> } = {
-  ballots: record<Parts<'ballots'>>(
+/** The codec for each message kind. The type makes a missing kind or field a compile error. */
+const FIELDS: { readonly [K in Message['kind']]: Field<Body<K>> } = {
+  ballots: record<Body<'ballots'>>(
     {
       epoch,
       slot: votedSlot,
@@ -104,24 +106,24 @@ const FIELDS: { readonly [K in Message['kind']]: Field<Parts<K>> } = {
       batch === undefined ||
       ballots.some(({ stage, batch: id }) => stage === 'proposal' && id === batch.id),
   ),
-  decided: record<Parts<'decided'>>(
+  decided: record<Body<'decided'>>(
     { first: slot, decisions: list(maybe(batch, null)), end: slot },
     ({ first, decisions, end }) => first + decisions.length <= end,
   ),
-  forward: record<Parts<'forward'>>({ batch }),
-  fetch: record<Parts<'fetch'>>({ slot }),
-  offer: record<Parts<'offer'>>({ slot, sizeBytes: whole(0), sha256: digest }),
-  'snapshot-fetch': record<Parts<'snapshot-fetch'>>({ slot, sha256: digest, offset: whole(0) }),
-  'snapshot-chunk': record<Parts<'snapshot-chunk'>>({
+  forward: record<Body<'forward'>>({ batch }),
+  fetch: record<Body<'fetch'>>({ slot }),
+  offer: record<Body<'offer'>>({ slot, sizeBytes: whole(0), sha256: digest }),
+  'snapshot-fetch': record<Body<'snapshot-fetch'>>({ slot, sha256: digest, offset: whole(0) }),
+  'snapshot-chunk': record<Body<'snapshot-chunk'>>({
     slot,
     sha256: digest,
     offset: whole(0),
     bytes: blob(CHUNK_BYTES_MAX),
   }),
-  'mark-query': record<Parts<'mark-query'>>({ round: name }),
-  mark: record<Parts<'mark'>>({ round: name, slot }),
-  recall: record<Parts<'recall'>>({ boot: name }),
-  witness: record<Parts<'witness'>>(
+  'mark-query': record<Body<'mark-query'>>({ round: name }),
+  mark: record<Body<'mark'>>({ round: name, slot }),
+  recall: record<Body<'recall'>>({ boot: name }),
+  witness: record<Body<'witness'>>(
     { boot: name, slot, ballot: maybe(ballot, undefined) },
     ({ slot, ballot }) => (slot === 0) === (ballot === undefined),
   ),

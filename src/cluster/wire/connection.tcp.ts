@@ -15,8 +15,9 @@ import { TLS_FIRST_BYTE } from './tls-offer.ts'
 import type { Channel } from './transport.ts'
 
 /**
- * One TCP connection, dialed or accepted: first pieces of a handshake, then frames once it was
- * opened with keys. It ends at the first protocol error, and reports it once.
+ * A dialed or accepted TCP connection between nodes. It carries the length-prefixed pieces of a
+ * handshake until `open` is called, and frames after that. It closes at the first protocol error,
+ * and reports the close once.
  */
 export class Connection {
   readonly #socket: Socket
@@ -24,12 +25,12 @@ export class Connection {
   readonly #splitter = new Splitter()
   #frames: { readonly reader: FrameReader; readonly writer: FrameWriter } | undefined
   #silentTicks = 0
-  /** Ticks and bytes since the last complete piece. */
+  /** Ticks elapsed and bytes received since the last complete piece. */
   #incompleteTicks = 0
   #incompleteBytes = 0
   #hasEnded = false
   #errorCode: string | undefined
-  #isUnread = true
+  #awaitsFirstChunk = true
   readonly #onData = (chunk: Buffer) => this.#receive(chunk)
 
   constructor(socket: Socket, events: ConnectionEvents) {
@@ -38,11 +39,11 @@ export class Connection {
     socket.setNoDelay(true)
     socket.on('data', this.#onData)
     socket.on('drain', () => events.onDrain?.())
-    // An error of several addresses has no message of its own.
+    // When connecting to several addresses fails, the error has a code but no message.
     socket.on('error', ({ message, code }: NodeJS.ErrnoException) => {
       this.#errorCode = code
-      const fault = isKeyRefused(code) ? "it rejected this node's key" : certificateFault(code)
-      this.end(fault ?? (message || `${code}`))
+      const problem = isKeyRefused(code) ? "it rejected this node's key" : certificateFault(code)
+      this.end(problem ?? (message || `${code}`))
     })
     socket.on('end', () => this.end('closed by the other side'))
     socket.on('close', () => this.end('closed'))
@@ -52,17 +53,17 @@ export class Connection {
     return this.#hasEnded
   }
 
-  /** Of the error of TCP or TLS that has ended the connection, if one has. */
+  /** The code of the TCP or TLS error that closed the connection, if any. */
   get errorCode(): string | undefined {
     return this.#errorCode
   }
 
-  /** TCP has not connected yet. */
+  /** Whether the TCP connection is still being established. */
   get isConnecting(): boolean {
     return this.#socket.connecting
   }
 
-  /** Whether new writes would wait in memory for the network. */
+  /** Whether the socket's write buffer is full, so that new writes would queue up in memory. */
   get isFull(): boolean {
     return this.#socket.writableNeedDrain
   }
@@ -74,26 +75,31 @@ export class Connection {
     this.#write([length, piece])
   }
 
-  /** From now on frames go both ways; without `keys` they have no MAC. */
+  /**
+   * Switches from the handshake to frames in both directions. Without `keys`, frames have no MAC.
+   */
   open(keys: SessionKeys | undefined): void {
     const { receiving, sending } = keys ?? {}
     this.#frames = { reader: new FrameReader(receiving), writer: new FrameWriter(sending) }
   }
 
-  /** Sends these messages as one frame; the connection is open. */
+  /** Sends the messages as one frame. The connection must be open. */
   sendFrame(messages: readonly Message[]): void {
     const pieces = this.#frames?.writer.frame(messages)
     if (pieces === undefined) return
-    // TLS would first copy the pieces of one write into one buffer.
+    // Write long pieces separately, since TLS would copy the pieces of one write into one buffer.
     const isLong = pieces.some(({ length }) => length > SHARED_BYTES_MAX)
-    if (isLong && 'encrypted' in this.#socket) for (const piece of pieces) this.#write([piece])
-    else this.#write(pieces)
+    if (isLong && 'encrypted' in this.#socket) {
+      for (const piece of pieces) this.#write([piece])
+    } else {
+      this.#write(pieces)
+    }
   }
 
   /**
-   * Sends a sign of life, and ends an open connection without one from the other side for
-   * `SILENT_TICKS_MAX` ticks. Ticks are counted, not milliseconds: after a pause of this process,
-   * data that arrived meanwhile is read first.
+   * Sends a keepalive, and closes an open connection that has received nothing for
+   * `SILENT_TICKS_MAX` ticks. Counting ticks instead of milliseconds ensures that, after a pause of
+   * this process, the data that arrived during the pause is read first.
    */
   tick(): void {
     if (this.#frames === undefined || this.#hasEnded) return
@@ -108,12 +114,12 @@ export class Connection {
     }
   }
 
-  /** Sends everything under way and ends; the other side may read it slowly. */
+  /** Flushes pending writes and then closes. The other side may read them slowly. */
   finish(): void {
     this.#socket.end()
   }
 
-  /** Ends at once and ignores everything that arrives later. */
+  /** Closes immediately, and ignores any data that arrives later. */
   end(reason: string): void {
     if (this.#hasEnded) return
     this.#hasEnded = true
@@ -121,13 +127,16 @@ export class Connection {
     this.#events.onEnd(reason)
   }
 
-  /** Ends without a report, and leaves the socket open for TLS to take over. */
+  /** Detaches from the socket without calling `onEnd`, and leaves it open for TLS to take over. */
   release(): Socket {
     this.#hasEnded = true
     return this.#socket.off('data', this.#onData).pause()
   }
 
-  /** With a damaged length, all later frames count as the rest of one that takes hours to end. */
+  /**
+   * Whether the incoming frame is unlikely to ever complete. After a damaged length prefix, all
+   * later frames would be read as the rest of one frame, which could take hours.
+   */
   get #isStuck(): boolean {
     const frame = this.#splitter.peek(FRAME_START_BYTES)
     if (frame !== undefined && hasDamagedLength(frame.length, frame.start)) return true
@@ -137,8 +146,8 @@ export class Connection {
 
   #receive(chunk: Uint8Array): void {
     if (this.#hasEnded) return
-    const startsTls = this.#isUnread && chunk[0] === TLS_FIRST_BYTE
-    this.#isUnread = false
+    const startsTls = this.#awaitsFirstChunk && chunk[0] === TLS_FIRST_BYTE
+    this.#awaitsFirstChunk = false
     if (startsTls && this.#events.onTls !== undefined) {
       this.release().unshift(chunk)
       this.#events.onTls(this.#socket)
@@ -167,7 +176,7 @@ export class Connection {
       return
     }
     for (const { channel, payload } of frame.value) {
-      // The listener may have ended it.
+      // The listener may have closed the connection while handling an earlier message.
       if (!this.#hasEnded) this.#events.onMessage(channel, payload)
     }
   }
@@ -186,25 +195,28 @@ export class Connection {
 }
 
 export type ConnectionEvents = {
-  /** A part of the handshake, while the connection is not open. */
+  /** Called with each handshake piece until the connection is open. */
   onPiece(piece: Uint8Array): void
-  /** The other side begins with TLS. The connection was released, and nothing has been read. */
+  /** Called if the other side starts with TLS. The socket is released, and no data is consumed. */
   readonly onTls?: ((socket: Socket) => void) | undefined
-  /** A message of a valid frame. */
+  /** Called with each message of a valid frame. */
   onMessage(channel: Channel, payload: Uint8Array): void
-  /** An invalid frame; the connection ends. */
+  /** Called for an invalid frame, just before the connection closes. */
   onDropped(reason: DropReason): void
-  /** The send queue is no longer full. */
+  /** Called when the socket's write buffer has room again. */
   onDrain?(): void
-  /** Called once; nothing comes after it. */
+  /** Called once when the connection closes. No other callback follows. */
   onEnd(reason: string): void
 }
 
-/** The other side is gone after this many silent ticks; one or two lost packets are harmless. */
+/** Silent ticks after which the peer counts as gone. This tolerates one or two lost packets. */
 export const SILENT_TICKS_MAX = 3
 
-/** A frame may take longer than this, some 14 seconds, only while it keeps arriving. */
+/** A frame may take longer than this, about 14 seconds, only while its data keeps arriving. */
 const INCOMPLETE_TICKS_MAX = 20
 
-/** More than heartbeats bring in a tick, and less than the slowest useful link: 12 KB a second. */
+/**
+ * Minimum bytes per tick for a slow frame, equal to 12 KB a second. This is more than heartbeats
+ * deliver, and less than the slowest usable link.
+ */
 const TICK_BYTES_MIN = 8 * 1_024

@@ -1,14 +1,16 @@
-/** Frames and payloads dropped since the start, by reason. */
+/** Number of frames and payloads dropped since startup, by reason. */
 export type FrameCounts = Record<DropReason, number>
 
 /**
- * - `malformed`: not a frame or message of this protocol.
- * - `oversized`: announced to be longer than any frame is.
- * - `foreign`: not sealed with the key of this connection: altered, or of another connection.
- * - `replayed`: of this connection, but not the next one.
- * - `unauthenticated`: a handshake without proof of the secret, or that did not end in time.
- * - `refused`: a handshake of a node that is not admitted.
- * - `unsent`: refused by `send`.
+ * The reason why a frame or payload was dropped.
+ *
+ * - `malformed`: it is not a valid frame or message of this protocol.
+ * - `oversized`: its length prefix exceeds the maximum frame size.
+ * - `foreign`: its MAC is wrong, so it was altered or belongs to another connection.
+ * - `replayed`: it belongs to this connection, but is out of sequence.
+ * - `unauthenticated`: a handshake did not prove the secret, or timed out.
+ * - `refused`: a handshake came from a node that is not admitted.
+ * - `unsent`: `send` rejected the payload.
  */
 export type DropReason = (typeof DROP_REASONS)[number]
 
@@ -22,7 +24,7 @@ export const DROP_REASONS = [
   'unsent',
 ] as const
 
-/** All zero; each transport has its own. */
+/** Creates counters that are all zero. Each transport has its own counters. */
 export function frameCounts(): FrameCounts {
   return {
     malformed: 0,

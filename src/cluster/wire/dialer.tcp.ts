@@ -22,34 +22,34 @@ import {
 } from './transport.ts'
 
 /**
- * Maintains the connection on which this node sends to one peer: dials, shakes hands, and starts
- * over when it ends.
+ * Maintains the connection on which this node sends to one peer. It dials, performs the handshake,
+ * and reconnects when the connection closes.
  */
 export class Dialer {
   readonly #options: DialerOptions
   #peer: Peer
   /** The address of the current connection, or of the next attempt. */
   #address: string
-  /** The address that the peer named when it last dialed this node. */
-  #saidAddress: string | undefined
-  /** If that is a name: the IP address that it dialed from, with the port that it named. */
-  #seenAddress: string | undefined
+  /** The address that the peer advertised when it last dialed this node. */
+  #advertisedAddress: string | undefined
+  /** The peer's source IP with its advertised port. Set only if it advertised a host name. */
+  #observedAddress: string | undefined
   #connection: Connection | undefined
   #isEncrypted = false
   #outbox: SendQueue
-  /** The incarnation at the other end; the connection is up. */
+  /** The peer's incarnation. It is defined only while the connection is up. */
   #incarnation: string | undefined
-  /** This node has proved its secret, by TLS or by its introduction, and waits for the answer. */
-  #isUnanswered = false
-  /** Nothing has come from the other side yet. */
-  #isUngreeted = false
-  /** This attempt uses the previous secret, since the peer did not answer to the current one. */
+  /** Whether this node has sent proof of its secret, by TLS or handshake, and awaits a response. */
+  #awaitsResponse = false
+  /** Whether the current attempt is still waiting for the peer's greeting. */
+  #awaitsGreeting = false
+  /** Whether this attempt uses the previous secret, because the current secret got no response. */
   #usesPreviousSecret = false
   #failures = 0
   #retry: NodeJS.Timeout | undefined
   #deadline: NodeJS.Timeout | undefined
-  #turn: NodeJS.Immediate | undefined
-  #isHurrying = false
+  #drainImmediate: NodeJS.Immediate | undefined
+  #isNextTickDrainQueued = false
   #isStopped = false
 
   constructor(peer: Peer, options: DialerOptions) {
@@ -69,31 +69,31 @@ export class Dialer {
   }
 
   /**
-   * The committed data of the peer has changed. A connection to another address or incarnation ends
-   * at once.
+   * Applies a change to the peer's committed data. A connection to a different address or
+   * incarnation is closed immediately.
    */
   update(peer: Peer): void {
     const hasMoved = peer.address !== this.#peer.address
     this.#peer = peer
-    const isOther = this.#incarnation !== undefined && !isSame(peer, this.#incarnation)
-    // The peer may have been found at its new address before that was committed.
-    const isElsewhere = hasMoved && peer.address !== this.#address
-    if (isElsewhere || isOther) this.#connection?.end('the membership has changed')
+    const isOtherIncarnation = this.#incarnation !== undefined && !isSame(peer, this.#incarnation)
+    // The dialer may have found the peer at its new address before that address was committed.
+    const isAtOldAddress = hasMoved && peer.address !== this.#address
+    if (isAtOldAddress || isOtherIncarnation) this.#connection?.end('the membership has changed')
     if (hasMoved) this.#retryNow(peer.address)
   }
 
-  /** The peer has dialed this node from `host` and names `address`: dials without further delay. */
+  /** Dials immediately, because the peer has connected from `host` and advertised `address`. */
   returned(address: string, host: string): void {
-    const said = parseAddress(address)
-    const isName = said !== undefined && isIP(said.host) === 0
-    this.#saidAddress = address
-    this.#seenAddress = isName ? formatAddress({ host, port: said.port }) : undefined
+    const advertised = parseAddress(address)
+    const isHostName = advertised !== undefined && isIP(advertised.host) === 0
+    this.#advertisedAddress = address
+    this.#observedAddress = isHostName ? formatAddress({ host, port: advertised.port }) : undefined
     this.#retryNow(address)
   }
 
   #retryNow(address: string): void {
     if (this.#isStopped) return
-    // While a peer is away, TCP repeats a pending attempt less and less often.
+    // Restart a pending attempt, because TCP backs off its retries while a peer is offline.
     if (this.#connection?.isConnecting) this.#connection.end('the peer is back online')
     if (this.#connection !== undefined) return
     this.#failures = 0
@@ -102,22 +102,22 @@ export class Dialer {
   }
 
   /**
-   * Messages of one turn of the event loop are sent together. Consensus messages leave at the end
-   * of the callback, with everything queued by then, since all members wait for them and a turn may
-   * have many requests.
+   * Queues a message. Messages from one event loop iteration are sent together. A consensus message
+   * flushes the queue at the end of the current callback instead, because all members wait for it,
+   * and one iteration may handle many requests.
    */
   send(channel: Channel, payload: Uint8Array): boolean {
     if (!this.isConnected || !this.#outbox.add(channel, payload)) return false
-    if (channel === CONSENSUS_CHANNEL) this.#hurry()
-    else this.#turn ??= setImmediate(() => this.#drain())
+    if (channel === CONSENSUS_CHANNEL) this.#drainOnNextTick()
+    else this.#drainImmediate ??= setImmediate(() => this.#drain())
     return true
   }
 
-  #hurry(): void {
-    if (this.#isHurrying) return
-    this.#isHurrying = true
+  #drainOnNextTick(): void {
+    if (this.#isNextTickDrainQueued) return
+    this.#isNextTickDrainQueued = true
     process.nextTick(() => {
-      this.#isHurrying = false
+      this.#isNextTickDrainQueued = false
       this.#drain()
     })
   }
@@ -126,11 +126,11 @@ export class Dialer {
     this.#connection?.tick()
   }
 
-  /** Ends the connection and never dials again. */
+  /** Closes the connection, and stops dialing permanently. */
   stop(reason: string): void {
     this.#isStopped = true
     clearTimeout(this.#retry)
-    clearImmediate(this.#turn)
+    clearImmediate(this.#drainImmediate)
     this.#connection?.end(reason)
   }
 
@@ -142,24 +142,24 @@ export class Dialer {
       this.#failed(`${this.#address} is not a valid host:port`, 'no-answer')
       return
     }
-    this.#isUngreeted = true
+    this.#awaitsGreeting = true
     this.#connectOn(dial(address))
     this.#deadline = setTimeout(() => this.#connection?.end(TIMED_OUT), limits.handshakeMs)
   }
 
   #connectOn({ socket, isEncrypted, channelBinding }: BoundSocket): void {
     const { transport } = this.#options
-    let staysClear = false
+    let staysUnencrypted = false
     const connection = new Connection(socket, {
       onPiece: (piece) => {
-        this.#isUngreeted = false
-        if (isEncrypted || staysClear) return step(piece)
+        this.#awaitsGreeting = false
+        if (isEncrypted || staysUnencrypted) return step(piece)
         if (transport.requiresTls !== undefined && offersTls(piece)) {
-          this.#isUnanswered = true
+          this.#awaitsResponse = true
           return this.#connectOn(withTls(startTls(connection.release(), this.#secret)))
         }
         if (transport.requiresTls?.()) return connection.end(CANNOT_ENCRYPT)
-        staysClear = true
+        staysUnencrypted = true
         step(piece)
       },
       onMessage: () => {
@@ -177,10 +177,10 @@ export class Dialer {
 
   get #secret(): Uint8Array {
     const { secret, previousSecret } = this.#options.transport
-    return (this.#usesPreviousSecret && previousSecret) || secret
+    return this.#usesPreviousSecret && previousSecret ? previousSecret : secret
   }
 
-  /** Handles the arriving pieces: the greeting, then the answer. */
+  /** Returns a handler for the handshake pieces: first the greeting, then the response. */
   #handshake(connection: Connection, channelBinding: () => Uint8Array) {
     const { transport } = this.#options
     let handshake: DialingHandshake | undefined
@@ -194,23 +194,24 @@ export class Dialer {
         const { id, incarnation } = this.#peer
         const own = { to: id, sought: incarnation, hello: transport.hello() }
         const introduction = handshake.introduce(piece, own)
-        this.#isUnanswered = introduction.ok
+        this.#awaitsResponse = introduction.ok
         if (introduction.ok) return connection.sendPiece(introduction.value)
         transport.counts[introduction.error]++
         return connection.end('it uses a different protocol version')
       }
-      this.#isUnanswered = false
-      const answer = handshake.conclude(piece)
-      if (!answer.ok) {
-        transport.counts[answer.error]++
-        return connection.end(`its handshake is ${answer.error}`)
+      this.#awaitsResponse = false
+      const response = handshake.conclude(piece)
+      if (!response.ok) {
+        transport.counts[response.error]++
+        return connection.end(`its handshake is ${response.error}`)
       }
-      const { hello, admission, keys } = answer.value
-      // A refusal may stop a node for good, so only one from the peer itself counts.
-      if (hello.node !== this.#peer.id)
+      const { hello, admission, keys } = response.value
+      // A rejection can stop this node permanently, so only the intended peer's response counts.
+      if (hello.node !== this.#peer.id) {
         return connection.end(
           `a different node, ${hello.node}, is listening at the address of ${this.#peer.id}`,
         )
+      }
       if (!admission.admit) {
         transport.onRefused(this.#peer.id, admission.reason, hello.epoch)
         if (admission.reason === 'duplicate') this.#options.onDuplicate()
@@ -224,7 +225,7 @@ export class Dialer {
     }
   }
 
-  /** Both sides have decided on each other. */
+  /** Completes the connection, or closes it, once both sides have made their admission decision. */
   #decided(connection: Connection, hello: Hello, decision: Admission): void {
     const { transport } = this.#options
     if (connection.hasEnded) return
@@ -247,12 +248,13 @@ export class Dialer {
   #ended(reason: string, errorCode: string | undefined): void {
     const wasConnected = this.isConnected
     const hint = this.#hint(reason)
-    const hasAnswered =
-      !this.#isUngreeted || hint !== '' || certificateFault(errorCode) !== undefined
+    const hasResponded =
+      !this.#awaitsGreeting || hint !== '' || certificateFault(errorCode) !== undefined
     const hasPreviousSecret = this.#options.transport.previousSecret !== undefined
-    this.#usesPreviousSecret = hasPreviousSecret && this.#isUnanswered && !this.#usesPreviousSecret
-    this.#isUnanswered = false
-    this.#isUngreeted = false
+    this.#usesPreviousSecret =
+      hasPreviousSecret && this.#awaitsResponse && !this.#usesPreviousSecret
+    this.#awaitsResponse = false
+    this.#awaitsGreeting = false
     clearTimeout(this.#deadline)
     this.#connection = undefined
     this.#incarnation = undefined
@@ -263,20 +265,22 @@ export class Dialer {
     } else if (this.#usesPreviousSecret && !this.#isStopped) {
       this.#retry = setTimeout(() => this.#dial())
     } else {
-      const silence = errorCode === 'ECONNREFUSED' ? 'no-listener' : 'no-answer'
-      this.#failed(reason + hint, hasAnswered ? 'answered' : silence)
+      const silentKind = errorCode === 'ECONNREFUSED' ? 'no-listener' : 'no-answer'
+      this.#failed(reason + hint, hasResponded ? 'answered' : silentKind)
     }
   }
 
-  /** Guesses at the cause, since the other side gives unauthenticated peers no reason. */
+  /**
+   * Returns a hint at the likely cause, since the other side gives unauthenticated peers no reason.
+   */
   #hint(reason: string): string {
-    if (this.#isUnanswered && reason === TIMED_OUT) {
+    if (this.#awaitsResponse && reason === TIMED_OUT) {
       return '; check whether the network between the nodes drops large packets (MTU)'
     }
-    if (this.#isUnanswered) return '; check that both nodes have the same secret'
+    if (this.#awaitsResponse) return '; check that both nodes have the same secret'
     const { tls } = this.#options.transport
-    const isTurnedAway = this.#isUngreeted && reason.startsWith('closed')
-    if (!isTurnedAway || tls === undefined) return ''
+    const wasClosedEarly = this.#awaitsGreeting && reason.startsWith('closed')
+    if (!wasClosedEarly || tls === undefined) return ''
     return hasExpired(tls.certificate, Date.now())
       ? '; the certificate of this node has expired: renew it'
       : "; the peer may have rejected this node's certificate: see the peer's log"
@@ -291,13 +295,14 @@ export class Dialer {
   }
 
   /**
-   * If all members have moved, they must find each other before they can commit their new
-   * addresses. Trying a wrong address is safe, since the other side has to prove who it is. Caches
-   * of DNS keep the former IP address of a name, or its absence, for half a minute and more.
+   * Returns the next address to try, cycling through all known addresses of the peer. If all
+   * members have moved, they must find each other before they can commit their new addresses.
+   * Trying a wrong address is safe, because the other side must prove its identity. The observed IP
+   * address helps because DNS caches keep an old or negative result for 30 seconds or more.
    */
   #nextAddress(): string {
     const { address, otherAddress } = this.#peer
-    const known = [address, otherAddress, this.#saidAddress, this.#seenAddress]
+    const known = [address, otherAddress, this.#advertisedAddress, this.#observedAddress]
     const all = [...new Set(known.filter((each) => each !== undefined))]
     return all[all.indexOf(this.#address) + 1] ?? address
   }
@@ -306,18 +311,14 @@ export class Dialer {
     if (this.#isStopped) return
     const { backOffMs: firstMs, backOffMaxMs: maxMs } = this.#options.limits
     const pauseMs = backOffMs({ firstMs, maxMs }, ++this.#failures)
-    // Between half and all of it, so that nodes that lost each other together do not return
-    // together.
+    // Add jitter of 50 to 100%, so that nodes that disconnected together do not retry together.
     this.#retry = setTimeout(() => this.#dial(), pauseMs * (0.5 + Math.random() / 2))
   }
 
-  /**
-   * Sends queued messages as far as the connection takes them, and reports when there is room
-   * again.
-   */
+  /** Sends queued messages until the socket is full, and reports when the queue has room again. */
   #drain(): void {
-    clearImmediate(this.#turn)
-    this.#turn = undefined
+    clearImmediate(this.#drainImmediate)
+    this.#drainImmediate = undefined
     const connection = this.#connection
     while (connection !== undefined && !connection.isFull) {
       const messages = this.#outbox.take(SHARED_BYTES_MAX)
@@ -336,11 +337,13 @@ export type DialerOptions = {
   readonly transport: TransportOptions
   readonly limits: TransportLimits
   readonly dial: Dial
-  /** The peer has refused this process, since another one speaks for its node. */
+  /**
+   * Called when the peer rejects this process, because another process is connected as this node.
+   */
   readonly onDuplicate: () => void
 }
 
-/** Whether `incarnation` is the one that is committed for `peer`, if one is. */
+/** Reports whether `incarnation` matches the peer's committed incarnation, if it has one. */
 export function isSame(peer: Peer, incarnation: string): boolean {
   return peer.incarnation === undefined || peer.incarnation === incarnation
 }

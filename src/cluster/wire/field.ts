@@ -1,23 +1,24 @@
 import type { NodeId } from '../../base/ids.ts'
 
 /**
- * Packs a part of a message as a msgpack value, and checks it when it arrives. `unpack` gets values
- * from other nodes, and throws `MalformedError` unless `pack` could have made them.
+ * A codec that packs one message field as a msgpack value, and validates it on arrival. `unpack`
+ * receives values from other nodes, and throws `MalformedError` unless `pack` could have produced
+ * them.
  */
 export type Field<T> = {
   pack(value: T): unknown
   unpack(packed: unknown): T
 }
 
-/** How each property of T is packed, in the order in which they travel. */
+/** The codec for each property of T, in wire order. */
 export type Fields<T> = { readonly [K in keyof T]-?: Field<T[K]> }
 
-/** Caught where a message is decoded. */
+/** The error for an invalid field. The function that decodes the message catches it. */
 export class MalformedError extends Error {
   override readonly name = 'MalformedError'
 }
 
-/** A value that is packed as it is and passes `isValid`. */
+/** Creates a field that is packed unchanged, and validated with `isValid`. */
 export function plain<T>(what: string, isValid: (packed: unknown) => boolean): Field<T> {
   return {
     pack: (value) => value,
@@ -28,7 +29,7 @@ export function plain<T>(what: string, isValid: (packed: unknown) => boolean): F
   }
 }
 
-/** A whole number of at least `min` that a double holds exactly. */
+/** Creates a field for a safe integer of at least `min`. */
 export function whole(min: number): Field<number> {
   return plain(
     `whole number from ${min}`,
@@ -38,7 +39,7 @@ export function whole(min: number): Field<number> {
 
 export const flag: Field<boolean> = plain('boolean', (packed) => typeof packed === 'boolean')
 
-/** A text of `min` to `max` UTF-16 units. */
+/** Creates a field for a string of `min` to `max` UTF-16 units. */
 export function word<T extends string = string>(min: number, max: number): Field<T> {
   return plain(
     `text of ${min} to ${max}`,
@@ -46,33 +47,36 @@ export function word<T extends string = string>(min: number, max: number): Field
   )
 }
 
-/** Names of nodes have at most 63 letters. */
+/** A node id, which has at most 63 characters. */
 export const node: Field<NodeId> = word<NodeId>(1, 63)
 
-/** One of `values`. */
+/** Creates a field for one of `values`. */
 export function choice<T extends string | number>(values: readonly T[]): Field<T> {
   return plain(values.join(' or '), (packed) => values.includes(packed as T))
 }
 
-/** At most `bytesMax` bytes. */
+/** Creates a field for a byte array of at most `bytesMax` bytes. */
 export function blob(bytesMax: number): Field<Uint8Array> {
   return plain('bytes', (packed) => packed instanceof Uint8Array && packed.length <= bytesMax)
 }
 
 /**
- * A list of any length that fits a payload: the result is never much larger than the packed bytes.
+ * Creates a field for a list. It needs no length limit, because the payload size is limited and the
+ * result is never much larger than the packed bytes.
  */
 export function list<T>(field: Field<T>): Field<readonly T[]> {
   return {
     pack: (values) => values.map((value) => field.pack(value)),
     unpack(packed) {
       if (!Array.isArray(packed)) throw new MalformedError('expected a list')
-      return packed.map((one) => field.unpack(one))
+      return packed.map((item) => field.unpack(item))
     },
   }
 }
 
-/** `none`, or what `field` packs, which is never null. */
+/**
+ * Creates an optional field, which packs `none` as null. `field` itself must never pack to null.
+ */
 export function maybe<T, None extends null | undefined>(
   field: Field<T>,
   none: None,
@@ -83,7 +87,10 @@ export function maybe<T, None extends null | undefined>(
   }
 }
 
-/** An object as the list of its properties, and a check of how they go together. */
+/**
+ * Creates a field that packs an object as a list of its property values. `isConsistent` validates
+ * constraints between the properties.
+ */
 export function record<T extends object>(
   fields: Fields<T>,
   isConsistent: (value: T) => boolean = () => true,
@@ -96,8 +103,8 @@ export function record<T extends object>(
         throw new MalformedError(`expected a list of ${parts.length}`)
       }
       const value: Partial<T> = {}
-      let at = 0
-      for (const { key, field } of parts) value[key] = field.unpack(packed[at++])
+      let index = 0
+      for (const { key, field } of parts) value[key] = field.unpack(packed[index++])
       if (!isConsistent(value as T)) throw new MalformedError('inconsistent fields')
       return value as T
     },
@@ -106,7 +113,7 @@ export function record<T extends object>(
 
 type Part<T> = { readonly key: keyof T; readonly field: Field<T[keyof T]> }
 
-/** An exception of a decoder means the same as one of the fields: the message is malformed. */
+/** Runs `decode`, and returns undefined if it throws. Any exception means a malformed message. */
 export function tryDecode<T>(decode: () => T): T | undefined {
   try {
     return decode()

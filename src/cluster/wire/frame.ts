@@ -1,17 +1,19 @@
 /**
- * The frames between two nodes after their handshake: a length (u32, of what follows), the version,
- * the place of the frame on its connection (u48), a MAC of these two and of all that follows, and
- * the messages of one moment, perhaps none. Each is a channel, a length (u32) and a payload.
+ * The frames that two nodes exchange after their handshake. A frame consists of:
  *
- * Rule 1  Each direction of each connection has its own key, which reveals altered frames, those of
- *         other connections and unauthenticated ones, without telling them apart.
- * Rule 2  The places count up from 0 without gaps, so a frame that is repeated, left out or moved
- *         is noticed; and no key ever seals two frames under one nonce, which would reveal how to
- *         forge them.
- * Rule 3  After the first such frame the connection cannot be trusted, and ends.
+ * - the length of the rest of the frame (u32)
+ * - the protocol version (u8), and the frame's sequence number on its connection (u48)
+ * - a MAC of the version, the sequence number and the messages
+ * - zero or more messages, each with a channel (u8), a length (u32) and a payload
  *
- * Inside TLS whose key is derived from the secret, TLS itself does what rule 1 asks. Those frames
- * have no key, and zeros in place of the MAC.
+ * Rule 1  Each direction of each connection has its own key. The MAC therefore detects frames that
+ *         are altered, unauthenticated or from another connection, but cannot distinguish these.
+ * Rule 2  Sequence numbers count up from 0 without gaps, so a repeated, missing or reordered frame
+ *         is detected. It also means that no nonce is reused with a key, which would allow forgery.
+ * Rule 3  After the first invalid frame the connection cannot be trusted, and is closed.
+ *
+ * Inside TLS with a key derived from the secret, TLS itself provides rule 1. Such frames have no
+ * key, and their MAC field is zero.
  */
 import { timingSafeEqual } from 'node:crypto'
 import { assert } from '../../base/assert.ts'
@@ -23,123 +25,124 @@ import { LENGTH_BYTES, SHARED_BYTES_MAX } from './splitter.ts'
 import type { Channel } from './transport.ts'
 
 /**
- * The version of frames and handshake. Nodes refuse any other, so it has to stay as long as its
- * nodes are upgraded one by one. New things go into messages (`FEATURES`).
+ * The version of the frame format and the handshake. Nodes reject any other version, so changing it
+ * would break rolling upgrades. Add new features to messages instead (see `FEATURES`).
  */
 export const PROTOCOL_VERSION = 6
 
 /**
- * The largest record of the consensus log (8 MiB) plus the decisions before it in one message, so
- * that everything that can be decided can be sent.
+ * Maximum payload size. It fits the largest consensus log record (8 MiB) plus the decisions that
+ * precede it in a message, so that everything that can be decided can also be sent.
  */
 export const PAYLOAD_BYTES_MAX = 9 * 1_024 * 1_024
 
-/** Version and place. */
+/** Size of the version and the sequence number. */
 const SEALED_BYTES = 7
 
 /**
- * A full GMAC; for the largest frame one forgery in 2^108 succeeds, and a connection ends after the
- * first attempt.
+ * Size of a full GMAC. For the largest frame, one forgery in 2^108 succeeds, and the connection is
+ * closed after the first failed attempt.
  */
 const MAC_BYTES = 16
 
 const NONCE_BYTES = 12
 
-/** Between a frame's length and its messages. */
+/** Size of the header between a frame's length and its messages. */
 const HEADER_BYTES = SEALED_BYTES + MAC_BYTES
 
-/** Channel and length of a message. */
+/** Size of a message's label, which holds its channel and length. */
 const LABEL_BYTES = 5
 
-/** The longest length that a frame may announce. */
+/** Maximum value of a frame's length prefix. */
 export const FRAME_BYTES_MAX = HEADER_BYTES + LABEL_BYTES + PAYLOAD_BYTES_MAX
 
 export type Message = { readonly channel: Channel; readonly payload: Uint8Array }
 
-/** What is wrong with a frame; `foreign` and `replayed` as in `DropReason`. */
+/** The reason why a frame is invalid. See `DropReason`. */
 export type FrameFault = 'malformed' | 'foreign' | 'replayed'
 
 /**
- * Makes the MACs for one direction of one connection. There are two kinds, each with its own key.
+ * Computes the MACs for one direction of a connection. Short and long frames use different
+ * algorithms, each with its own key.
  */
 export class Seal {
-  readonly #long: Uint8Array
-  readonly #short: Uint8Array
+  readonly #longKey: Uint8Array
+  readonly #shortKey: Uint8Array
 
   constructor(key: Uint8Array) {
-    this.#long = key
-    this.#short = hmacSha256(key, utf8('short frames'))
+    this.#longKey = key
+    this.#shortKey = hmacSha256(key, utf8('short frames'))
   }
 
   /**
-   * The MAC of a frame, over its version and place (`sealed`), which are unique, and its messages
-   * (`body`).
+   * Returns the MAC of a frame. `sealed` holds the version and the sequence number, which make it
+   * unique, and `body` holds the messages.
    */
   of(sealed: Uint8Array, ...body: readonly Uint8Array[]): Uint8Array {
     const bodyBytes = body.reduce((sum, { length }) => sum + length, 0)
     if (SEALED_BYTES + bodyBytes <= SHORT_MAC_BYTES_MAX) {
-      return shortMac(this.#short, sealed, ...body)
+      return shortMac(this.#shortKey, sealed, ...body)
     }
     const nonce = new Uint8Array(NONCE_BYTES)
     nonce.set(sealed)
-    return gmac(this.#long, nonce, ...body)
+    return gmac(this.#longKey, nonce, ...body)
   }
 }
 
-/** Makes the frames of one direction of one connection. */
+/** Encodes the frames for one direction of a connection. */
 export class FrameWriter {
   readonly #seal: Seal | undefined
-  #place = 0
+  #sequence = 0
 
   constructor(key: Uint8Array | undefined) {
     this.#seal = key && new Seal(key)
   }
 
   /**
-   * The pieces of the next frame with these messages. A single payload is the last piece itself, so
-   * that connections can share it. Several payloads are copied, and together must not exceed the
-   * limit for one.
+   * Encodes `messages` as the next frame, and returns its buffers. A single payload is returned as
+   * the last buffer without a copy, so that connections can share it. Multiple payloads are copied,
+   * and together must not exceed the limit for one payload.
    */
   frame(messages: readonly Message[]): readonly Uint8Array[] {
     const [first] = messages
     const bodyBytes = messages.reduce((sum, { payload }) => sum + LABEL_BYTES + payload.length, 0)
     assert(bodyBytes <= LABEL_BYTES + PAYLOAD_BYTES_MAX, 'a frame exceeds the size limit')
-    const isAlone = messages.length === 1 && first !== undefined
-    const head = transientBytes(BODY_AT + (isAlone ? LABEL_BYTES : bodyBytes))
+    const isSingle = messages.length === 1 && first !== undefined
+    const head = transientBytes(BODY_OFFSET + (isSingle ? LABEL_BYTES : bodyBytes))
     const view = new DataView(head.buffer, head.byteOffset)
     view.setUint32(0, HEADER_BYTES + bodyBytes)
     view.setUint8(LENGTH_BYTES, PROTOCOL_VERSION)
-    const place = this.#place++
-    view.setUint16(LENGTH_BYTES + 1, Math.floor(place / 2 ** 32))
-    view.setUint32(LENGTH_BYTES + 3, place % 2 ** 32)
-    let at = BODY_AT
+    const sequence = this.#sequence++
+    view.setUint16(LENGTH_BYTES + 1, Math.floor(sequence / 2 ** 32))
+    view.setUint32(LENGTH_BYTES + 3, sequence % 2 ** 32)
+    let offset = BODY_OFFSET
     for (const { channel, payload } of messages) {
-      view.setUint8(at, channel)
-      view.setUint32(at + 1, payload.length)
-      if (!isAlone) head.set(payload, at + LABEL_BYTES)
-      at += LABEL_BYTES + payload.length
+      view.setUint8(offset, channel)
+      view.setUint32(offset + 1, payload.length)
+      if (!isSingle) head.set(payload, offset + LABEL_BYTES)
+      offset += LABEL_BYTES + payload.length
     }
-    const pieces = isAlone ? [head, first.payload] : [head]
+    const pieces = isSingle ? [head, first.payload] : [head]
     if (this.#seal === undefined) return pieces
     const sealed = head.subarray(LENGTH_BYTES, LENGTH_BYTES + SEALED_BYTES)
-    const body = isAlone ? [head.subarray(BODY_AT), first.payload] : [head.subarray(BODY_AT)]
+    const body = isSingle
+      ? [head.subarray(BODY_OFFSET), first.payload]
+      : [head.subarray(BODY_OFFSET)]
     head.set(this.#seal.of(sealed, ...body), LENGTH_BYTES + SEALED_BYTES)
     return pieces
   }
 }
 
-/** Checks the frames of one direction of one connection. */
+/** Verifies and decodes the frames for one direction of a connection. */
 export class FrameReader {
   readonly #seal: Seal | undefined
-  #place = 0
+  #sequence = 0
 
   constructor(key: Uint8Array | undefined) {
     this.#seal = key && new Seal(key)
   }
 
-  /**
-   * The messages of the frame that `piece` is, without its length; the payloads are views of it.
-   */
+  /** Decodes a frame without its length prefix. The returned payloads are views into `piece`. */
   read(piece: Uint8Array): Result<readonly Message[], FrameFault> {
     if (piece.length < HEADER_BYTES) return err('malformed')
     const sealed = piece.subarray(0, SEALED_BYTES)
@@ -148,24 +151,23 @@ export class FrameReader {
     if (this.#seal && !timingSafeEqual(mac, this.#seal.of(sealed, body))) return err('foreign')
     const view = new DataView(piece.buffer, piece.byteOffset, HEADER_BYTES)
     if (view.getUint8(0) !== PROTOCOL_VERSION) return err('malformed')
-    const place = view.getUint16(1) * 2 ** 32 + view.getUint32(3)
-    if (place !== this.#place) return err('replayed')
-    this.#place++
+    const sequence = view.getUint16(1) * 2 ** 32 + view.getUint32(3)
+    if (sequence !== this.#sequence) return err('replayed')
+    this.#sequence++
     const messages = messagesOf(body)
-    const isShared = messages !== undefined && messages.length > 1
-    if (messages === undefined || (isShared && body.length > SHARED_BYTES_MAX)) {
-      return err('malformed')
-    }
+    if (messages === undefined) return err('malformed')
+    const isShared = messages.length > 1
+    if (isShared && body.length > SHARED_BYTES_MAX) return err('malformed')
     return ok(messages)
   }
 }
 
-/** The bytes at the start of a frame that `hasDamagedLength` needs. */
+/** Number of bytes from the start of a frame that `hasDamagedLength` needs. */
 export const FRAME_START_BYTES = HEADER_BYTES + LABEL_BYTES
 
 /**
- * Whether a frame that has not arrived whole cannot have the length that it announces. A long frame
- * holds one message, whose label repeats the length.
+ * Reports whether a partly received frame has an impossible length prefix. A long frame holds
+ * exactly one message, whose label repeats the length.
  */
 export function hasDamagedLength(length: number, start: Uint8Array): boolean {
   if (length - HEADER_BYTES <= SHARED_BYTES_MAX) return false
@@ -174,26 +176,27 @@ export function hasDamagedLength(length: number, start: Uint8Array): boolean {
 }
 
 /**
- * Frees the memory of a received payload, or of a part of it, once nothing of it is used. Only long
- * payloads have memory of their own; others are left to the garbage collector.
+ * Frees the memory of a received payload, given the payload or a part of it. None of it may be used
+ * afterwards. Only long payloads have their own buffer, and shorter payloads are left to the
+ * garbage collector.
  */
 export function giveBackPayload({ buffer, length }: Uint8Array): void {
   if (buffer instanceof ArrayBuffer && length > SHARED_BYTES_MAX) buffer.transfer(0)
 }
 
-/** Where the messages begin in the bytes of a frame. */
-const BODY_AT = LENGTH_BYTES + HEADER_BYTES
+/** Offset of the first message in a frame. */
+const BODY_OFFSET = LENGTH_BYTES + HEADER_BYTES
 
 function messagesOf(body: Uint8Array): readonly Message[] | undefined {
   const view = new DataView(body.buffer, body.byteOffset, body.byteLength)
   const messages: Message[] = []
-  for (let at = 0; at < body.length; ) {
-    const start = at + LABEL_BYTES
+  for (let offset = 0; offset < body.length; ) {
+    const start = offset + LABEL_BYTES
     if (start > body.length) return undefined
-    const end = start + view.getUint32(at + 1)
+    const end = start + view.getUint32(offset + 1)
     if (end > body.length) return undefined
-    messages.push({ channel: view.getUint8(at), payload: body.subarray(start, end) })
-    at = end
+    messages.push({ channel: view.getUint8(offset), payload: body.subarray(start, end) })
+    offset = end
   }
   return messages
 }

@@ -1,18 +1,19 @@
 /**
- * The handshake, without I/O: two nodes prove that they know the secret, exchange their identities,
- * and derive keys for their frames. The node that was dialed speaks first:
+ * The handshake, without I/O. Two nodes prove that they know the secret, exchange their identities,
+ * and derive the keys for their frames. The accepting node sends first:
  *
  *     greeting       acceptor → dialer   version, nonce
- *     introduction   dialer → acceptor   version, nonce, the wanted node and disk, hello, proof
+ *     introduction   dialer → acceptor   version, nonce, expected id and incarnation, hello, proof
  *     answer         acceptor → dialer   verdict, hello, proof
  *
- * Rule 1  A proof is an HMAC under the secret of everything said before it, so it is good for this
- *         connection only. Inside TLS it also covers the identity of the TLS session (RFC 9266),
- *         which reveals a man in the middle.
- * Rule 2  Nothing but nonces is read before the proof has been checked, in constant time.
- * Rule 3  Dialer and acceptor prove and derive under different labels, so nothing can be sent back
- *         to its sender.
- * Rule 4  The keys come from the secret and the whole conversation: no two connections share one.
+ * Rule 1  A proof is an HMAC of the transcript so far, keyed with the secret, so it is valid for
+ *         this connection only. Inside TLS it also covers the channel binding (RFC 9266), which
+ *         detects a man in the middle.
+ * Rule 2  Only nonces are read before the proof has been checked, in constant time.
+ * Rule 3  Dialer and acceptor use different labels for their proofs and keys, which prevents
+ *         reflection attacks.
+ * Rule 4  The keys are derived from the secret and the whole transcript, so no two connections
+ *         share a key.
  */
 import { timingSafeEqual } from 'node:crypto'
 import { assert } from '../../base/assert.ts'
@@ -25,23 +26,26 @@ import { parseAddress } from './address.ts'
 import { PROTOCOL_VERSION } from './frame.ts'
 import { type Admission, type Hello, REFUSAL_REASONS } from './transport.ts'
 
-/** The length of the nonce that each side makes for each connection. */
+/** Length of the nonce that each side generates for each connection. */
 export const NONCE_BYTES = 32
 
-/** More than the longest introduction; an unauthenticated peer makes a node hold no more. */
+/**
+ * Maximum size of a handshake piece. It exceeds the longest introduction, and limits the memory
+ * that an unauthenticated peer can occupy.
+ */
 export const HANDSHAKE_BYTES_MAX = 4_096
 
 export type HandshakeOptions = {
   readonly secret: Uint8Array
-  /** `NONCE_BYTES` that no connection had before. */
+  /** A nonce of `NONCE_BYTES` that no earlier connection has used. */
   readonly nonce: Uint8Array
-  /** What both ends of the TLS session, and nobody else, know of it; empty without TLS. */
+  /** A value that only the two ends of the TLS session share. Empty without TLS. */
   readonly channelBinding: Uint8Array
 }
 
 /**
- * `unauthenticated`: the other side does not know the secret, or the conversation was altered on
- * its way.
+ * The reason why a handshake failed. `unauthenticated` means that the other side does not know the
+ * secret, or that a message was altered in transit.
  */
 export type HandshakeFault = 'malformed' | 'unauthenticated'
 
@@ -49,29 +53,28 @@ export type HandshakeFault = 'malformed' | 'unauthenticated'
 export type SessionKeys = { readonly sending: Uint8Array; readonly receiving: Uint8Array }
 
 /**
- * The dialer's identity, and the node that it expects: another one may have that address by now.
+ * The dialer's identity, and the node that it expects. A different node may have taken over the
+ * dialed address.
  */
 export type Introduction = {
   readonly to: NodeId
-  /**
-   * The incarnation that is committed for it, if any, since a node may have another disk by now.
-   */
+  /** The expected node's committed incarnation, if any. The node's disk may have been replaced. */
   readonly sought: string | undefined
   readonly hello: Hello
 }
 
-/** The side that was dialed. Its three steps are called in order, each once. */
+/** The accepting side of the handshake. Call its three methods in order, each once. */
 export class AcceptingHandshake {
   readonly #options: HandshakeOptions
-  /** A hash of everything said so far. */
-  #spoken: Uint8Array
-  /** The accepted secrets; after `meet` only the one that the dialer has proved. */
+  /** Hash of all handshake messages so far. */
+  #transcript: Uint8Array
+  /** The accepted secrets. After `verifyIntroduction`, only the secret that the dialer proved. */
   #secrets: readonly [Uint8Array, ...Uint8Array[]]
 
   constructor(options: HandshakeOptions, previousSecret?: Uint8Array) {
     this.#options = options
     this.#secrets = previousSecret ? [options.secret, previousSecret] : [options.secret]
-    this.#spoken = begin(options, this.greet())
+    this.#transcript = startTranscript(options, this.greet())
   }
 
   greet(): Uint8Array {
@@ -81,10 +84,10 @@ export class AcceptingHandshake {
   meet(introduction: Uint8Array): Result<Introduction, HandshakeFault> {
     if (introduction[0] !== PROTOCOL_VERSION) return err('malformed')
     for (const secret of this.#secrets) {
-      const body = provenBody(secret, DIALER_PROOF, this.#spoken, introduction)
+      const body = provenBody(secret, DIALER_PROOF, this.#transcript, introduction)
       if (body === undefined) continue
       this.#secrets = [secret]
-      this.#spoken = sha256(concat([this.#spoken, introduction]))
+      this.#transcript = sha256(concat([this.#transcript, introduction]))
       return decodeIntroduction(body.subarray(GREETING_BYTES))
     }
     return err('unauthenticated')
@@ -94,16 +97,16 @@ export class AcceptingHandshake {
     const [secret] = this.#secrets
     const verdict = admission.admit ? ADMITTED : 1 + REFUSAL_REASONS.indexOf(admission.reason)
     const body = concat([Uint8Array.of(verdict), encodeHello(own)])
-    const answer = prove(secret, ACCEPTOR_PROOF, this.#spoken, body)
-    const { dialer, acceptor } = sessionKeys(secret, sha256(concat([this.#spoken, answer])))
+    const answer = prove(secret, ACCEPTOR_PROOF, this.#transcript, body)
+    const { dialer, acceptor } = sessionKeys(secret, sha256(concat([this.#transcript, answer])))
     return { answer, keys: { sending: acceptor, receiving: dialer } }
   }
 }
 
-/** The side that dialed. Its two steps are called in order, each once. */
+/** The dialing side of the handshake. Call its two methods in order, each once. */
 export class DialingHandshake {
   readonly #options: HandshakeOptions
-  #spoken: Uint8Array = new Uint8Array(0)
+  #transcript: Uint8Array = new Uint8Array(0)
 
   constructor(options: HandshakeOptions) {
     this.#options = options
@@ -116,30 +119,30 @@ export class DialingHandshake {
     const isGreeting = greeting.length === GREETING_BYTES && greeting[0] === PROTOCOL_VERSION
     if (!isGreeting) return err('malformed')
     const { secret, nonce } = this.#options
-    const spoken = begin(this.#options, greeting)
+    const transcript = startTranscript(this.#options, greeting)
     const addressee = encodeBinary((writer) => writer.sizedText(to).sizedText(sought ?? ''))
     const body = concat([greetingOf(nonce), addressee, encodeHello(hello)])
-    const introduction = prove(secret, DIALER_PROOF, spoken, body)
-    this.#spoken = sha256(concat([spoken, introduction]))
+    const introduction = prove(secret, DIALER_PROOF, transcript, body)
+    this.#transcript = sha256(concat([transcript, introduction]))
     return ok(introduction)
   }
 
-  /** The identity of the other side, and whether it admits this node. */
+  /** Verifies the acceptor's answer, and returns its identity, its verdict and the session keys. */
   conclude(
     answer: Uint8Array,
   ): Result<{ hello: Hello; admission: Admission; keys: SessionKeys }, HandshakeFault> {
     const { secret } = this.#options
-    const body = provenBody(secret, ACCEPTOR_PROOF, this.#spoken, answer)
+    const body = provenBody(secret, ACCEPTOR_PROOF, this.#transcript, answer)
     if (body === undefined) return err('unauthenticated')
     const hello = decodeHello(body.subarray(1))
     const admission = admissionOf(body[0])
     if (!hello.ok || admission === undefined) return err('malformed')
-    const { dialer, acceptor } = sessionKeys(secret, sha256(concat([this.#spoken, answer])))
+    const { dialer, acceptor } = sessionKeys(secret, sha256(concat([this.#transcript, answer])))
     return ok({ hello: hello.value, admission, keys: { sending: dialer, receiving: acceptor } })
   }
 }
 
-/** Version and nonce. */
+/** Size of a greeting, which holds the version and the nonce. */
 const GREETING_BYTES = 1 + NONCE_BYTES
 
 const PROOF_BYTES = 32
@@ -152,8 +155,8 @@ const DIALER_KEY = utf8('aether dialer frames ')
 const ACCEPTOR_KEY = utf8('aether acceptor frames ')
 
 /**
- * An id is part of log lines, and the whole hello must fit into a handshake of
- * `HANDSHAKE_BYTES_MAX`.
+ * Valid node ids and incarnations. They appear in log lines, so they must be printable, and the
+ * whole hello must fit into `HANDSHAKE_BYTES_MAX`.
  */
 const NAME = /^[!-~]{1,255}$/
 const TEXT_UNITS_MAX = 255
@@ -162,36 +165,36 @@ function greetingOf(nonce: Uint8Array): Uint8Array {
   return concat([Uint8Array.of(PROTOCOL_VERSION), nonce])
 }
 
-function begin({ channelBinding }: HandshakeOptions, greeting: Uint8Array): Uint8Array {
+function startTranscript({ channelBinding }: HandshakeOptions, greeting: Uint8Array): Uint8Array {
   return sha256(concat([greeting, channelBinding]))
 }
 
 function prove(
   secret: Uint8Array,
   label: Uint8Array,
-  spoken: Uint8Array,
+  transcript: Uint8Array,
   body: Uint8Array,
 ): Uint8Array {
-  return concat([body, hmacSha256(secret, label, spoken, body)])
+  return concat([body, hmacSha256(secret, label, transcript, body)])
 }
 
-/** The inverse: the content before the proof at the end of `piece`, if the proof is right. */
+/** Verifies the proof at the end of `piece`, and returns the content before it if it is valid. */
 function provenBody(
   secret: Uint8Array,
   label: Uint8Array,
-  spoken: Uint8Array,
+  transcript: Uint8Array,
   piece: Uint8Array,
 ): Uint8Array | undefined {
   if (piece.length < PROOF_BYTES) return undefined
   const body = piece.subarray(0, piece.length - PROOF_BYTES)
   const proof = piece.subarray(piece.length - PROOF_BYTES)
-  return timingSafeEqual(proof, hmacSha256(secret, label, spoken, body)) ? body : undefined
+  return timingSafeEqual(proof, hmacSha256(secret, label, transcript, body)) ? body : undefined
 }
 
-function sessionKeys(secret: Uint8Array, spoken: Uint8Array) {
+function sessionKeys(secret: Uint8Array, transcript: Uint8Array) {
   return {
-    dialer: hmacSha256(secret, DIALER_KEY, spoken),
-    acceptor: hmacSha256(secret, ACCEPTOR_KEY, spoken),
+    dialer: hmacSha256(secret, DIALER_KEY, transcript),
+    acceptor: hmacSha256(secret, ACCEPTOR_KEY, transcript),
   }
 }
 
@@ -245,7 +248,7 @@ function decodeHello(bytes: Uint8Array): Result<Hello, 'malformed'> {
     }
     return isValid(hello) && reader.rest().length === 0 ? ok(hello) : err('malformed')
   } catch {
-    // Bytes are missing, or are no text.
+    // The hello is truncated, or contains invalid text.
     return err('malformed')
   }
 }

@@ -8,25 +8,23 @@ import { type Vitals, vitals } from './vitals.ts'
 
 /** The message that a node sends to all others several times a second. */
 export type Heartbeat = {
-  /** The members that the sender hears. */
+  /** Members from which the sender has recently received messages. */
   readonly hears: readonly NodeId[]
-  /**
-   * The members that have not been down for a while, as the sender has seen it; perhaps itself too.
-   */
+  /** Members that the sender has not seen down for a while. May include the sender. */
   readonly steady: readonly NodeId[]
-  /** The sender is about to stop and should lead nothing. */
+  /** Whether the sender is about to stop, and should not lead any partition. */
   readonly isLeaving: boolean
   readonly progress: Progress
-  /** Undefined until the sender knows them, and when they cannot be decoded. */
+  /** The sender's vitals. Undefined until it has measured them, or if they cannot be decoded. */
   readonly vitals: Vitals | undefined
 }
 
-/** As the msgpack of a list. The bytes are the caller's. */
+/** Encodes a heartbeat as a msgpack list. The caller owns the bytes. */
 export function encodeHeartbeat(heartbeat: Heartbeat): Uint8Array {
   return packr.pack(fields.pack(heartbeat))
 }
 
-/** The inverse; every type and length is checked. */
+/** Decodes a heartbeat, and checks every type and length. */
 export function decodeHeartbeat(bytes: Uint8Array): Result<Heartbeat, Malformed> {
   try {
     return ok(fields.unpack(packr.unpack(bytes)))

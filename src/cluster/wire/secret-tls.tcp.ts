@@ -1,4 +1,4 @@
-/** TLS with a pre-shared key on a connection that is open already: see `tls-offer.ts`. */
+/** Upgrades an open connection to TLS with a pre-shared key. See `tls-offer.ts`. */
 import { connect, type Socket } from 'node:net'
 import { connect as connectTls, createServer, type Server, type TLSSocket } from 'node:tls'
 import {
@@ -11,42 +11,47 @@ import { Connection } from './connection.tcp.ts'
 import { offersTls } from './tls-offer.ts'
 import type { Address, TransportOptions } from './transport.ts'
 
-const NODES = 'nodes'
-const INVITATION = 'invitation'
+const NODE_KEY_LABEL = 'nodes'
+const INVITATION_KEY_LABEL = 'invitation'
 
-/** The side that has dialed. */
+/** Starts TLS on the dialing side, with a key derived from the cluster secret. */
 export function startTls(socket: Socket, secret: Uint8Array): TLSSocket {
-  return connectTls({ socket, ...preSharedClientOptions(derivePreSharedKey(secret, NODES)) })
+  return connectTls({
+    socket,
+    ...preSharedClientOptions(derivePreSharedKey(secret, NODE_KEY_LABEL)),
+  })
 }
 
 /**
- * Whether frames need their MACs. With own certificates they do: nodes up to 0.4.0 expect them
- * there.
+ * Reports whether frames need MACs. They do without TLS, and also with custom certificates, where
+ * nodes up to 0.4.0 expect them.
  */
 export function needsMacs(isEncrypted: boolean, { tls }: TransportOptions): boolean {
   return !isEncrypted || tls !== undefined
 }
 
 export type SecretTlsEvents = {
-  /** The other side has the key of the nodes. */
+  /** Called when a client has authenticated with a key derived from the cluster secret. */
   onNode(socket: TLSSocket): void
-  /** The other side has this invitation. */
+  /** Called when a client has authenticated with this invitation. */
   onInvited(socket: TLSSocket, invitation: Uint8Array): void
 }
 
-/** The side that was dialed. It takes the keys of the cluster's secrets and of open invitations. */
+/**
+ * The accepting side. It accepts keys derived from the cluster secrets or from open invitations.
+ */
 export class SecretTlsServer {
   readonly #server: Server
   readonly #transport: TransportOptions
   readonly #nodeKeys: readonly PreSharedKey[]
-  /** The invitation whose key a client has named; the handshake ends only if it has that key. */
+  /** The invitation whose key each client claims to have. The TLS handshake verifies the claim. */
   readonly #invited = new WeakMap<TLSSocket, Uint8Array | undefined>()
 
   constructor(transport: TransportOptions, events: SecretTlsEvents) {
     this.#transport = transport
     this.#nodeKeys = [transport.secret, transport.previousSecret]
       .filter((secret) => secret !== undefined)
-      .map((secret) => derivePreSharedKey(secret, NODES))
+      .map((secret) => derivePreSharedKey(secret, NODE_KEY_LABEL))
     this.#server = createServer({
       ...preSharedServerOptions(() => []),
       pskCallback: (socket, identity) => this.#keyOf(socket, identity),
@@ -58,7 +63,7 @@ export class SecretTlsServer {
     })
   }
 
-  /** Nothing has been read from `socket`. */
+  /** Starts TLS on `socket`, from which no data may have been consumed. */
   accept(socket: Socket): void {
     this.#server.emit('connection', socket)
   }
@@ -76,8 +81,9 @@ export class SecretTlsServer {
 }
 
 /**
- * Connects to a node as the holder of `invitation`, and resolves when both have proved that they
- * know it. Rejects with an error whose `code` `isKeyRefused` if the node does not know it.
+ * Connects to a node with `invitation`, and resolves when both sides have proved that they know it.
+ * If the node does not know the invitation, rejects with an error whose `code` satisfies
+ * `isKeyRefused`.
  */
 export function dialInvited(
   address: Address,
@@ -86,15 +92,16 @@ export function dialInvited(
 ): Promise<TLSSocket> {
   const { promise, resolve, reject } = Promise.withResolvers<TLSSocket>()
   const socket = connect(address)
-  const giveUp = () => {
+  const onAbort = () => {
     socket.destroy()
     reject(new Error('it is not responding'))
   }
-  signal.addEventListener('abort', giveUp)
+  signal.addEventListener('abort', onAbort)
   const connection = new Connection(socket, {
     onPiece: (greeting) => {
-      if (!offersTls(greeting))
+      if (!offersTls(greeting)) {
         return connection.end('the contacted node does not support joining by invitation')
+      }
       const options = preSharedClientOptions(keyOf(invitation))
       const secure = connectTls({ socket: connection.release(), ...options })
       secure.once('secureConnect', () => resolve(secure)).on('error', reject)
@@ -103,9 +110,9 @@ export function dialInvited(
     onDropped: () => connection.end('it is not an Aether cluster port'),
     onEnd: (reason) => reject(new Error(reason)),
   })
-  return promise.finally(() => signal.removeEventListener('abort', giveUp))
+  return promise.finally(() => signal.removeEventListener('abort', onAbort))
 }
 
 function keyOf(invitation: Uint8Array): PreSharedKey {
-  return derivePreSharedKey(invitation, INVITATION)
+  return derivePreSharedKey(invitation, INVITATION_KEY_LABEL)
 }

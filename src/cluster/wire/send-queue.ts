@@ -11,15 +11,15 @@ import {
 } from './transport.ts'
 
 /**
- * Messages that wait for a connection, bounded. Consensus and heartbeats go first, then replicas
- * and the map, then bulk; each has its own limit.
+ * A bounded queue of outgoing messages, with three priority lanes. Consensus and heartbeats go
+ * first, then replication and map calls, then bulk data. Each lane has its own limit.
  */
 export class SendQueue {
   readonly #consensus: Lane
   readonly #map: Lane
   readonly #bulk: Lane
-  /** Lanes that have refused a message, so that a sender waits for room. */
-  readonly #awaited = new Set<Lane>()
+  /** Lanes that have rejected a message, so a sender is waiting for them to drain. */
+  readonly #blockedLanes = new Set<Lane>()
 
   constructor(limits: QueueLimits) {
     this.#consensus = new Lane(limits.consensusQueueBytes)
@@ -27,17 +27,17 @@ export class SendQueue {
     this.#bulk = new Lane(limits.bulkQueueBytes)
   }
 
-  /** Adds the payload, unless there is no room for its kind. */
+  /** Queues the payload. Returns false if its lane is full. */
   add(channel: Channel, payload: Uint8Array): boolean {
     const lane = this.#laneOf(channel)
-    const isTaken = lane.add({ channel, payload })
-    if (lane !== this.#consensus && !isTaken) this.#awaited.add(lane)
-    return isTaken
+    const isAdded = lane.add({ channel, payload })
+    if (lane !== this.#consensus && !isAdded) this.#blockedLanes.add(lane)
+    return isAdded
   }
 
   /**
-   * The messages to send next, at most `bytesMax` with what each costs beside its payload, but at
-   * least one. Empty when nothing waits.
+   * Removes and returns the next messages to send, up to `bytesMax` including their overhead.
+   * Returns at least one message, unless the queue is empty.
    */
   take(bytesMax: number): readonly Message[] {
     const taken: Message[] = []
@@ -53,11 +53,14 @@ export class SendQueue {
     return taken
   }
 
-  /** Whether a refused message, other than of consensus, would be taken now; true once. */
+  /**
+   * Reports whether a lane that rejected a message has become empty. Returns true only once each
+   * time, and never for the consensus lane.
+   */
   drained(): boolean {
-    if (this.#awaited.size === 0) return false
-    const drained = [...this.#awaited].filter((lane) => lane.isEmpty)
-    for (const lane of drained) this.#awaited.delete(lane)
+    if (this.#blockedLanes.size === 0) return false
+    const drained = [...this.#blockedLanes].filter((lane) => lane.isEmpty)
+    for (const lane of drained) this.#blockedLanes.delete(lane)
     return drained.length > 0
   }
 
@@ -70,7 +73,7 @@ export class SendQueue {
       case REPLICA_CHANNEL:
       case MAP_CHANNEL:
       case RELAY_CHANNEL:
-      // A caller waits for each of these, so none may queue behind the chunks of an upload.
+      // A caller waits for each of these messages, so they must not queue behind upload chunks.
       case CALL_CHANNEL:
         return this.#map
       default:
@@ -85,7 +88,7 @@ type QueueLimits = {
   readonly bulkQueueBytes: number
 }
 
-/** First in, first out. One payload is always taken, however large. */
+/** A FIFO queue with a byte limit. An empty lane accepts any payload, however large. */
 class Lane {
   readonly #bytesMax: number
   #messages: Message[] = []
@@ -112,7 +115,7 @@ class Lane {
     return this.#messages[this.#first]
   }
 
-  /** There must be a head. */
+  /** Removes the first message. The lane must not be empty. */
   removeHead(): void {
     const message = this.#messages[this.#first] as Message
     this.#bytes -= costOf(message)
@@ -124,9 +127,9 @@ class Lane {
   }
 }
 
-/** The memory of a payload beside its bytes, which limits the number of small ones. */
-const MESSAGE_BYTES = 128
+/** Memory overhead per message. Counting it limits the number of small messages. */
+const MESSAGE_OVERHEAD_BYTES = 128
 
 function costOf({ payload }: Message): number {
-  return payload.length + MESSAGE_BYTES
+  return payload.length + MESSAGE_OVERHEAD_BYTES
 }

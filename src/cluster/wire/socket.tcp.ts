@@ -7,32 +7,32 @@ import type { Address, TransportTls } from './transport.ts'
 export type BoundSocket = {
   readonly socket: Socket
   readonly isEncrypted: boolean
-  /** The shared value that identifies the TLS session; empty without TLS. */
+  /** Returns the shared value that identifies the TLS session. It is empty without TLS. */
   channelBinding(): Uint8Array
 }
 
-/** Begins to connect; with TLS, the socket carries decrypted data. */
+/** Starts connecting to `address`. With TLS, the returned socket carries the decrypted data. */
 export type Dial = (address: Address) => BoundSocket
 
 /**
- * How to reach peers, inside TLS when certificates are configured. Throws when the parts of `tls`
- * do not fit together.
+ * Returns the function that dials peers, using TLS if certificates are configured. Dialing throws
+ * if the certificate and key in `tls` do not match.
  */
 export function dialWith(tls: TransportTls | undefined): Dial {
   if (tls === undefined) return (address) => withoutTls(dialTcp(address))
   return (address) => {
     const servername = isIP(address.host) === 0 ? { servername: address.host } : {}
-    // The name in the certificate is ignored: the handshake, bound to this session, proves who the
-    // other side is.
+    // Ignore the name in the certificate. The node handshake, which is bound to this TLS session,
+    // proves the peer's identity.
     const checkServerIdentity = () => undefined
     return withTls(dialTls({ ...tlsOptions(tls), ...address, ...servername, checkServerIdentity }))
   }
 }
 
 /**
- * A server that hands over each connection twice: to `onRaw` when it has been accepted, and to
- * `onReady` when TLS has let it pass, or at once without certificates. `onMistrusted` hears of
- * those whose certificate was refused, and why.
+ * Creates a server that reports each connection twice: to `onRaw` when it is accepted, and to
+ * `onReady` after the TLS handshake, or immediately if there are no certificates. `onMistrusted` is
+ * called with the reason when a client's certificate is rejected.
  */
 export function serverWith(
   tls: TransportTls | undefined,
@@ -44,23 +44,23 @@ export function serverWith(
     const server = createServer()
     return server.on('connection', onRaw).on('connection', (socket) => onReady(withoutTls(socket)))
   }
-  let used = tlsOptions(tls)
-  const server = createTlsServer({ ...used, requestCert: true, rejectUnauthorized: true })
+  let active = tlsOptions(tls)
+  const server = createTlsServer({ ...active, requestCert: true, rejectUnauthorized: true })
   server.prependListener('connection', () => {
     const current = tlsOptions(tls)
-    if (current.cert.equals(used.cert) && current.ca.equals(used.ca)) return
-    used = current
+    if (current.cert.equals(active.cert) && current.ca.equals(active.ca)) return
+    active = current
     server.setSecureContext(current)
   })
   server.on('tlsClientError', (_cause, { authorizationError, remoteAddress = '' }) => {
-    // The code, whatever the types of Node say.
+    // `authorizationError` is the error code, although Node's types declare it as an Error.
     const reason = certificateFault(`${authorizationError}`)
     if (reason !== undefined) onMistrusted(remoteAddress, reason)
   })
   return server.on('connection', onRaw).on('secureConnection', (socket) => onReady(withTls(socket)))
 }
 
-/** False for what is no certificate. */
+/** Reports whether the certificate has expired. Returns false if `pem` is not a certificate. */
 export function hasExpired(pem: Uint8Array, nowMs: number): boolean {
   try {
     return new X509Certificate(pem).validToDate.getTime() < nowMs
@@ -90,5 +90,5 @@ export function withTls(socket: TLSSocket): BoundSocket {
   }
 }
 
-/** RFC 9266, section 2. */
+/** The exporter label from RFC 9266, section 2. */
 const TLS_EXPORTER = 'EXPORTER-Channel-Binding'

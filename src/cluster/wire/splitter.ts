@@ -1,39 +1,41 @@
 import { concat } from '../../base/bytes.ts'
 import { giveBack, transientBytes } from '../../base/transient.ts'
 
-/** The length before each piece, most significant byte first. */
+/** Size of the big-endian length prefix of each piece. */
 export const LENGTH_BYTES = 4
 
 /**
- * Small messages share a frame up to this size, which then costs little beside its bytes; and
- * frames up to this size may share their memory. Longer ones are alone.
+ * Size up to which small messages share a frame, which makes the frame overhead negligible. Frames
+ * up to this size may also share a buffer. A longer frame has one message and its own buffer.
  */
 export const SHARED_BYTES_MAX = 64 * 1_024
 
 /**
- * Cuts a stream of bytes into its length-prefixed pieces. Holds little more than the pushed bytes
- * that were not taken yet: one piece and a chunk at most, if everything is taken between two
- * pushes.
+ * Splits a byte stream into its length-prefixed pieces. It holds little more than the unconsumed
+ * bytes. That is at most one piece and one chunk, if the caller takes all complete pieces between
+ * two pushes.
  */
 export class Splitter {
   #chunks: Uint8Array[] = []
-  /** Bytes taken from the first chunk. */
+  /** Bytes already consumed from the first chunk. */
   #start = 0
-  /** Bytes that are here and not taken yet. */
+  /** Buffered bytes that are not consumed yet. */
   #bytes = 0
-  /** The length of the next piece, once it was read. */
+  /** Length of the next piece, once its prefix has been read. */
   #length: number | undefined
 
-  /** Adds `chunk`, which belongs to the splitter from now on. */
+  /** Appends `chunk`, and takes ownership of it. */
   push(chunk: Uint8Array): void {
     this.#bytes += chunk.length
     const last = this.#chunks.at(-1)
-    // An array costs more than a few bytes, so small chunks are joined.
+    // Merge tiny chunks, because each array has more overhead than a few bytes of content.
     if (last === undefined || last.length + chunk.length > TINY_BYTES) this.#chunks.push(chunk)
     else this.#chunks[this.#chunks.length - 1] = concat([last, chunk])
   }
 
-  /** The next whole piece, owned by the caller, or why there is none. */
+  /**
+   * Returns the next complete piece, which the caller then owns, or the reason why there is none.
+   */
   take(bytesMax: number): Uint8Array | 'incomplete' | 'oversized' {
     if (this.#length === undefined) {
       if (this.#bytes < LENGTH_BYTES) return 'incomplete'
@@ -47,20 +49,22 @@ export class Splitter {
     return this.#moveTo(transientBytes(length))
   }
 
-  /** The length of the incomplete piece and its first `count` bytes, once they are here. */
+  /**
+   * Returns the length and the first `count` bytes of the incomplete piece, if they have arrived.
+   */
   peek(count: number): { readonly length: number; readonly start: Uint8Array } | undefined {
     if (this.#length === undefined || this.#bytes < count) return undefined
     const start = new Uint8Array(count)
-    for (let at = 0, filled = 0; filled < count; at++) {
-      const from = at === 0 ? this.#start : 0
-      const part = (this.#chunks[at] as Uint8Array).subarray(from, from + count - filled)
+    for (let index = 0, filled = 0; filled < count; index++) {
+      const from = index === 0 ? this.#start : 0
+      const part = (this.#chunks[index] as Uint8Array).subarray(from, from + count - filled)
       start.set(part, filled)
       filled += part.length
     }
     return { length: this.#length, start }
   }
 
-  /** Fills `piece` with the next bytes, and frees the chunks. */
+  /** Fills `piece` with the next bytes, and frees the chunks that are fully consumed. */
   #moveTo(piece: Uint8Array): Uint8Array {
     for (let filled = 0; filled < piece.length; ) {
       const chunk = this.#chunks[0] as Uint8Array
@@ -78,4 +82,5 @@ export class Splitter {
   }
 }
 
+/** Size up to which consecutive chunks are merged. */
 const TINY_BYTES = 1_024
