@@ -9,8 +9,9 @@ export function accessSettingsOf(config: Config): AccessSettings {
 }
 
 /**
- * Open on loopback, which only users of this machine reach; closed everywhere else. A node with
- * further names is reachable for others, for instance through a proxy on this machine.
+ * Returns the access level of direct requests without a token. Access is open only if the node is
+ * local to this machine and does not require tokens. A loopback node with extra host names is not
+ * local, since others can reach it, for example through a reverse proxy.
  */
 export function anonymousAccess(config: Config): AnonymousAccess {
   return isForThisMachine(config) && !config.requireTokens ? 'all' : accessFromElsewhere(config)

@@ -26,8 +26,8 @@ import { platformCall, ServiceAdmin } from './services/service-admin.ts'
 import { serviceTokens } from './services/service-tokens.ts'
 import type { LoadedSlices } from './slices.ts'
 
-/** What the node has opened before. */
-type Opened = {
+/** Components that the node opens before the applications. */
+type OpenedComponents = {
   readonly cluster: Cluster
   readonly loaded: LoadedSlices
   readonly services: NodeServices
@@ -39,32 +39,35 @@ type RunningNode = {
   readonly http: HttpServer
   readonly authenticator: Authenticator
   readonly tokens: () => TokenStore
-  /** The node's URL, once it listens. */
+  /** Returns the node's URL. Valid only once the node is listening. */
   readonly url: () => string
   readonly newRequestId: () => RequestId
-  /** What this node tells the others about itself. */
+  /** Handlers for the status queries of other nodes, by topic. */
   readonly answers: Readonly<
     Record<Exclude<NodeTopic, 'remotes' | 'indexer'>, () => Promise<unknown>>
   >
 }
 
-/** What a node runs besides its own code. */
+/** The platform with the applications and services that it runs on this node. */
 export type Applications = {
   readonly platform: Platform
   readonly calls: PlatformCalls
-  /** All services with their admin methods, those inside the node first. */
+  /** Returns all services with their admin methods. Services inside the node come first. */
   adminServices(): readonly AdminService[]
-  /** Describes the data of applications and services that backups leave out. */
+  /** Describes the application and service data that backups do not include. */
   readonly localData: () => Promise<readonly string[]>
-  /** Ends the connections of instances and services. They reconnect to the next process. */
+  /** Closes the connections of instances and services, which reconnect to the next node process. */
   disconnect(): Promise<void>
-  /** `cluster.failed`. A node that has lost its membership has ended all its processes by then. */
+  /**
+   * Resolves like `cluster.failed`. If the node was drained or lost its membership, its instances
+   * and services are stopped first.
+   */
   readonly clusterFailed: Promise<unknown>
 }
 
-/** Connects the platform to the node. It does nothing until it is opened. */
+/** Connects the platform to the node. The platform stays idle until it is opened. */
 export function createApplications(
-  { cluster, loaded, services, metrics: { registry }, auditor }: Opened,
+  { cluster, loaded, services, metrics: { registry }, auditor }: OpenedComponents,
   { config, logger }: { readonly config: Config; readonly logger: Logger },
   { http, authenticator, tokens, url, newRequestId, answers }: RunningNode,
 ): Applications {
@@ -132,14 +135,14 @@ export function createApplications(
     localData: () => listLocalData(platform, connections),
     clusterFailed: cluster.failed.then(async (cause) => {
       if (cause instanceof AetherError && ['membership-lost', 'drained'].includes(cause.code)) {
-        // A service without a lease would otherwise run for good, and keep its ports.
+        // Otherwise a service without a lease would run forever, and keep its ports.
         await platform.close(false)
         await stopRunner(config.data).catch(() => {})
       }
       return cause
     }),
     async disconnect() {
-      // Calls in progress need the connections of services.
+      // Close the calls first, since calls in progress need the service connections.
       await calls.close()
       await connections.close()
     },

@@ -7,12 +7,12 @@ import type { Artifacts } from '../platform/services/catalog.driver.ts'
 import { methodClient, type Principal, type RepositoryMethods } from '../slice/index.ts'
 import { readMethod } from './api/admin/read-method.ts'
 
-/** The methods of the repository inside the node; they refuse while it is not active. */
+/** Returns a client for the node's repository service. Calls fail while the service is inactive. */
 export function repositoryMethods(repository: HostedSlice): RepositoryMethods {
   return methodClient((method, input) => repository.call(method, input))
 }
 
-/** The artifacts of this node's repository, for the platform. */
+/** Adapts this node's repository to the platform's `Artifacts` interface. */
 export function artifactsOf(slice: HostedSlice): Artifacts {
   const methods = repositoryMethods(slice)
   return {
@@ -47,19 +47,25 @@ export function artifactsOf(slice: HostedSlice): Artifacts {
   }
 }
 
-/** This node's report about the upstreams; undefined while its repository does not run. */
+/** Returns this node's upstream report, or undefined if its repository is not running. */
 export async function remotesOf(slice: HostedSlice): Promise<unknown> {
   const report = await repositoryMethods(slice).remotes()
   return report.ok ? report.value : undefined
 }
 
-/** Has this node index its latest deploys; undefined while its repository does not run or is old. */
+/**
+ * Indexes this node's latest deploys, and returns the indexer report. Returns undefined if the
+ * repository is not running or is too old.
+ */
 export async function indexerReportOf(slice: HostedSlice): Promise<unknown> {
   const report = await repositoryMethods(slice).indexer({})
   return report.ok ? report.value : undefined
 }
 
-/** None while this node's repository does not run, or is old. */
+/**
+ * Returns the public proxy repositories that `reader` may see. Returns none if this node's
+ * repository is not running or is too old.
+ */
 export async function publicProxiesOf(
   slice: HostedSlice,
   reader?: Principal,

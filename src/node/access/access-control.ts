@@ -37,18 +37,18 @@ export type AccessControlOptions = {
   readonly settings: AccessSettings
   readonly control: ControlAccess
   readonly map: DistributedMap
-  /** The time by which expired tokens are deleted: see `DeletionClock`. */
+  /** Returns the cluster time used to delete expired tokens. See `DeletionClock`. */
   readonly reachedMs: () => number
   readonly isKnownByAll: (feature: Feature) => boolean
-  /** Called after each change that can affect a request, first when everything has been read. */
+  /** Called once the initial state is loaded, and after each change that can affect a request. */
   readonly onChange: (state: AccessState) => void
-  /** Records a change that no request has made. */
+  /** Writes an audit entry for a change that no request caused. */
   readonly audit: (action: string, subject: string) => Promise<void>
   readonly log: Log
   readonly jobs: Jobs
 }
 
-/** Puts together the tokens, grants, trust rules and users of the cluster on this node. */
+/** Wires up the cluster's tokens, grants, trust rules and users on this node. */
 export class AccessControl {
   readonly tokens: TokenStore
   readonly grants: GrantStore
@@ -139,24 +139,24 @@ export class AccessControl {
     })
   }
 
-  /** The policy of the grants that were read last. */
+  /** Policy built from the most recently read grants. */
   get policy(): AccessPolicy {
     return this.#policy
   }
 
-  /** What a direct request without a token may do, apart from grants. */
+  /** Access level of a direct request without a token, not counting grants. */
   get anonymous(): AnonymousAccess {
     const { anonymous, anonymousRead } = this.#options.settings
     if (!this.tokenRequirement.isSet) return anonymous
     return anonymousRead ? 'read' : 'none'
   }
 
-  /** The realm of this node's challenges. */
+  /** Realm in this node's `WWW-Authenticate` challenges. */
   get realm(): string {
     return this.#options.settings.realm
   }
 
-  /** Resolves when requests can be decided. Tokens come last, so that none lacks its grants. */
+  /** Loads the access state. Tokens load last, so that no token is accepted without its grants. */
   async open(): Promise<void> {
     await Promise.all([
       this.grants.open(),
@@ -204,13 +204,13 @@ export class AccessControl {
   #onUserChange({ before, after }: UserChange): void {
     if (before === undefined) return
     const remaining = new Set(after?.tokens.map(({ sha256 }) => sha256))
-    const ended = before.tokens.filter(({ sha256 }) => !remaining.has(sha256))
-    const hasSameRights =
+    const revoked = before.tokens.filter(({ sha256 }) => !remaining.has(sha256))
+    const hasSamePermissions =
       before.groups.join('\n') === after?.groups.join('\n') &&
       before.leftMs === after.leftMs &&
       before.disabledMs === after.disabledMs
-    if (ended.length === 0 && hasSameRights) return
-    for (const { sha256 } of ended) this.lastUse.forget(sha256)
+    if (revoked.length === 0 && hasSamePermissions) return
+    for (const { sha256 } of revoked) this.lastUse.forget(sha256)
     this.#personalTokens.forget(before.name)
     this.#publish()
   }

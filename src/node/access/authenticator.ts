@@ -18,18 +18,18 @@ import { isExpired, type TokenRecord } from './token.ts'
 import type { ClientAddress } from './users/client-address.ts'
 
 export type Instances = {
-  /** The blueprint or service whose instance has this token; undefined for other tokens. */
+  /** Returns the blueprint or service that owns an instance token; undefined for other tokens. */
   ownerOf(token: string): string | undefined
-  /** Whether the token may be that of an instance which is not known yet. */
+  /** Reports whether the token may belong to an instance that this node does not know yet. */
   mayOwnLater(token: string): boolean
-  /** Whether the blueprint requires the repository; only then do its grants count. */
+  /** Reports whether the blueprint requires the repository. Its grants apply only if it does. */
   requiresRepository(blueprint: string): boolean
-  /** Whether the connection comes from an instance on this machine; undefined until found out. */
+  /** Reports whether the socket belongs to a local instance; undefined if not determined yet. */
   isInstance(socket: Socket): boolean | undefined
   findIsInstance(socket: Socket): Promise<boolean>
 }
 
-/** Everything that decides who a token belongs to and what they may do. */
+/** State needed to authenticate tokens and compute their permissions. */
 export type AccessState = {
   readonly tokens: readonly TokenRecord[]
   readonly policy?: AccessPolicy
@@ -37,19 +37,19 @@ export type AccessState = {
   /** Called with the digest of one of `tokens` when it is used, at most once a minute. */
   readonly onUse?: (sha256: string) => void
   readonly hasSignIn?: boolean
-  /** Direct requests without a token get no more than forwarded requests. */
+  /** If true, direct requests without a token get the same access as forwarded requests. */
   readonly requiresTokens?: boolean
 }
 
-/** After this time a token of the cluster is looked up again, which notes its use. */
+/** Cache lifetime of a cluster token. Each new lookup records that the token was used. */
 const LOOKUP_INTERVAL_MS = 60_000
 
-/** More tokens in use than these are only verified more often. */
+/** Size of the credential cache. Evicted tokens are simply verified again. */
 const CACHED_MAX = 10_000
 
 type ConnectionCredential = Credential & { readonly header: string }
 
-/** Finds out who sends a request. */
+/** Authenticates requests: maps their credentials to a principal. */
 export class Authenticator {
   readonly #access: Readonly<Record<'direct' | 'forwarded', AnonymousAccess>>
   readonly #passwords = new KeptPasswords()
@@ -60,28 +60,31 @@ export class Authenticator {
   #instances: Instances | undefined
   #localToken: TokenRecord | undefined
   #isOutdated = () => false
-  /** Both caches are replaced with the state, so a verification under way cannot fill the new. */
+  /**
+   * Credential caches. `setState` replaces both, so that a verification that is still in progress
+   * cannot write a stale result into the new caches.
+   */
   #byDigest = boundedMap<string, Credential>(CACHED_MAX)
   #byConnection = new WeakMap<object, ConnectionCredential>()
   readonly #byBlueprint = new Map<string, Principal>()
 
-  /** The rights of requests without credentials: `direct` ones, and those that a proxy passed. */
+  /** Takes the anonymous access levels for direct requests and for requests through a proxy. */
   constructor(direct: AnonymousAccess, forwarded = direct) {
     this.#access = { direct, forwarded }
     this.#anonymous = this.#anonymousPrincipals()
   }
 
-  /** Whether the tokens are known; before that nobody can be authenticated. */
+  /** Whether the tokens have been loaded. No request can be authenticated before that. */
   get isReady(): boolean {
     return this.#state !== undefined
   }
 
-  /** Whether people get their tokens by signing in. */
+  /** Whether users can sign in to get tokens. */
   get hasSignIn(): boolean {
     return this.#state?.hasSignIn === true
   }
 
-  /** Replaces the state, and forgets every token that was verified with the old one. */
+  /** Replaces the state and clears all cached credentials. */
   use(state: AccessState): void {
     this.#state = state
     this.#policy = state.policy ?? new AccessPolicy()
@@ -93,29 +96,33 @@ export class Authenticator {
     this.#byBlueprint.clear()
   }
 
-  /** Recognises the instances on this node from now on. */
+  /** Enables authentication of the instances that run on this node. */
   useInstances(instances: Instances): void {
     this.#instances = instances
   }
 
-  /** Accepts one more administrator's token, which the cluster does not know. */
+  /** Adds an administrator token that only this node accepts. */
   useLocalToken(token: string, name: string): void {
     this.#localToken = { name, role: 'admin', createdMs: Date.now(), sha256: digestOf(token) }
   }
 
-  /** While `isOutdated` holds, a token that is unknown here may be new, and is not called wrong. */
+  /**
+   * Sets the check for a stale token list. While it returns true, an unknown token gets 503 instead
+   * of 401, because the token may have been created recently.
+   */
   doubtWhile(isOutdated: () => boolean): void {
     this.#isOutdated = isOutdated
   }
 
-  /** The principal of a request without credentials. */
+  /** Returns the principal of a request without credentials. */
   anonymous(headers: IncomingHttpHeaders): Principal {
     return isForwarded(headers) ? this.#anonymous.forwarded : this.#anonymous.direct
   }
 
   /**
-   * As `anonymous`, but an instance has only its token's rights. Undefined when the connection's
-   * owner matters and is not known yet; then call `verifyAnonymous`.
+   * Returns the principal of a request without credentials, like `anonymous`, except that local
+   * instances get no anonymous permissions. Returns undefined if it is not known yet whether the
+   * socket belongs to an instance; call `verifyAnonymous` in that case.
    */
   authenticateAnonymous(headers: IncomingHttpHeaders, socket: Socket): Principal | undefined {
     const principal = this.anonymous(headers)
@@ -130,13 +137,18 @@ export class Authenticator {
   }
 
   /**
-   * The principal of an `Authorization` header, if it is known without waiting; otherwise call
-   * `verify`. Cached for the connection, since clients repeat the header with every request.
+   * Returns the principal for an `Authorization` header if it can be determined without I/O.
+   * Otherwise returns undefined; call `verifyHeader` in that case. The result is cached per
+   * connection, since clients repeat the header with every request.
    */
   authenticate(header: string, connection: object): Principal | undefined {
     const nowMs = Date.now()
     const cached = this.#byConnection.get(connection)
-    if (cached !== undefined && nowMs < cached.validUntilMs && isSame(cached.header, header)) {
+    if (
+      cached !== undefined &&
+      nowMs < cached.validUntilMs &&
+      constantTimeEquals(cached.header, header)
+    ) {
       return cached.principal
     }
     const credential = this.#lookUpHeader(header, nowMs)
@@ -144,7 +156,7 @@ export class Authenticator {
     return credential?.principal
   }
 
-  /** As `verify`, for an `Authorization` header, which may also have a kept password. */
+  /** Verifies an `Authorization` header, which may contain a token or an imported password. */
   async verifyHeader(
     header: string,
     address: ClientAddress,
@@ -153,18 +165,18 @@ export class Authenticator {
     if (login === undefined || looksLikeToken(login.password)) {
       return this.verify(tokenOf(header) ?? '')
     }
-    const isRight = await this.#passwords.check(login, address)
-    if (!isRight.ok) return err(tooManyFailures(isRight.error.waitMs))
+    const checked = await this.#passwords.check(login, address)
+    if (!checked.ok) return err(tooManyFailures(checked.error.waitMs))
     const token = this.#passwords.known(login)
     if (token === undefined) return this.verify(login.password)
     const credential = this.#lookUpDigest(token.sha256, Date.now())
     return credential ? ok(credential) : err(expiredToken(token.expiresMs ?? 0, ASK_ADMINISTRATOR))
   }
 
-  /** The principal of a token of any kind; undefined for an unknown one. */
+  /** Verifies a token of any kind. Returns undefined for an unknown token. */
   async verify(token: string): Promise<Result<Credential | undefined, Problem>> {
-    const known = this.#lookUp(token, Date.now())
-    if (known !== undefined) return ok(known)
+    const credential = this.#lookUp(token, Date.now())
+    if (credential !== undefined) return ok(credential)
     if (this.#state === undefined || this.#instances?.mayOwnLater(token)) return err(NOT_READY)
     const sha256 = digestOf(token)
     const expiresMs = this.#tokens.get(sha256)?.expiresMs
@@ -177,7 +189,7 @@ export class Authenticator {
     return isUnknown && this.#isOutdated() ? err(NO_QUORUM) : verified
   }
 
-  /** Whether a header that was accepted has a token of the cluster that is no longer valid. */
+  /** Reports whether a previously accepted header has a cluster token that has become invalid. */
   isRevoked(header: string): boolean {
     const token = tokenOf(header) ?? ''
     if (this.#state?.verifiers?.some((each) => each.recognises(token))) return false
@@ -189,11 +201,11 @@ export class Authenticator {
     if (text === undefined) return undefined
     const credential = this.#lookUp(text, nowMs)
     const login = credential === undefined ? loginOf(header) : undefined
-    const kept = login && this.#passwords.known(login)
-    return kept ? this.#lookUpDigest(kept.sha256, nowMs) : credential
+    const imported = login && this.#passwords.known(login)
+    return imported ? this.#lookUpDigest(imported.sha256, nowMs) : credential
   }
 
-  /** Looked up by digest, so the time that it takes reveals nothing about the text of a token. */
+  /** Looks a token up by its digest, so that the timing reveals nothing about the token text. */
   #lookUp(text: string, nowMs: number): Credential | undefined {
     const owner = this.#instances?.ownerOf(text)
     if (owner !== undefined)
@@ -217,17 +229,20 @@ export class Authenticator {
     return credential
   }
 
-  /** An instance keeps its connections for as long as it runs, so its rights are never copied. */
+  /**
+   * Returns the principal of an instance. It reads the current permissions on every check, because
+   * an instance keeps its connections open for as long as it runs.
+   */
   #instancePrincipal(owner: string): Principal {
-    const rights = () =>
+    const currentPrincipal = () =>
       this.#instances?.requiresRepository(owner) ? this.#grantedTo(owner) : NOBODY
     return {
       name: `instance of ${owner}`,
       isAnonymous: false,
       instanceOf: owner,
-      may: (action, target) => rights().may(action, target),
+      may: (action, target) => currentPrincipal().may(action, target),
       get permissions() {
-        return rights().permissions
+        return currentPrincipal().permissions
       },
     }
   }
@@ -255,7 +270,7 @@ const NOBODY = createPrincipal(ANONYMOUS)
 
 const ASK_ADMINISTRATOR = 'An administrator can create a new token with aether token create.'
 
-/** The token may be valid, but cannot be checked yet. */
+/** Error for a token that may be valid, but cannot be checked yet. */
 const NOT_READY: Problem = {
   status: 503,
   title: 'Not ready',
@@ -287,7 +302,7 @@ function tokenPrincipal(token: TokenRecord, policy: AccessPolicy): Principal {
   })
 }
 
-/** Whether a proxy has forwarded the request (RFC 7239, RFC 9110 §7.6.3), from anywhere. */
+/** Reports whether the request has passed through a proxy (RFC 7239, RFC 9110 §7.6.3). */
 export function isForwarded(headers: IncomingHttpHeaders): boolean {
   return PROXY_HEADERS.some((name) => headers[name] !== undefined)
 }
@@ -303,8 +318,11 @@ const PROXY_HEADERS = [
   'x-real-ip',
 ]
 
-/** In constant time for a length: a proxy sends the requests of many clients on one connection. */
-function isSame(known: string, given: string): boolean {
+/**
+ * Compares two headers in a time that depends only on their length. Timing matters because a proxy
+ * sends the requests of many clients over one connection.
+ */
+function constantTimeEquals(known: string, given: string): boolean {
   let difference = known.length ^ given.length
   for (let at = 0; at < given.length; at++)
     difference |= known.charCodeAt(at) ^ given.charCodeAt(at)

@@ -19,9 +19,9 @@ export type ControlAccess = Omit<FollowerOptions, 'sleep'> & {
 export type ControlTableOptions<T> = {
   readonly access: ControlAccess
   readonly prefix: string
-  /** Undefined for a record that this version does not understand, which then gives no rights. */
+  /** Parses a record. Returns undefined for an unknown format; such a record is ignored. */
   readonly parse: (name: string, json: unknown) => T | undefined
-  /** Called with all rows whenever they have changed, and after the first read. */
+  /** Called with all rows after the first read and after every change. */
   readonly onChange: (rows: readonly Row<T>[]) => void
 }
 
@@ -30,8 +30,8 @@ export type Row<T> = { readonly key: string; readonly revision: Revision; readon
 export type NoAnswer = Unavailable | OutcomeUnknown
 
 /**
- * The JSON records below one prefix of the control state, cached and watched, so that no request
- * waits for consensus. While the node is cut off, the last known ones count.
+ * Cached, watched view of the JSON records under one control state prefix, so that no request waits
+ * for consensus. While the node is partitioned from the cluster, the last known records apply.
  */
 export class ControlTable<T> {
   readonly #options: ControlTableOptions<T>
@@ -43,12 +43,12 @@ export class ControlTable<T> {
     this.#follower = new ControlFollower({ ...options.access, sleep })
   }
 
-  /** The rows that were read last, ascending by key. */
+  /** Most recently read rows, sorted by key. */
   get rows(): readonly Row<T>[] {
     return this.#rows ?? []
   }
 
-  /** Resolves after the first read, or when it is closed before. */
+  /** Starts watching the prefix. Resolves after the first read, or when the table is closed. */
   open(): Promise<void> {
     return this.#follower.follow(this.#options.prefix, () => this.load())
   }
@@ -76,13 +76,13 @@ export class ControlTable<T> {
     return ok(rows)
   }
 
-  /** As `read`, but waits until the control state answers. Empty once this is closed. */
+  /** Reads the rows, retrying until the control state responds. Returns no rows once closed. */
   async load(): Promise<readonly Row<T>[]> {
     const rows = await this.#follower.answer(() => this.read())
     return rows?.ok ? rows.value : []
   }
 
-  /** A change is in effect on this node when this resolves. */
+  /** Writes to the control state and reloads the rows, so that this node sees the change. */
   async write(
     operations: readonly ControlOperation[],
     preconditions: readonly ControlPrecondition[] = [],
@@ -93,12 +93,12 @@ export class ControlTable<T> {
     return written
   }
 
-  /** As `write`, but repeats it until its outcome is known. False when nothing was written. */
+  /** Like `write`, but retries until the outcome is known. Returns false if nothing was written. */
   async writeWhenAvailable(
     operations: readonly ControlOperation[],
     preconditions: readonly ControlPrecondition[],
   ): Promise<boolean> {
-    // With the same id in all attempts, a later one gets the outcome of the first.
+    // All attempts share one request id, so a retry gets the outcome of the first attempt.
     const requestId = this.#options.access.newRequestId()
     const written = await this.#follower.answer((control) =>
       control.write(operations, { preconditions, requestId }),

@@ -4,18 +4,21 @@ import type { Result } from '../../base/result.ts'
 import { withoutStageMarker } from '../../base/stage-marker.ts'
 import type { Principal, Problem } from '../../slice/index.ts'
 
-/** A verified token. After `validUntilMs`, by the wall clock, it has to be verified again. */
+/** A verified token. It must be verified again after the wall-clock time `validUntilMs`. */
 export type Credential = { readonly principal: Principal; readonly validUntilMs: number }
 
-/** Verifies tokens that are in no list of the node: personal ones, and those of CI jobs. */
+/** Verifier for tokens that are not in the node's token list: personal and CI job tokens. */
 export type TokenVerifier = {
-  /** Whether the text has the form of this kind of token. */
+  /** Reports whether the text has the format of this kind of token. */
   recognises(token: string): boolean
-  /** Undefined for an unknown token. A problem with the status 503 means "cannot tell now". */
+  /** Returns undefined for an unknown token, and a 503 problem if it cannot be checked now. */
   verify(token: string): Promise<Result<Credential | undefined, Problem>>
 }
 
-/** `Bearer <token>` (RFC 6750), or `Basic` (RFC 7617) with any user and the token as password. */
+/**
+ * Extracts the token from `Bearer <token>` (RFC 6750), or from `Basic` (RFC 7617), where the token
+ * is the password and the user name is ignored.
+ */
 export function tokenOf(header: string): string | undefined {
   const bearer = /^Bearer +(\S+)$/i.exec(header)
   if (bearer) return withoutStageMarker(bearer[1] as string)
@@ -24,7 +27,7 @@ export function tokenOf(header: string): string | undefined {
 
 export type Login = { readonly userName: string; readonly password: string }
 
-/** The two parts of `Basic`. Maven encodes them in Latin-1, and most other clients in UTF-8. */
+/** Decodes `Basic` credentials. Maven encodes them in Latin-1, most other clients in UTF-8. */
 export function loginOf(header: string): Login | undefined {
   const basic = /^Basic +([A-Za-z0-9+/=_-]+)$/i.exec(header)
   if (!basic) return undefined
@@ -36,12 +39,18 @@ export function loginOf(header: string): Login | undefined {
   return { userName: credentials.slice(0, colon), password }
 }
 
-/** How a token is stored: its SHA-256 in hex. It has 256 random bits, so a fast hash is safe. */
+/**
+ * Returns the stored form of a token: its SHA-256 in hex. A fast hash is safe because a token has
+ * 256 random bits.
+ */
 export function digestOf(token: string): string {
   return hash('sha256', token)
 }
 
-/** `remedy` is a sentence. Older Maven shows only the title. */
+/**
+ * Returns the 401 for an expired token. `remedy` is a full sentence. Older Maven versions show only
+ * the title.
+ */
 export function expiredToken(expiresMs: number, remedy: string): Problem {
   const detail = `The token expired at ${new Date(expiresMs).toISOString()}. ${remedy}`
   return { status: 401, title: 'Token expired', kind: 'token-expired', detail }

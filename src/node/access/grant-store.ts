@@ -6,10 +6,10 @@ import { type ControlAccess, ControlTable, type NoAnswer, type Row } from './con
 
 const PREFIX = 'access/grant/'
 
-/** Every node reads all of them after each change. Fifty for each of 200 teams fit. */
+/** Grant limit: 50 for each of 200 teams. Every node rereads all grants after each change. */
 export const GRANTS_MAX = 10_000
 
-/** The grants of the cluster, one key of the control state for each. */
+/** Stores the cluster's grants in the control state, one key per grant. */
 export class GrantStore {
   readonly #table: ControlTable<Grant>
 
@@ -30,7 +30,7 @@ export class GrantStore {
     this.#table.close()
   }
 
-  /** Ascending by subject, repository and groupId. */
+  /** Returns all grants, sorted by subject, repository and groupId. */
   async list(): Promise<Result<readonly Grant[], Unavailable>> {
     const rows = await this.#table.read()
     if (!rows.ok) return rows
@@ -38,7 +38,7 @@ export class GrantStore {
     return ok(grants.sort((a, b) => (a.order < b.order ? -1 : 1)).map(({ value }) => value))
   }
 
-  /** False when the grant existed already. */
+  /** Adds a grant. Returns false if it already exists. */
   async add(grant: Grant): Promise<Result<boolean, NoAnswer | { readonly kind: 'too-many' }>> {
     if (this.#table.rows.length >= GRANTS_MAX) return err({ kind: 'too-many' })
     const key = keyOf(grant)
@@ -50,14 +50,17 @@ export class GrantStore {
     return written.error.kind === 'conflict' ? ok(false) : err(written.error)
   }
 
-  /** False when there is no such grant. */
+  /** Removes a grant. Returns false if it does not exist. */
   async remove(grant: Grant): Promise<Result<boolean, NoAnswer>> {
     const key = keyOf(grant)
     const removed = await this.#removeWhere((row) => row.key === key)
     return removed.ok ? ok(removed.value > 0) : removed
   }
 
-  /** Call it for a subject that goes away, or the next one of its name would get its grants. */
+  /**
+   * Removes all grants of a subject. Call it when deleting the subject, or a later subject with the
+   * same name would inherit them.
+   */
   removeAllOf(subject: string): Promise<Result<number, NoAnswer>> {
     return this.#removeWhere(({ value }) => value.subject === subject)
   }
@@ -80,7 +83,7 @@ function keyOf(grant: Grant): string {
   return PREFIX + hash('sha256', identityOf(grant)).slice(0, 32)
 }
 
-/** No field contains a line break. */
+/** Returns a unique key for the grant. The separator is safe: no field contains a line break. */
 function identityOf({ subject, repository = '', groupId = '', action }: Grant): string {
   return [subject, repository, groupId, action].join('\n')
 }

@@ -12,30 +12,33 @@ const ADD_ORIGIN = "If you own the requesting website, add its host name to the 
 
 const SAFE_METHODS = new Set(['GET', 'HEAD', 'OPTIONS'])
 
-/** Distinct `Host` headers remembered; with more of them, clients only lose the shortcut. */
-const REMEMBERED_MAX = 64
+/** Number of accepted `Host` headers to cache. Other headers are checked on every request. */
+const CACHED_HOSTS_MAX = 64
 
 /**
- * Refuses requests that a foreign web page made a browser send: an unknown `Host` (DNS rebinding),
- * and a foreign `Origin` on a method that changes something (cross-site request forgery). Needed on
- * loopback too, where requests need no token.
+ * Rejects requests that a third-party web page makes a browser send: an unknown `Host` (DNS
+ * rebinding), or a foreign `Origin` on an unsafe method (cross-site request forgery). This also
+ * matters on loopback, where requests need no token.
  */
 export class Guard {
   readonly #names: ReadonlySet<string>
-  /** An IP address involves no DNS, so any that leads here is ours, such as a container host's. */
-  readonly #takesAddresses: boolean
+  /**
+   * Whether any IP address is accepted as `Host`, such as that of a container's host. This is safe
+   * because DNS rebinding needs a host name.
+   */
+  readonly #acceptsIpAddresses: boolean
   readonly #configured: ReadonlySet<string>
-  readonly #known = new Set<string>()
+  readonly #acceptedHosts = new Set<string>()
 
-  constructor(listenHost: string, furtherNames: readonly string[]) {
-    this.#configured = new Set(furtherNames.map(canonical))
-    this.#takesAddresses = !isLoopback(listenHost)
+  constructor(listenHost: string, extraNames: readonly string[]) {
+    this.#configured = new Set(extraNames.map(canonical))
+    this.#acceptsIpAddresses = !isLoopback(listenHost)
     const names = [...this.#configured, canonical(listenHost)]
-    if (this.#takesAddresses) names.push(canonical(hostname()))
+    if (this.#acceptsIpAddresses) names.push(canonical(hostname()))
     this.#names = new Set(names)
   }
 
-  /** Undefined when the request is allowed. */
+  /** Returns the reason to reject the request, or undefined if it is allowed. */
   check(
     method: string | undefined,
     host: string | undefined,
@@ -56,56 +59,60 @@ export class Guard {
     }
   }
 
-  /** Whether clients reach this node under the name in `host`, which may have a port. */
+  /** Reports whether `host`, which may include a port, is one of this node's names. */
   knows(host: string): boolean {
-    if (this.#known.has(host)) return true
+    if (this.#acceptedHosts.has(host)) return true
     const name = nameOf(host)
     const isOurs =
-      this.#names.has(name) || isLoopback(name) || (this.#takesAddresses && isAddress(name))
+      this.#names.has(name) || isLoopback(name) || (this.#acceptsIpAddresses && isAddress(name))
     if (!isOurs) return false
-    if (this.#known.size < REMEMBERED_MAX) this.#known.add(host)
+    if (this.#acceptedHosts.size < CACHED_HOSTS_MAX) this.#acceptedHosts.add(host)
     return true
   }
 
-  /** The request's host and port, or a configured host. Another local port is foreign. */
+  /**
+   * Reports whether `origin` is a configured host, or matches the request's host and port. Another
+   * port on the same machine counts as a foreign origin.
+   */
   #isOwnOrigin(origin: string, host: string): boolean {
     if (!URL.canParse(origin)) return false
     const { protocol, hostname, host: originHost } = new URL(origin)
     if (this.#configured.has(canonical(hostname))) return true
-    const asked = `${protocol}//${host}`
-    return URL.canParse(asked) && new URL(asked).host === originHost
+    const requested = `${protocol}//${host}`
+    return URL.canParse(requested) && new URL(requested).host === originHost
   }
 }
 
 /**
- * Returns the `Origin` to check. A proxy may replace `Host`, so the browser's own comparison wins.
- * Browsers send it only to HTTPS and loopback URLs, which DNS rebinding cannot use.
+ * Returns the `Origin` to check, or undefined if the browser reports a same-origin request.
+ * `Sec-Fetch-Site` takes precedence because a proxy may rewrite `Host`. Browsers send that header
+ * only to HTTPS and loopback URLs, which DNS rebinding cannot use.
  */
 export function originOf(headers: IncomingHttpHeaders): string | undefined {
   return headers['sec-fetch-site'] === 'same-origin' ? undefined : headers.origin
 }
 
-/** Whether only this machine can reach `host`, which may be in the brackets of a URL. */
+/** Reports whether `host` is a loopback name or address. IPv6 brackets are allowed. */
 export function isLoopback(host: string): boolean {
   return /^(?:localhost|::1|\[::1\]|127\.\d{1,3}\.\d{1,3}\.\d{1,3})$/.test(host)
 }
 
-/** Whether a server that listens on `host` is reached by every address of this machine. */
+/** Reports whether listening on `host` binds all addresses of this machine. */
 export function isWildcard(host: string): boolean {
   return host === '0.0.0.0' || host === '::'
 }
 
-/** An IPv6 address is in brackets, as in a URL. */
+/** Reports whether `name` is an IP address. An IPv6 address must be in brackets, as in a URL. */
 function isAddress(name: string): boolean {
   return isIP(name) === 4 || (/^\[.*\]$/.test(name) && isIP(name.slice(1, -1)) === 6)
 }
 
-/** The name without the port. */
+/** Returns the canonical host name, without the port. */
 function nameOf(host: string): string {
   return canonical(host.replace(/:\d*$/, ''))
 }
 
-/** The normal form of a name: lower case, without the trailing dot of an absolute one. */
+/** Lowercases a host name and strips the trailing dot of a fully qualified name. */
 function canonical(name: string): string {
   return name.toLowerCase().replace(/(?<=[^.])\.$/, '')
 }

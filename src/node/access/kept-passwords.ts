@@ -1,7 +1,7 @@
 /**
- * The name and password of an account of another server, accepted as a token so that CI jobs need
- * no change on the day of a migration. A password is weaker than a token: it is bound to its user
- * name, stored with a slow hash, and guesses are limited like those of a sign-in.
+ * Passwords imported from another server. They are accepted in place of a token, so that CI jobs
+ * keep working unchanged after a migration. Since a password is weaker than a token, it is bound to
+ * its user name, stored with a slow hash, and rate-limited like a sign-in.
  */
 import { createHmac, randomBytes } from 'node:crypto'
 import { boundedMap } from '../../base/bounded-map.ts'
@@ -13,21 +13,24 @@ import type { TokenRecord } from './token.ts'
 import type { ClientAddress } from './users/client-address.ts'
 import { type RateLimited, SignInLimits } from './users/sign-in-limits.ts'
 
-/** Wrong passwords are remembered too: one job that repeats an old one must not lock out others. */
-const WRONG_MAX = 1_000
+/**
+ * Number of wrong passwords to cache. A cached wrong password does not count against the rate
+ * limit, so a job that keeps sending an old password does not lock out other jobs.
+ */
+const WRONG_PASSWORDS_MAX = 1_000
 
-/** Checks each password once, and then remembers the answer. */
+/** Verifies imported passwords. Each password is hashed once, and the result is cached. */
 export class KeptPasswords {
-  /** What is remembered must not be a fast hash that anybody could compute. */
+  /** HMAC key for the cached fingerprints. An unkeyed fast hash could be brute-forced. */
   readonly #key = randomBytes(32)
   readonly #limits = new SignInLimits()
-  /** One hash at a time: the other threads of the pool read and write artifacts. */
+  /** Runs one hash at a time, which leaves the rest of the thread pool for artifact I/O. */
   readonly #hashing = new Mutex()
-  readonly #wrong = boundedMap<string, true>(WRONG_MAX)
-  readonly #checking = new Map<string, Promise<Result<boolean, RateLimited>>>()
+  readonly #rejected = boundedMap<string, true>(WRONG_PASSWORDS_MAX)
+  readonly #inFlight = new Map<string, Promise<Result<boolean, RateLimited>>>()
   #byUserName: ReadonlyMap<string, TokenRecord> = new Map()
-  /** By the digest of a token, the fingerprint of its password. */
-  #right = new Map<string, string>()
+  /** Fingerprints of verified passwords, by token digest. */
+  #verified = new Map<string, string>()
 
   use(tokens: readonly TokenRecord[]): void {
     const kept = tokens.flatMap((token) =>
@@ -35,45 +38,50 @@ export class KeptPasswords {
     )
     const digests = new Set(kept.map(([, token]) => token.sha256))
     this.#byUserName = new Map(kept)
-    this.#right = new Map([...this.#right].filter(([sha256]) => digests.has(sha256)))
+    this.#verified = new Map([...this.#verified].filter(([sha256]) => digests.has(sha256)))
   }
 
-  /** The token of a login whose password has been found right. */
+  /** Returns the token for a login whose password has already been verified. */
   known({ userName, password }: Login): TokenRecord | undefined {
     const token = this.#byUserName.get(userName)
-    const isRight = token && this.#right.get(token.sha256) === this.#fingerprint(token, password)
-    return isRight ? token : undefined
+    const isCorrect =
+      token && this.#verified.get(token.sha256) === this.#fingerprint(token, password)
+    return isCorrect ? token : undefined
   }
 
-  /** Whether the password is right; if so, `known` has its token from now on. */
+  /**
+   * Reports whether the password is correct. If so, `verifiedToken` returns its token from then on.
+   */
   async check(login: Login, address: ClientAddress): Promise<Result<boolean, RateLimited>> {
     const token = this.#byUserName.get(login.userName)
     if (token === undefined) return ok(false)
     const fingerprint = this.#fingerprint(token, login.password)
-    if (this.#right.get(token.sha256) === fingerprint) return ok(true)
-    if (this.#wrong.has(fingerprint)) return ok(false)
-    // A build's first requests come together, and count as one attempt.
+    if (this.#verified.get(token.sha256) === fingerprint) return ok(true)
+    if (this.#rejected.has(fingerprint)) return ok(false)
+    // A build sends its first requests concurrently. They share one check and count as one attempt.
     const checking =
-      this.#checking.get(fingerprint) ??
-      this.#hash(token, login, address).finally(() => this.#checking.delete(fingerprint))
-    this.#checking.set(fingerprint, checking)
+      this.#inFlight.get(fingerprint) ??
+      this.#verify(token, login, address).finally(() => this.#inFlight.delete(fingerprint))
+    this.#inFlight.set(fingerprint, checking)
     return checking
   }
 
-  async #hash(
+  async #verify(
     token: TokenRecord,
     { userName, password }: Login,
     address: ClientAddress,
   ): Promise<Result<boolean, RateLimited>> {
     const refund = this.#limits.begin(address, userName)
     if (!refund.ok) return refund
-    const isRight = await this.#hashing.run(() => matchesHash(password, token.passwordHash))
+    const isCorrect = await this.#hashing.run(() => matchesHash(password, token.passwordHash))
     const fingerprint = this.#fingerprint(token, password)
-    if (isRight) {
+    if (isCorrect) {
       refund.value()
-      this.#right.set(token.sha256, fingerprint)
-    } else this.#wrong.set(fingerprint, true)
-    return ok(isRight)
+      this.#verified.set(token.sha256, fingerprint)
+    } else {
+      this.#rejected.set(fingerprint, true)
+    }
+    return ok(isCorrect)
   }
 
   #fingerprint({ sha256 }: TokenRecord, password: string): string {

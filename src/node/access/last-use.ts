@@ -7,25 +7,25 @@ import { scanAll } from '../../base/scan.ts'
 export type LastUseOptions = {
   readonly map: DistributedMap
   readonly newRequestId: () => RequestId
-  /** Whether all nodes know this kind of record. */
+  /** Reports whether all nodes support last-use records. */
   readonly canWrite: () => boolean
 }
 
-/** The space of the map. A cluster that has nothing else still counts as empty for a restore. */
+/** Map space of the records. For a restore, a cluster with only this space counts as empty. */
 export const LAST_USE_SPACE = 'token-use'
 
 const PARTITION_KEY = 'tokens'
 
-/** A token in constant use causes one write in this time on each node. */
+/** Timestamp precision. Each node writes at most once per token in this interval. */
 const PRECISION_MS = 10 * 60_000
 
-/** Tokens whose last write is remembered. Forgetting one costs an early write. */
-const REMEMBERED_MAX = 10_000
+/** Number of tokens whose last write time is cached. An eviction only causes an early write. */
+const CACHED_TOKENS_MAX = 10_000
 
-/** When each token was last used, by its digest. Written in the background: no request waits. */
+/** Tracks when each token was last used, by digest. Writes are asynchronous: no request waits. */
 export class LastUse {
   readonly #options: LastUseOptions
-  readonly #writtenMs = boundedMap<string, number>(REMEMBERED_MAX)
+  readonly #writtenMs = boundedMap<string, number>(CACHED_TOKENS_MAX)
 
   constructor(options: LastUseOptions) {
     this.#options = options
@@ -39,7 +39,7 @@ export class LastUse {
     this.#write({ kind: 'put', sortKey: sha256, value: Buffer.from(String(nowMs)) })
   }
 
-  /** Call it for a token that has ended. */
+  /** Deletes the last-use record of a token. Call it when the token is revoked or removed. */
   forget(sha256: string): void {
     this.#writtenMs.delete(sha256)
     if (this.#options.canWrite()) this.#write({ kind: 'delete', sortKey: sha256 })
@@ -55,7 +55,7 @@ export class LastUse {
     return ok(times)
   }
 
-  /** A failed write is not repeated: it loses only a timestamp. */
+  /** Writes in the background. A failed write is not retried, since only a timestamp is lost. */
   #write(operation: MapOperation): void {
     const { map, newRequestId } = this.#options
     const options = { requestId: newRequestId() }

@@ -1,7 +1,7 @@
 /**
- * Lets `sudo aether` administer the node of the systemd unit. The node leaves its URL and a token in
- * the unit's runtime directory, which only root and the node's user can read. No other node accepts
- * that token, and it is deleted when the unit stops.
+ * Lets `sudo aether` administer the node that runs under the systemd unit. The node writes its URL
+ * and a token to the unit's runtime directory, which only root and the node's user can read. No
+ * other node accepts that token, and it is deleted when the unit stops.
  */
 import { readFileSync } from 'node:fs'
 import { hostname } from 'node:os'
@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import { writeDurably } from '../../base/durable-file.disk.ts'
 import { parseJson } from '../../base/json.ts'
 
-/** `RuntimeDirectory` in the unit. */
+/** The `RuntimeDirectory` of the systemd unit. */
 export const RUNTIME_DIRECTORY = '/run/aether'
 
 const FILE = 'access.json'
@@ -17,7 +17,7 @@ const FILE = 'access.json'
 export type LocalAccess = {
   /** The node's own URL. */
   readonly url: string
-  /** Where the node listens. The name in `url` may lead to a proxy, or not resolve at all. */
+  /** The node's listen address. The host name in `url` may point to a proxy, or not resolve. */
   readonly address: string
   readonly token: string
 }
@@ -33,12 +33,12 @@ export function readLocalAccess(directory = RUNTIME_DIRECTORY): LocalAccess | un
   }
 }
 
-/** Rejects with the system's error. */
+/** Writes the access file, readable only by its owner. File system errors are passed through. */
 export function writeLocalAccess(directory: string, access: LocalAccess): Promise<void> {
   return writeDurably(join(directory, FILE), JSON.stringify(access), { mode: 0o600 })
 }
 
-/** The user of the token in logs and in the audit log. */
+/** Returns the name under which the local token appears in logs and in the audit log. */
 export function localUserName(): string {
   return `root@${hostname()}`
 }

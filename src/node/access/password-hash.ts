@@ -1,16 +1,19 @@
 import { randomBytes, scrypt, timingSafeEqual } from 'node:crypto'
 
-/** 16 MB and five rounds, one of the settings that OWASP's guide to password storage lists. */
+/** scrypt cost (16 MB, five passes), one of the settings in OWASP's password storage guide. */
 const SCRYPT = { N: 2 ** 14, r: 8, p: 5 }
 const HASH_BYTES = 32
 
-/** The stored form of a password: `scrypt:<salt>:<hash>`. */
+/** Returns the stored form of a password: `scrypt:<salt>:<hash>`. */
 export async function hashPassword(password: string): Promise<string> {
   const salt = randomBytes(16).toString('base64url')
   return `scrypt:${salt}:${(await derive(password, salt)).toString('base64url')}`
 }
 
-/** Without a hash it is false, and takes just as long. */
+/**
+ * Reports whether the password matches the hash. Without a hash it returns false, but takes the
+ * same time.
+ */
 export async function matchesHash(given: string, passwordHash = ''): Promise<boolean> {
   const [, salt = '', hash = ''] = passwordHash.split(':')
   const expected = Buffer.from(hash, 'base64url')

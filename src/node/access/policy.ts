@@ -1,17 +1,17 @@
-/** Role-based access control (RBAC): roles and grants become permissions. */
+/** Role-based access control (RBAC): computes permissions from roles and grants. */
 import type { ExplainedPermission, Grant } from '../../api-types/grants.ts'
 import { permissionsOfRole, ROLE_ACTIONS } from '../../api-types/token-limit.ts'
 import type { Role, ScopedRole } from '../../api-types/tokens.ts'
 import { intersect, type Permission } from '../../slice/index.ts'
 
-/** What requests without a token may do by the node's settings. `all` is all but administering. */
+/** Configured access level for requests without a token. `all` excludes administration. */
 export type AnonymousAccess = 'all' | 'read' | 'none'
 
 const UNLIMITED: ScopedRole = { role: 'admin' }
 
 type Person = { readonly name: string; readonly groups: readonly string[] }
 
-/** Turns roles and grants into the permissions of each kind of principal. Immutable and pure. */
+/** Computes the permissions of each kind of principal from roles and grants. Immutable and pure. */
 export class AccessPolicy {
   readonly #bySubject: ReadonlyMap<string, readonly Grant[]>
   readonly #isReadableByAll: boolean
@@ -29,26 +29,26 @@ export class AccessPolicy {
     return granted
   }
 
-  /** Of a token of the cluster (`token:ci`) or the jobs of a trust rule (`trust:shop`). */
+  /** Returns the permissions of a cluster token (`token:ci`) or a trust rule (`trust:shop`). */
   ofRole(subject: string, scoped: ScopedRole): ExplainedPermission[] {
     const source = `the role ${scoped.role} of ${subject}`
     const own = permissionsOfRole(scoped).map((permission) => ({ ...permission, source }))
-    return [...own, ...this.#grantedTo(subject), ...this.#ofEveryone(scoped.role)]
+    return [...own, ...this.#grantedTo(subject), ...this.#publicPermissions(scoped.role)]
   }
 
-  /** Of a person, or of one of their tokens, which can only take away from it. */
+  /** Returns the permissions of a user. A personal `token` can only restrict them. */
   ofUser({ name, groups }: Person, token = UNLIMITED): ExplainedPermission[] {
     const subjects = [`user:${name}`, ...groups.map((group) => `group:${group}`)]
     return this.ofMembers(subjects, token)
   }
 
-  /** The permissions of a person who is all of these subjects. */
+  /** Returns the combined permissions of the user and group `subjects`, restricted by `token`. */
   ofMembers(subjects: readonly string[], token = UNLIMITED): ExplainedPermission[] {
     const granted = subjects.flatMap((subject) => this.#grantedTo(subject))
-    return [...limit(granted, permissionsOfRole(token)), ...this.#ofEveryone(token.role)]
+    return [...restrict(granted, permissionsOfRole(token)), ...this.#publicPermissions(token.role)]
   }
 
-  /** Of the instances of a blueprint. What is open to all is not open to them. */
+  /** Returns the permissions of a blueprint's instances. Public permissions do not apply. */
   ofBlueprint(name: string): ExplainedPermission[] {
     return this.#grantedTo(`blueprint:${name}`)
   }
@@ -64,15 +64,18 @@ export class AccessPolicy {
     }))
   }
 
-  /** What is open to all holds for a token up to its role: a `read` token never deploys by it. */
-  #ofEveryone(role: Role): ExplainedPermission[] {
+  /**
+   * Returns the permissions that are open to everyone, capped by the token's role. For example, a
+   * `read` token cannot deploy even where anonymous users can.
+   */
+  #publicPermissions(role: Role): ExplainedPermission[] {
     const anonymous = this.ofAnonymous(this.#isReadableByAll ? 'read' : 'none')
     const open = [...anonymous, ...this.#grantedTo('authenticated')]
-    return limit(open, [{ action: ROLE_ACTIONS[role] }])
+    return restrict(open, [{ action: ROLE_ACTIONS[role] }])
   }
 }
 
-function limit(
+function restrict(
   permissions: readonly ExplainedPermission[],
   limits: readonly Permission[],
 ): ExplainedPermission[] {

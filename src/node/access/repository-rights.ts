@@ -8,7 +8,10 @@ import type { AccessControl } from './access-control.ts'
 
 export type RightStores = Pick<AccessControl, 'grants' | 'tokens' | 'trust'>
 
-/** The grants, tokens and trust rules that name a repository. Personal tokens add no right. */
+/**
+ * Returns the grants, cluster tokens and trust rules that refer to a repository. Personal tokens
+ * are left out, because they add no permissions.
+ */
 export async function rightsOn(
   repository: string,
   stores: RightStores,
@@ -21,14 +24,14 @@ export async function rightsOn(
   if (!grants.ok) return grants
   if (!tokens.ok) return tokens
   if (!rules.ok) return rules
-  const namesIt = ({ repositories }: ScopedRole) => repositories?.includes(repository)
+  const includesRepository = ({ repositories }: ScopedRole) => repositories?.includes(repository)
   return ok([
     ...grants.value.filter((grant) => grant.repository === repository).map(rightOfGrant),
-    ...tokens.value.filter(namesIt).map(({ name, role }) => ({
+    ...tokens.value.filter(includesRepository).map(({ name, role }) => ({
       description: `role ${role} of the token ${name}`,
       revokeCommand: `aether token revoke ${shellWord(name)}`,
     })),
-    ...rules.value.filter(namesIt).map(({ name, role }) => ({
+    ...rules.value.filter(includesRepository).map(({ name, role }) => ({
       description: `role ${role} of the trust rule ${name}`,
       revokeCommand: `aether trust remove ${shellWord(name)}`,
     })),

@@ -4,7 +4,7 @@ import { type Action, maySomewhere, type Principal } from '../../slice/index.ts'
 
 const SERVICE = 'service:'
 
-/** Whether the principal has the right that a route declares. `params` are those of its path. */
+/** Reports whether the principal has a route's permission. `params` are the path parameters. */
 export function isAllowed(
   principal: Principal,
   right: Right,
@@ -27,7 +27,7 @@ export function isAllowed(
     case 'instance':
       return instanceOf !== undefined
     case 'release': {
-      // Without a name in the path the blueprint is in the body, and the handler checks it.
+      // If the path has no name, the blueprint is in the body, and the handler checks it.
       const { name = releases } = params
       return principal.may('administer') || (releases !== undefined && name === releases)
     }
@@ -37,7 +37,10 @@ export function isAllowed(
   }
 }
 
-/** The start page is also for people and jobs who may read only a part. */
+/**
+ * Reports whether `path` is the start page and the principal is a user or job that can read at
+ * least something. The start page does not require permission to read everything.
+ */
 export function mayReadStartPage(principal: Principal, path: string): boolean {
   const isPersonOrJob = !principal.isAnonymous && principal.instanceOf === undefined
   return path === '/' && isPersonOrJob && maySomewhere(principal, 'read')

@@ -1,4 +1,7 @@
-/** What is wrong with a role, a grant or a trust rule in itself, as sentences. */
+/**
+ * Stateless validation of roles, grants and trust rules. Each function returns an error message, or
+ * undefined if its argument is valid.
+ */
 import type { Grant } from '../../api-types/grants.ts'
 import type { ScopedRole } from '../../api-types/tokens.ts'
 import type { TrustRule } from '../../api-types/trust.ts'
@@ -7,14 +10,17 @@ import { whyOpenToStrangers } from './trust/open-rules.ts'
 
 export function faultOfRole(scoped: ScopedRole): string | undefined {
   const { role, blueprint, repositories, groupIds } = scoped
-  if ((role === 'release') !== (blueprint !== undefined)) return NOT_BOUND
-  return role === 'admin' && (repositories ?? groupIds) !== undefined ? ADMIN_IS_GLOBAL : undefined
+  const needsBlueprint = role === 'release'
+  const hasBlueprint = blueprint !== undefined
+  if (needsBlueprint !== hasBlueprint) return BLUEPRINT_MISMATCH
+  const isScoped = (repositories ?? groupIds) !== undefined
+  return role === 'admin' && isScoped ? ADMIN_IS_GLOBAL : undefined
 }
 
 export function faultOfGrant({ subject, action, repository, groupId }: Grant): string | undefined {
   if (action !== 'administer') return undefined
   if ((repository ?? groupId) !== undefined) return ADMIN_IS_GLOBAL
-  return /^(?:user|group):/.test(subject) ? undefined : ONLY_PEOPLE
+  return /^(?:user|group):/.test(subject) ? undefined : ADMIN_IS_FOR_USERS
 }
 
 export function faultOfTrustRule(rule: TrustRule): string | undefined {
@@ -23,7 +29,7 @@ export function faultOfTrustRule(rule: TrustRule): string | undefined {
   return reason === undefined ? faultOfRole(rule) : `This would trust ${reason}.`
 }
 
-const NOT_BOUND =
+const BLUEPRINT_MISMATCH =
   'A token with the release role must specify the blueprint that it may update: ' +
   '"blueprint":"shop". Other roles cannot specify a blueprint.'
 
@@ -32,7 +38,7 @@ const ADMIN_IS_GLOBAL =
   'To allow deleting there, grant the delete permission instead: ' +
   'aether grant <who> delete --repository <name> --group <groupId>'
 
-const ONLY_PEOPLE =
+const ADMIN_IS_FOR_USERS =
   'Only user:<name> and group:<name> can be granted administrator permissions. For a token: ' +
   'aether token create <name> --role admin'
 

@@ -1,12 +1,12 @@
 import { isLoopback } from './guard.ts'
 
-/** Whether nobody on the way can read or change what is sent there: HTTPS, or HTTP on loopback. */
+/** Reports whether the URL is safe from eavesdropping and tampering: HTTPS, or HTTP on loopback. */
 export function isSecureUrl(text: string): boolean {
   const url = URL.parse(text)
   return url?.protocol === 'https:' || (url?.protocol === 'http:' && isLoopback(url.hostname))
 }
 
-/** The message of an error with that of its cause: `fetch failed` alone says nothing. */
+/** Returns an error's message followed by its cause, since `fetch failed` alone is useless. */
 export function reasonOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error)
   const { message, cause } = error

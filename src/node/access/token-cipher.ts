@@ -5,8 +5,8 @@ const IV_BYTES = 12
 const TAG_BYTES = 16
 
 /**
- * Encrypts and authenticates tokens with a key from the control state. A backup encrypts that key,
- * but not the map, where the refresh tokens are. The methods reject while the key cannot be read.
+ * Encrypts and authenticates tokens with a key from the control state. Backups encrypt that key,
+ * but not the map, which holds the refresh tokens. All methods reject if the key cannot be read.
  */
 export class TokenCipher {
   readonly #access: ControlAccess
@@ -19,7 +19,7 @@ export class TokenCipher {
   }
 
   async encrypt(text: string): Promise<string> {
-    const key = (await this.#readKey()) ?? (await this.#makeKey())
+    const key = (await this.#readKey()) ?? (await this.#createKey())
     const iv = randomBytes(IV_BYTES)
     const cipher = createCipheriv('aes-256-gcm', key, iv)
     const encrypted = Buffer.concat([cipher.update(text), cipher.final()])
@@ -27,8 +27,8 @@ export class TokenCipher {
   }
 
   /**
-   * Undefined if it was changed, or encrypted with another key. Makes no key, since a restore
-   * writes the users first and their key later.
+   * Returns the plaintext, or undefined if the data was modified or encrypted with another key.
+   * Never creates a key, because a restore writes the users before their key.
    */
   async decrypt(stored: string): Promise<string | undefined> {
     const key = await this.#readKey()
@@ -45,7 +45,7 @@ export class TokenCipher {
     }
   }
 
-  /** False until something has been encrypted. */
+  /** Reports whether the key exists. The first `encrypt` call creates it. */
   async hasKey(): Promise<boolean> {
     return (await this.#readKey()) !== undefined
   }
@@ -58,8 +58,8 @@ export class TokenCipher {
     return this.#key
   }
 
-  /** If several nodes do so at once, all read the key of the first. */
-  async #makeKey(): Promise<Buffer> {
+  /** Creates the key. If several nodes race, the first write wins and all of them use that key. */
+  async #createKey(): Promise<Buffer> {
     const { control, newRequestId } = this.#access
     const value = randomBytes(32).toString('base64')
     await control.write([{ kind: 'put', key: this.#controlKey, value }], {

@@ -3,7 +3,7 @@ import { type ControlAccess, ControlTable, type NoAnswer } from './control-table
 
 export const TOKENS_REQUIRED = 'access/tokens-required'
 
-/** Whether an administrator has turned off the anonymous access of loopback nodes. */
+/** Cluster-wide flag with which an administrator disables anonymous access on loopback nodes. */
 export class TokenRequirement {
   readonly #table: ControlTable<true>
 
@@ -28,6 +28,8 @@ export class TokenRequirement {
     const written = await this.#table.write([
       isRequired ? { kind: 'put', key, value: 'true' } : { kind: 'delete', key },
     ])
-    return written.ok || written.error.kind === 'conflict' ? ok(undefined) : err(written.error)
+    // A write without preconditions cannot conflict; the check only narrows the error type.
+    if (written.ok || written.error.kind === 'conflict') return ok(undefined)
+    return err(written.error)
   }
 }

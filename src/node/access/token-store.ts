@@ -11,19 +11,19 @@ const ADMIN = 'admin'
 
 export type NameTaken = { readonly kind: 'name-taken' }
 
-/** `names` are the existing ones. */
+/** No token has the given name. `names` lists the existing tokens. */
 export type UnknownToken = { readonly kind: 'unknown-token'; readonly names: readonly string[] }
 
-/** Without this token nobody could make further tokens. */
+/** The token cannot be revoked, because nobody could create tokens without it. */
 export type LastAdministrator = { readonly kind: 'last-administrator' }
 
-/** The tokens of the cluster, in the control state. Personal tokens are kept with their users. */
+/** Stores the cluster tokens in the control state. Personal tokens are stored with their users. */
 export class TokenStore {
-  /** The tokens that were read last. */
+  /** Most recently read tokens. */
   all: readonly TokenRecord[] = []
   readonly #table: ControlTable<TokenRecord>
 
-  /** `onChange` gets all tokens, first when the control state answers. */
+  /** `onChange` receives all tokens after the first read and after every change. */
   constructor(access: ControlAccess, onChange: (tokens: readonly TokenRecord[]) => void) {
     this.#table = new ControlTable({
       access,
@@ -36,7 +36,7 @@ export class TokenStore {
     })
   }
 
-  /** Resolves when the tokens are known. */
+  /** Resolves when the tokens are loaded. */
   open(): Promise<void> {
     return this.#table.open()
   }
@@ -46,32 +46,32 @@ export class TokenStore {
   }
 
   /**
-   * Makes the administrator's token when the cluster has no administrator yet, and returns its
-   * text, which has to be shown now. If several nodes do so at the same time, one succeeds.
+   * Creates the initial administrator token if the cluster has none. Returns its text, which cannot
+   * be retrieved later. If several nodes race, only one succeeds.
    */
   async claim(text = makeTokenText()): Promise<string | undefined> {
     if ((await this.#table.load()).some(isPermanentAdministrator)) return undefined
-    return this.#makeAdministrator(text, [{ key: PREFIX + ADMIN, revision: 'absent' }])
+    return this.#createAdministrator(text, [{ key: PREFIX + ADMIN, revision: 'absent' }])
   }
 
-  /** Whether `text` is one of the tokens. */
+  /** Reports whether `text` is a cluster token. */
   async has(text: string): Promise<boolean> {
     const sha256 = digestOf(text)
     return (await this.#table.load()).some(({ value }) => value.sha256 === sha256)
   }
 
-  /** Replaces the administrator's token by a new one; the old one becomes invalid. */
+  /** Replaces the `admin` token with a new token, and returns its text. */
   renew(): Promise<string | undefined> {
-    return this.#makeAdministrator(makeTokenText(), [])
+    return this.#createAdministrator(makeTokenText(), [])
   }
 
-  /** All tokens, ascending by name. */
+  /** Returns all tokens, sorted by name. */
   async list(): Promise<Result<readonly TokenRecord[], Unavailable>> {
     const rows = await this.#table.read()
     return rows.ok ? ok(rows.value.map(({ value }) => value)) : rows
   }
 
-  /** Makes a token, which this node accepts when it resolves. Its text has to be shown now. */
+  /** Creates a token, which this node accepts immediately. Its text cannot be retrieved later. */
   async create(
     fields: Token,
     passwordHash?: string,
@@ -88,7 +88,7 @@ export class TokenStore {
     return err(written.error.kind === 'conflict' ? { kind: 'name-taken' } : written.error)
   }
 
-  /** Makes the token invalid: on this node when it resolves, on others when they learn of it. */
+  /** Revokes a token: immediately on this node, and on other nodes when they see the change. */
   async revoke(
     name: string,
   ): Promise<Result<TokenRecord, UnknownToken | LastAdministrator | NoAnswer>> {
@@ -101,7 +101,7 @@ export class TokenStore {
       }
       const administrator = rows.value.find((row) => row !== found && isPermanentAdministrator(row))
       if (administrator === undefined) return err({ kind: 'last-administrator' })
-      // Two administrators who revoke each other's token at once must not both succeed.
+      // If two administrators revoke each other's tokens concurrently, only one may succeed.
       const preconditions = [found, administrator].map(({ key, revision }) => ({ key, revision }))
       const written = await this.#table.write([{ kind: 'delete', key: found.key }], preconditions)
       if (written.ok) return ok(found.value)
@@ -109,7 +109,7 @@ export class TokenStore {
     })
   }
 
-  async #makeAdministrator(
+  async #createAdministrator(
     text: string,
     preconditions: readonly ControlPrecondition[],
   ): Promise<string | undefined> {
@@ -120,7 +120,10 @@ export class TokenStore {
   }
 }
 
-/** There must always be one, so that neither time nor an identity provider locks everybody out. */
+/**
+ * Reports whether the token is an administrator token without expiry. One must always exist, so
+ * that neither an expiry nor an identity provider can lock everybody out.
+ */
 function isPermanentAdministrator({ value }: Row<TokenRecord>): boolean {
   return value.role === 'admin' && value.expiresMs === undefined
 }

@@ -3,18 +3,18 @@ import * as z from 'zod/mini'
 import { Role, Token } from '../../api-types/tokens.ts'
 
 /**
- * A token with the digest of its text, which is stored nowhere. Nobody was given the text of a
- * token that has a `passwordHash`.
+ * A stored token. Only the digest of its text is kept. A token with a `passwordHash` represents an
+ * imported password, and its text was never disclosed.
  */
 export type TokenRecord = Token & {
   readonly sha256: string
   readonly passwordHash?: string | undefined
 }
 
-/** Lets people and scanners for leaked secrets recognise a token. */
+/** Token prefix, by which people and secret scanners can recognise a token. */
 const PREFIX = 'aether_'
 
-/** The text of a new token. `owner` goes between the prefix and the random part. */
+/** Generates the text of a new token. `owner` goes between the prefix and the random part. */
 export function makeTokenText(owner = ''): string {
   return PREFIX + owner + randomBytes(32).toString('base64url')
 }
@@ -23,14 +23,14 @@ export function isExpired({ expiresMs }: Token, nowMs: number): boolean {
   return expiresMs !== undefined && expiresMs <= nowMs
 }
 
-/** Whether the token has a limit that nodes of 0.2.0 would ignore. */
+/** Reports whether the token has a restriction that 0.2.0 nodes would ignore. */
 export function isRestricted(
   token: Pick<Token, 'repositories' | 'groupIds' | 'expiresMs'>,
 ): boolean {
   return (token.repositories ?? token.groupIds ?? token.expiresMs) !== undefined
 }
 
-/** The token as the API shows it. `lastUses` are by digest. */
+/** Returns the API view of a token, without secrets. `lastUses` is keyed by token digest. */
 export function showToken(
   { sha256, passwordHash: _passwordHash, ...token }: TokenRecord,
   lastUses?: ReadonlyMap<string, number>,
@@ -38,12 +38,12 @@ export function showToken(
   return { ...token, lastUsedMs: lastUses?.get(sha256) }
 }
 
-/** The stored form. Restricted tokens have format 2, which nodes of 0.2.0 refuse. */
+/** Serializes a token for storage. Restricted tokens use format 2, which 0.2.0 nodes reject. */
 export function formatToken({ name: _name, ...token }: TokenRecord): string {
   return JSON.stringify({ format: isRestricted(token) ? 2 : 1, ...token })
 }
 
-/** Undefined for a form that this version does not understand; such a token is invalid. */
+/** Parses a stored token. Returns undefined for an unknown format, which invalidates the token. */
 export function parseToken(name: string, json: unknown): TokenRecord | undefined {
   const stored = Stored.safeParse(json).data
   if (stored === undefined) return undefined
@@ -57,8 +57,8 @@ const Fields = z.extend(z.omit(Token, { name: true }), {
 })
 
 const Stored = z.union([
-  // Tokens from before there were roles are administrators'.
+  // Tokens that predate roles are administrator tokens.
   z.extend(Fields, { format: z.literal(1), role: z._default(Role, 'admin') }),
-  // An unknown field may be a further limit.
+  // Strict, because an unknown field may be a restriction that this version would not enforce.
   z.strictObject({ ...Fields.shape, format: z.literal(2) }),
 ])

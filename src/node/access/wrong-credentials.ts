@@ -3,9 +3,9 @@ import type { Principal, Problem } from '../../slice/index.ts'
 import { tokenOf } from './credential.ts'
 
 /**
- * The answer to unknown credentials. Older Maven shows only the title, so it contains the remedy:
- * the variable for the token is not set, a password was sent, or the node needs no credentials for
- * most requests.
+ * Returns the 401 for unknown credentials. Older Maven versions show only the title, so the title
+ * includes any hints: the token variable is not set, a password was sent instead of a token, or the
+ * node allows anonymous access.
  */
 export function wrongCredentials(
   authorization: string,
@@ -15,24 +15,30 @@ export function wrongCredentials(
   const sent = tokenOf(authorization) ?? authorization
   const isUnset = UNSET.test(sent)
   const isPassword = hasSignIn && !isUnset && !looksLikeToken(sent)
-  const open = (['read', 'deploy'] as const).filter((action) => anonymous.may(action)).join(' or ')
-  const reasons = [
-    ...(isUnset ? ['the environment variable for the token is not set'] : []),
-    ...(isPassword ? ['get a token with aether login'] : []),
-    ...(open === '' ? [] : [`no credentials are needed to ${open}`]),
-  ]
-  const detail = isUnset
-    ? 'The token is empty or is an unexpanded variable name. ' +
-      'Set the variable (usually AETHER_TOKEN) where the client runs.'
-    : isPassword
-      ? NO_PASSWORDS
-      : UNKNOWN_TOKEN
-  return {
-    status: 401,
-    title: reasons.length === 0 ? 'Wrong credentials' : `Wrong credentials - ${reasons.join('; ')}`,
-    detail: open === '' ? detail : `${detail} No credentials are needed to ${open}.`,
+  const openActions = (['read', 'deploy'] as const)
+    .filter((action) => anonymous.may(action))
+    .join(' or ')
+
+  const hints: string[] = []
+  let detail = UNKNOWN_TOKEN
+  if (isUnset) {
+    hints.push('the environment variable for the token is not set')
+    detail = UNSET_VARIABLE
+  } else if (isPassword) {
+    hints.push('get a token with aether login')
+    detail = NO_PASSWORDS
   }
+  if (openActions !== '') {
+    hints.push(`no credentials are needed to ${openActions}`)
+    detail += ` No credentials are needed to ${openActions}.`
+  }
+  const title = hints.length === 0 ? 'Wrong credentials' : `Wrong credentials - ${hints.join('; ')}`
+  return { status: 401, title, detail }
 }
+
+const UNSET_VARIABLE =
+  'The token is empty or is an unexpanded variable name. ' +
+  'Set the variable (usually AETHER_TOKEN) where the client runs.'
 
 const UNKNOWN_TOKEN =
   'The token is not recognised. Send it as `Bearer <token>` or as the Basic authentication password.'
@@ -42,7 +48,7 @@ const NO_PASSWORDS =
   'which offers to add a token to your Maven and Gradle settings.'
 
 /**
- * What clients send for an unset variable: nothing, its name (Maven, Ivy, quotes in a shell,
- * Windows), or `null` (Gradle).
+ * Values that clients send for an unset variable: an empty string, the unexpanded variable (Maven,
+ * Ivy, shell quotes, Windows), or `null` (Gradle).
  */
 const UNSET = /^(?:Bearer *|null|\$\{[\w.:-]+\}|\$[A-Z][A-Z0-9_]*|%[A-Z][A-Z0-9_]*%|)$/

@@ -2,16 +2,16 @@ import type { OutcomeUnknown, Unavailable } from '../../base/port.ts'
 import type { Problem } from '../../slice/index.ts'
 import { RETRY_SOON } from '../http/refusal.ts'
 
-/** A refusal of the node's own interface, ready to be sent. */
+/** An error response of the management API. */
 export type ApiRefusal = {
   readonly problem: Problem
   readonly headers?: Readonly<Record<string, string>>
 }
 
-/** Undefined once the request has been answered. */
+/** Result of a handler: an error to send, or undefined if the handler has sent the response. */
 export type Answered = ApiRefusal | undefined | Promise<ApiRefusal | undefined>
 
-/** The request is wrong whatever the state of the cluster. */
+/** Returns a 400, for a request that is invalid regardless of the cluster's state. */
 export function badRequest(detail: string): ApiRefusal {
   return { problem: { status: 400, title: 'Bad request', detail } }
 }
@@ -20,7 +20,7 @@ export function notFound(detail: string): ApiRefusal {
   return { problem: { status: 404, title: 'Not found', detail } }
 }
 
-/** `methods` as in the header Allow. */
+/** Returns a 405. `methods` is the value of the `Allow` header. */
 export function methodNotAllowed(methods: string): ApiRefusal {
   const problem = {
     status: 405,
@@ -30,12 +30,15 @@ export function methodNotAllowed(methods: string): ApiRefusal {
   return { problem, headers: { Allow: methods } }
 }
 
-/** The current state prevents the request; `next` says what to do. */
+/** Returns a 409, for a request that the current state prevents. `next` says what to do. */
 export function conflict(kind: string, detail: string, next: string): ApiRefusal {
   return { problem: { status: 409, title: 'Conflict', detail, kind, next } }
 }
 
-/** The control state did not confirm a change; `next` says how to find out its outcome. */
+/**
+ * Returns a 503 if the cluster was unavailable, or a 504 if the operation's outcome is unknown.
+ * `next` says what to do or how to check the outcome.
+ */
 export function unanswered(
   { kind, reason }: Unavailable | OutcomeUnknown,
   next: string,

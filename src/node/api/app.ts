@@ -11,8 +11,8 @@ import { type AuditLog, createRouter } from './router.ts'
 import { createExplainer } from './unmatched.ts'
 
 /**
- * The management API. The node's own routes are fixed and come first; those of the services are
- * built when a request needs them, and again when the services have changed.
+ * Creates the request handler of the management API. The node's own routes are fixed and take
+ * precedence. Service routes are built on first use, and rebuilt when the services change.
  */
 export function createApi(parts: ApiParts): (exchange: Exchange) => Promise<void> {
   const audit: AuditLog = (entry) => parts.auditor.record(entry)
@@ -20,10 +20,10 @@ export function createApi(parts: ApiParts): (exchange: Exchange) => Promise<void
     ...routeTable(parts),
     route(getOpenApi, () => ok(openApiDocument(serviceApi().endpoints, parts.version))),
   ]
-  const own = routes.map(({ endpoint }) => endpoint)
+  const nodeEndpoints = routes.map(({ endpoint }) => endpoint)
   const build = (services: readonly AdminService[]) => {
     const routes = adminRoutes(services, parts.platform.stopping)
-    const endpoints = [...own, ...routes.map(({ endpoint }) => endpoint)]
+    const endpoints = [...nodeEndpoints, ...routes.map(({ endpoint }) => endpoint)]
     const explain = createExplainer(endpoints)
     const outdated = services.flatMap((service) => service.outdated ?? [])
     const otherwise = (exchange: Exchange) =>
@@ -33,13 +33,13 @@ export function createApi(parts: ApiParts): (exchange: Exchange) => Promise<void
   let built: ReturnType<typeof build> | undefined
   const serviceApi = () => {
     const services = parts.adminServices()
-    if (built === undefined || !areSame(built.services, services)) built = build(services)
+    if (built === undefined || !areSameServices(built.services, services)) built = build(services)
     return built
   }
   return createRouter({ routes, audit, otherwise: (exchange) => serviceApi().serve(exchange) })
 }
 
-function areSame(a: readonly AdminService[], b: readonly AdminService[]): boolean {
+function areSameServices(a: readonly AdminService[], b: readonly AdminService[]): boolean {
   const isSame = ({ name, methods }: AdminService, at: number) =>
     name === b[at]?.name && methods === b[at].methods
   return a.length === b.length && a.every(isSame)

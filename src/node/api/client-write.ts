@@ -5,11 +5,12 @@ import { err, ok, type Result } from '../../base/result.ts'
 import { RETRY_SOON } from '../http/refusal.ts'
 import { type ApiRefusal, badRequest } from './api-refusal.ts'
 
-/** Writes of clients to the node's stores: keys, conditions, repetition and refusals. */
+/** Preconditions, idempotency keys and error responses for client writes to the node's stores. */
 
 /**
- * RFC 9110 §13.1, as far as it means something for a store of versions: exactly one, none yet, or
- * whatever there is (undefined). `parse` reads an entity tag without its quotes.
+ * Parses the request's precondition (a subset of RFC 9110 §13.1). Returns the version from
+ * `If-Match`, 'absent' for `If-None-Match: *`, or undefined for an unconditional write. `parse`
+ * receives the entity tag without its quotes.
  */
 export function conditionOf<V>(
   { 'if-match': match, 'if-none-match': noneMatch }: IncomingHttpHeaders,
@@ -27,7 +28,7 @@ export function conditionOf<V>(
   )
 }
 
-/** The client's own key, or a new one. It identifies repetitions of a write. */
+/** Returns the client's `Idempotency-Key`, or a new key. The key identifies retries of a write. */
 export function idempotencyKeyOf(
   headers: IncomingHttpHeaders,
   newRequestId: () => RequestId,
@@ -43,14 +44,14 @@ export function idempotencyKeyOf(
 }
 
 /**
- * Separates the ids that clients choose from the platform's, since a write with a used id does
- * nothing.
+ * Returns the request id for an idempotency key. The prefix keeps client ids apart from the
+ * platform's ids, because a write that reuses an id has no effect.
  */
 export function clientRequestId(idempotencyKey: string): RequestId {
   return `client/${idempotencyKey}` as RequestId
 }
 
-/** `etag` is the key's current one, with quotes; undefined if it has no value. */
+/** Returns a 412. `etag` is the key's current ETag, with quotes; undefined if it has no value. */
 export function preconditionFailed(etag: string | undefined): ApiRefusal {
   const state = etag === undefined ? 'no value' : `the revision ${etag.slice(1, -1)}`
   const detail =
@@ -60,7 +61,7 @@ export function preconditionFailed(etag: string | undefined): ApiRefusal {
   return etag === undefined ? { problem } : { problem, headers: { ETag: etag } }
 }
 
-/** Why a value was not written, or may not have been. */
+/** Error of a write that failed or whose outcome is unknown. */
 export type WriteFailure =
   | Unavailable
   | OutcomeUnknown
@@ -81,7 +82,7 @@ export function writeRefusal(error: WriteFailure, idempotencyKey: string): ApiRe
       const detail =
         `The write may or may not have succeeded: ${error.reason}. ` +
         `Retry with Idempotency-Key: ${idempotencyKey} to apply it exactly once.`
-      // Not 503, which would mean that nothing has happened, and which programs retry blindly.
+      // Not 503, which implies that nothing was written, and which clients retry blindly.
       const problem = { status: 504, title: 'Outcome unknown', detail, kind: error.kind }
       return { problem, headers: { 'Idempotency-Key': idempotencyKey } }
     }
@@ -94,7 +95,7 @@ export function unavailable({ kind, reason }: Unavailable): ApiRefusal {
 }
 
 /**
- * Visible ASCII, which every client can put into a header; long enough for any UUID or digest, and
- * within a request id of the map.
+ * Valid idempotency key. Every client can send visible ASCII in a header. The length fits any UUID
+ * or digest, and stays within the map's limit for request ids.
  */
 const IDEMPOTENCY_KEY = /^[\x21-\x7e]{1,120}$/

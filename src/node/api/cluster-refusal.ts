@@ -11,7 +11,7 @@ import type {
 import { type ApiRefusal, conflict, notFound, unanswered } from './api-refusal.ts'
 import type { OtherRestart, WouldNotStart } from './restart-requests.ts'
 
-/** The answer to an addition of `id` that was refused. */
+/** Returns the error response for a failed attempt to add the node `id`. */
 export function addRefusal(id: NodeId, refusal: AddRefusal): ApiRefusal {
   switch (refusal.kind) {
     case 'not-waiting': {
@@ -32,7 +32,7 @@ export function addRefusal(id: NodeId, refusal: AddRefusal): ApiRefusal {
   }
 }
 
-/** The answer to a removal of `id` that was refused. */
+/** Returns the error response for a failed attempt to remove the node `id`. */
 export function removeRefusal(id: NodeId, refusal: RemoveRefusal): ApiRefusal {
   switch (refusal.kind) {
     case 'not-a-member':
@@ -72,7 +72,7 @@ export function removeRefusal(id: NodeId, refusal: RemoveRefusal): ApiRefusal {
   }
 }
 
-/** The answer to a drain of `id` that was refused. */
+/** Returns the error response for a failed attempt to drain the node `id`. */
 export function drainRefusal(id: NodeId, refusal: DrainRefusal): ApiRefusal {
   switch (refusal.kind) {
     case 'not-a-member':
@@ -86,7 +86,7 @@ export function drainRefusal(id: NodeId, refusal: DrainRefusal): ApiRefusal {
   }
 }
 
-/** The answer to a change that would move partitions. */
+/** Returns the error response for a failed change that would move partitions. */
 export function moveRefusal(refusal: MoveRefusal): ApiRefusal {
   if (refusal.kind !== 'older-members') return changeRefusal(refusal)
   const detail =
@@ -96,7 +96,7 @@ export function moveRefusal(refusal: MoveRefusal): ApiRefusal {
   return conflict(refusal.kind, detail, next)
 }
 
-/** The answer to a restart of `id` that was refused. */
+/** Returns the error response for a failed attempt to restart the node `id`. */
 export function restartRefusal(
   id: NodeId,
   refusal:
@@ -117,7 +117,7 @@ export function restartRefusal(
       const detail = `${id} was not restarted because it would fail to start: ${reason}`
       const next =
         'Fix the problem on that machine, verify with aether start --check, and try again.'
-      // Clients wait for a 409 to pass.
+      // Not 409, which clients treat as temporary and wait out.
       return { problem: { status: 422, title: 'Unprocessable content', detail, kind, next } }
     }
     case 'other-restart': {

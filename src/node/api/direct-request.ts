@@ -4,18 +4,22 @@ import { isForwarded } from '../access/authenticator.ts'
 import { isLoopback } from '../access/guard.ts'
 
 /**
- * Whether the client has addressed this very node, and not something that may lead to several.
- * `address` is the `host:port` at which the other nodes reach it.
+ * Reports whether the client addressed this node directly, rather than through a proxy or a name
+ * that may resolve to several nodes. `address` is the node's `host:port` within the cluster.
  */
 export function isDirect({ headers, socket }: IncomingMessage, address: string): boolean {
-  const asked = URL.parse(`${'encrypted' in socket ? 'https' : 'http'}://${headers.host}`)
-  if (asked === null || isForwarded(headers)) return false
-  const port = asked.port || (asked.protocol === 'https:' ? 443 : 80)
+  const requested = URL.parse(`${'encrypted' in socket ? 'https' : 'http'}://${headers.host}`)
+  if (requested === null || isForwarded(headers)) return false
+  const defaultPort = requested.protocol === 'https:' ? 443 : 80
+  const port = requested.port || defaultPort
   if (Number(port) !== socket.localPort) return false
-  const own = [address.replace(/:\d+$/, ''), hostname(), socket.localAddress ?? '']
-  return isLoopback(asked.hostname) || own.map(plainHost).includes(plainHost(asked.hostname))
+  const ownHosts = [address.replace(/:\d+$/, ''), hostname(), socket.localAddress ?? '']
+  return (
+    isLoopback(requested.hostname) ||
+    ownHosts.map(normalizeHost).includes(normalizeHost(requested.hostname))
+  )
 }
 
-function plainHost(host: string): string {
+function normalizeHost(host: string): string {
   return host.toLowerCase().replace(/^\[|\]$|^::ffff:/g, '')
 }

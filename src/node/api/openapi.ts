@@ -1,4 +1,4 @@
-// By name: using the namespace `z.core` as a value would bundle all of zod's translations.
+// Import by name: using the namespace `z.core` as a value would bundle all of zod's translations.
 import { $ZodType } from 'zod/v4/core'
 import { isRequired, propertiesOf } from '../../api-types/admin.ts'
 import {
@@ -17,10 +17,10 @@ import { type JsonSchema, jsonSchemaOf } from '../../slice/index.ts'
 
 type Content = Schema | Payload
 
-/** The schemas of a document by name. */
+/** Component schemas of the document, by name. */
 type Components = Record<string, JsonSchema>
 
-/** The OpenAPI 3.1 document of the endpoints. Of two with one method and path the first counts. */
+/** Returns the OpenAPI 3.1 document. If endpoints share a method and path, the first one wins. */
 export function openApiDocument(endpoints: readonly Endpoint[], version: string) {
   const schemas: Components = { Problem: jsonSchemaOf(ProblemBody) }
   const paths: Record<string, Record<string, object>> = {}
@@ -32,7 +32,7 @@ export function openApiDocument(endpoints: readonly Endpoint[], version: string)
   return {
     openapi: '3.1.0',
     info: { title: 'Aether management API', version, description: DESCRIPTION },
-    // Relative to this document, so that it holds behind a proxy with a path prefix.
+    // The URL is relative to this document, so that it works behind a proxy with a path prefix.
     servers: [{ url: '../..' }],
     security: [{ bearer: [] }, { basic: [] }],
     paths,
@@ -80,7 +80,7 @@ function operationOf(endpoint: Endpoint, schemas: Components): object {
   }
 }
 
-/** `DELETE /tokens/{name}` is `deleteTokensByName`. */
+/** Derives the operation id. For example, `DELETE /tokens/{name}` becomes `deleteTokensByName`. */
 function operationIdOf({ method, path }: Endpoint): string {
   const words = path.replaceAll('{', 'by/').match(/[a-z0-9]+/gi) ?? []
   const capitalized = words.map((word) => word.charAt(0).toUpperCase() + word.slice(1))
@@ -98,13 +98,13 @@ function parametersOf({ path, query }: Endpoint): object[] {
   return [...inPath, ...inQuery]
 }
 
-/** Adds the schema to the components as `name`, and refers to it. */
+/** Adds the schema to the components as `name`, and returns a content object that refers to it. */
 function contentOf(content: Content, name: string, schemas: Components): object {
   const mediaType = isPayload(content) ? content.mediaType : 'application/json'
   const schema = schemaOf(content)
   if (schema === undefined) return { [mediaType]: {} }
   const $ref = `#/components/schemas/${name}`
-  // References within the schema are relative to the document from here on.
+  // Rewrite the schema's internal references, which now resolve against the whole document.
   schemas[name] = JSON.parse(JSON.stringify(schema), (key, value) =>
     key === '$ref' && typeof value === 'string' ? value.replace(/^#/, $ref) : value,
   )

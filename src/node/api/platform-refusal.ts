@@ -12,16 +12,16 @@ const STATUS: Readonly<Record<PlatformRefusal['kind'], readonly [number, string]
   'outcome-unknown': [504, 'Outcome unknown'],
 }
 
-const WHO_ANSWERS = 'aether cluster status shows which nodes are responding.'
+const SEE_CLUSTER_STATUS = 'aether cluster status shows which nodes are responding.'
 
 export function platformRefusal({ kind, detail, faults, ...more }: PlatformRefusal): ApiRefusal {
   const [status, title] = STATUS[kind]
-  const next = more.next ?? (status >= 500 ? WHO_ANSWERS : undefined)
+  const next = more.next ?? (status >= 500 ? SEE_CLUSTER_STATUS : undefined)
   const problem = { status, title, detail, kind, ...(next && { next }), ...(faults && { faults }) }
   return status === 503 ? { problem, headers: RETRY_SOON } : { problem }
 }
 
-/** A result of the platform, with its refusal in the form of the API. */
+/** Converts the error of a platform result to an API error. */
 export function fromPlatform<T>(result: Result<T, PlatformRefusal>): Result<T, ApiRefusal> {
   return result.ok ? result : err(platformRefusal(result.error))
 }

@@ -6,12 +6,14 @@ import { describeIssues, type Exchange } from '../../slice/index.ts'
 import { announcesMore, readBody } from '../http/request-body.ts'
 import { type ApiRefusal, badRequest } from './api-refusal.ts'
 
-/** The largest value of the control state, where most bodies end up. */
+/**
+ * Default body size limit. It equals the value limit of the control state, where most bodies go.
+ */
 const BODY_BYTES_MAX = 64 * 1_024
 
 /**
- * The path as it was sent. Dot segments are not resolved, since keys may contain them. A target in
- * absolute form (RFC 9112 §3.2.2) has an authority in front, which the guard has checked.
+ * Returns the raw request path. Dot segments are not resolved, since keys may contain them. For a
+ * target in absolute form (RFC 9112 §3.2.2) it strips the authority, which `Guard` has checked.
  */
 export function pathOf({ request: { url = '' } }: Exchange): string {
   const target = url.startsWith('/') ? url : url.replace(/^https?:\/\/[^/]*/i, '')
@@ -24,7 +26,10 @@ export function queryOf({ request: { url = '' } }: Exchange): URLSearchParams {
   return new URLSearchParams(queryAt === -1 ? '' : url.slice(queryAt))
 }
 
-/** Hono leaves invalid escapes as they are, so that two paths would name one key. */
+/**
+ * Validates the encoding and length of path parameters. Hono leaves invalid percent escapes
+ * undecoded, so two different paths could otherwise refer to the same key.
+ */
 export function checkParams(
   path: string,
   params: Readonly<Record<string, string>>,
@@ -53,7 +58,7 @@ export async function parseBody(
   return json.ok ? validate(schema, json.value, endpoint) : json
 }
 
-/** Reads the body as JSON; undefined if it is empty. */
+/** Reads the body as JSON. Returns undefined for an empty body. */
 export async function readJson(
   exchange: Exchange,
   { bodyBytesMax = BODY_BYTES_MAX, usage }: Endpoint,
@@ -67,7 +72,9 @@ export async function readJson(
   }
 }
 
-/** Reads the whole body. One that is announced as too large is refused before `100 Continue`. */
+/**
+ * Reads the whole body. An oversized `Content-Length` is rejected before `100 Continue` is sent.
+ */
 export async function readBytes(
   exchange: Exchange,
   bytesMax: number,
@@ -77,17 +84,20 @@ export async function readBytes(
   exchange.acceptBody()
   const body = await readBody(exchange.request, bytesMax)
   if (body.ok) return body
-  return err(body.error.kind === 'cut' ? CUT_OFF : tooLarge(bytesMax))
+  return err(body.error.kind === 'cut' ? BODY_TRUNCATED : tooLarge(bytesMax))
 }
 
-/** Asks for the body. A reader that stops half-way leaves the connection open for the refusal. */
+/**
+ * Sends `100 Continue` if needed, and returns the body stream. If the reader stops early, the
+ * connection stays open for an error response.
+ */
 export function acceptStream(exchange: Exchange): AsyncIterable<Uint8Array> {
   exchange.acceptBody()
   return exchange.request.iterator({ destroyOnReturn: false })
 }
 
-/** Nobody reads this refusal: the client has disconnected. */
-const CUT_OFF = badRequest('The request body was truncated.')
+/** Error for a truncated body. It is never delivered, because the client has disconnected. */
+const BODY_TRUNCATED = badRequest('The request body was truncated.')
 
 function bodyTooLarge(bytesMax: number): ApiRefusal {
   return badRequest(`The request body can be at most ${bytesMax / 1_024} KiB.`)

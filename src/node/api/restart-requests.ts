@@ -8,12 +8,12 @@ import { CONTENDED, retryOnConflict } from '../../base/retry-on-conflict.ts'
 import { sleep } from '../../base/system-clock.driver.ts'
 
 /**
- * Requests to restart a node, as control state: any node writes one, and the node concerned reads
- * it. There is one at a time, until that node is back. It names the process by its boot, so that it
- * takes effect once, however often it is repeated.
+ * Coordinates node restarts through the control state: any node writes a request, and the target
+ * node reads it. Only one request exists at a time, until its node is back. A request contains the
+ * boot id of the target process, so repeating it restarts the node only once.
  */
 export class RestartRequests {
-  /** Resolves when this process should restart. */
+  /** Promise that resolves when this process should restart. */
   readonly granted: Promise<void>
   readonly #options: RestartOptions
   readonly #follower: ControlFollower
@@ -29,8 +29,9 @@ export class RestartRequests {
   }
 
   /**
-   * Asks the process `boot` of `node`, one of the `members`, to restart; ok when that is committed.
-   * Refused while another member is restarting, and if the node would not come back.
+   * Requests a restart of the process `boot` on `node`, one of the `members`, and resolves when the
+   * request is committed. Fails if another member is restarting, or if the node would not start
+   * again.
    */
   async request(
     node: NodeId,
@@ -58,17 +59,17 @@ export class RestartRequests {
     })
   }
 
-  /** Checks whether `node` would come back, without restarting it. */
+  /** Checks whether `node` would start again, without restarting it. */
   check(node: NodeId): CheckOutcome {
     return this.#options.check(node)
   }
 
-  /** Reads the requests for this node until `close`; resolves when the earlier ones are known. */
+  /** Watches for restart requests until `close`. Resolves after the first read. */
   follow(): Promise<void> {
     return this.#follower.follow(KEY, () => this.#poll())
   }
 
-  /** Whether this process replaces one that was asked to restart. */
+  /** Reports whether this process was started by a restart request. */
   async isFulfilled(): Promise<boolean> {
     const { self, boot } = this.#options
     const read = await this.#follower.answer((control) => control.get(KEY))
@@ -76,13 +77,13 @@ export class RestartRequests {
     return request?.node === self && request.boot !== boot
   }
 
-  /** Call it when this node is ready: removes the request that has restarted it. */
+  /** Marks this node as ready, and removes the request that restarted it. */
   async ready(): Promise<void> {
     this.#isReady = true
     await this.#poll()
   }
 
-  /** Stops following requests. */
+  /** Stops watching for requests. */
   close(): void {
     this.#follower.close()
   }
@@ -97,7 +98,7 @@ export class RestartRequests {
     else if (this.#isReady) await this.#remove(read.value)
   }
 
-  /** Removes only this request, not a newer one. */
+  /** Removes the request, unless a newer request has replaced it. */
   async #remove({ revision }: ControlEntry): Promise<void> {
     const requestId = this.#options.newRequestId()
     const preconditions = [{ key: KEY, revision }]
@@ -109,14 +110,16 @@ export class RestartRequests {
 
 export type RestartOptions = Omit<FollowerOptions, 'sleep'> & {
   readonly self: NodeId
-  /** The random name of this process. */
+  /** Random boot id of this process. */
   readonly boot: string
   readonly newRequestId: () => RequestId
-  /** Has a node find out whether it would come back. */
+  /** Runs the startup check on a node, to find out whether it would start again. */
   readonly check: (node: NodeId) => CheckOutcome
 }
 
-/** `version` is what the node would run, if it reports that. */
+/**
+ * Result of a startup check. `version` is the version that the node would run, if it reports one.
+ */
 export type CheckOutcome = Promise<
   Result<
     { readonly isChecked: boolean; readonly version?: string | undefined },
@@ -126,7 +129,7 @@ export type CheckOutcome = Promise<
 
 export type WouldNotStart = { readonly kind: 'would-not-start'; readonly reason: string }
 
-/** `node` has been asked to restart and is not back yet. */
+/** Another `node` has been told to restart and is not back yet. */
 export type OtherRestart = { readonly kind: 'other-restart'; readonly node: NodeId }
 
 const KEY = 'cluster/restart'
@@ -135,14 +138,14 @@ const FORMAT = 1
 
 const RestartRequest = z.object({ format: z.literal(FORMAT), node: z.string(), boot: z.string() })
 
-/** The node that has been asked to restart and is not ready again, as far as `read` knows. */
+/** Returns the node that is restarting and not ready yet. `read` looks up a control key. */
 export function restartingNode(
   read: (key: string) => ControlEntry | undefined,
 ): string | undefined {
   return requestOf(read(KEY))?.node
 }
 
-/** Undefined for a form that this version does not understand. */
+/** Parses a restart request. Returns undefined if it is missing or has an unknown format. */
 function requestOf(entry: ControlEntry | undefined): z.infer<typeof RestartRequest> | undefined {
   return entry && RestartRequest.safeParse(parseJson(entry.value)).data
 }

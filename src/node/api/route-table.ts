@@ -41,7 +41,7 @@ export type ApiParts = NodeRouteParts &
     readonly auditor: Auditor
     readonly authenticator: Authenticator
     readonly map: DistributedMap
-    /** Whether a service runs inside the node. */
+    /** Reports whether a service runs inside the node. */
     readonly isInline: (service: string) => boolean
     readonly members: ClusterAdmin
     readonly invitations: Inviter
@@ -49,13 +49,17 @@ export type ApiParts = NodeRouteParts &
     readonly keyStatus: () => KeyStatus
     readonly verifier: Verifier
     readonly restarts: RestartRequests
-    /** As `BringUp.isOutdated`. */
+    /**
+     * Reports whether this node started without a quorum and has not read the current state yet.
+     */
     readonly isOutdated: () => boolean
-    /** The services that have admin methods now; asked for each request to one of them. */
+    /**
+     * Returns the services that currently have admin methods. Called for each request to a service.
+     */
     readonly adminServices: () => readonly AdminService[]
   }
 
-/** The node's own routes. */
+/** Returns the node's own routes. */
 export function routeTable(parts: ApiParts): Route[] {
   return [
     ...nodeRoutes(parts),
@@ -67,11 +71,11 @@ export function routeTable(parts: ApiParts): Route[] {
     ...auditRoutes(parts.auditor),
     ...webhookRoutes(parts.auditor.webhooks),
     ...backupRoutes(parts),
-    ...onceCurrent(blueprintRoutes(parts.platform), parts),
-    ...onceCurrent(logRoutes(parts.platform, parts.authenticator), parts),
+    ...requireBlueprints(blueprintRoutes(parts.platform), parts),
+    ...requireBlueprints(logRoutes(parts.platform, parts.authenticator), parts),
     ...serviceRoutes(parts.platform),
-    ...onceCurrent(routeRoutes(parts.platform), parts),
-    ...onceCurrent(secretRoutes(parts.platform), parts),
+    ...requireBlueprints(routeRoutes(parts.platform), parts),
+    ...requireBlueprints(secretRoutes(parts.platform), parts),
     ...dataDirectoryRoutes(parts.platform),
     ...s3KeyRoutes(parts.platform),
     ...selfRoutes(parts),
@@ -82,7 +86,10 @@ export function routeTable(parts: ApiParts): Route[] {
   ]
 }
 
-/** Usually enough for the rest of a start. A client waits five seconds for a response. */
+/**
+ * Time to wait for the blueprints to load. Startup usually finishes within it, and it is below the
+ * client timeout of five seconds.
+ */
 const START_WAIT_MS = 2_000
 
 const STARTING = unanswered(
@@ -90,8 +97,11 @@ const STARTING = unanswered(
   'Try again in a moment.',
 )
 
-/** For routes that answer from the blueprints in memory: before those are read, none would exist. */
-function onceCurrent(routes: readonly Route[], { isOutdated, platform }: ApiParts): Route[] {
+/**
+ * Wraps routes that read the in-memory blueprints, so that they return 503 until those are loaded.
+ * Otherwise they would report that no blueprint exists.
+ */
+function requireBlueprints(routes: readonly Route[], { isOutdated, platform }: ApiParts): Route[] {
   const reason = 'This node has started without a quorum, and has not loaded the blueprints yet'
   const refusal = unanswered(
     { kind: 'unavailable', reason },
@@ -101,7 +111,7 @@ function onceCurrent(routes: readonly Route[], { isOutdated, platform }: ApiPart
     endpoint,
     async serve(request) {
       if (isOutdated()) return refusal
-      // A change reads the control state itself.
+      // Writes read the control state directly, so they need not wait.
       if (endpoint.method !== 'GET') return serve(request)
       const isKnown = await platform.changes.until(() => platform.isKnown, START_WAIT_MS)
       return isKnown ? serve(request) : STARTING

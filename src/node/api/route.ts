@@ -11,7 +11,7 @@ import type { Exchange, Principal, WriteAudit } from '../../slice/index.ts'
 import { sendJson } from '../http/json.ts'
 import type { Answered, ApiRefusal } from './api-refusal.ts'
 
-/** A request whose sender has the route's right, with its parts decoded and validated. */
+/** An authorized request, with its path parameters, query and body decoded and validated. */
 export type ApiRequest<E extends Endpoint = Endpoint> = {
   readonly params: PathParams<E['path']>
   readonly query: Parsed<E, 'query'>
@@ -32,8 +32,8 @@ export type Route = {
 type Reply<E> = Result<Sent<E, 'response'>, ApiRefusal>
 
 /**
- * A route that answers with JSON, or with no content if the endpoint declares no response. The
- * handler may set `response.statusCode` to one of the endpoint's `otherStatuses`.
+ * Creates a route that responds with JSON, or with no content if the endpoint declares no response.
+ * The handler may set `response.statusCode` to one of the endpoint's `otherStatuses`.
  */
 export function route<E extends Endpoint>(
   endpoint: E,
@@ -53,12 +53,12 @@ export function route<E extends Endpoint>(
   })
 }
 
-/** A route whose handler writes the response itself: a stream, or one with headers of its own. */
+/** Creates a route whose handler writes the response itself, to stream it or to set headers. */
 export function rawRoute<E extends Endpoint>(
   endpoint: E,
   handler: (request: ApiRequest<E>) => Answered,
 ): Route {
-  // The router validates each request against this endpoint's schemas.
+  // The cast is safe: the router validates each request against this endpoint's schemas.
   return { endpoint, serve: (request) => handler(request as ApiRequest<E>) }
 }
 

@@ -13,14 +13,14 @@ export type AuditLog = (entry: AuditEvent) => Promise<unknown>
 export type RouterOptions = {
   readonly routes: readonly Route[]
   readonly audit: AuditLog
-  /** Gets the requests for which there is no route that their sender may use. */
+  /** Fallback handler for requests that match no route that their principal may use. */
   readonly otherwise: (exchange: Exchange) => Answered
 }
 
 /**
- * Serves routes with Hono. Of several routes that match, the first whose right the principal has
- * gets the request. Bodies pass through the exchange, not through `Request` and `Response`: those
- * cannot hold back `100 Continue`, nor refuse a client that is still sending.
+ * Creates a Hono router for the routes. If several routes match, the first route that the principal
+ * may use handles the request. Bodies go through the exchange, because `Request` and `Response` can
+ * neither delay `100 Continue` nor reject a client that is still sending.
  */
 export function createRouter(options: RouterOptions): (exchange: Exchange) => Promise<undefined> {
   const app = new Hono<{ Bindings: Exchange }>({
@@ -37,14 +37,17 @@ export function createRouter(options: RouterOptions): (exchange: Exchange) => Pr
     })
   }
   app.notFound(async ({ env }) => finish(env, await options.otherwise(env)))
-  // The server logs the error and answers with 500.
+  // Rethrow, so that the HTTP server logs the error and responds with 500.
   app.onError((error) => Promise.reject(error))
   return async (exchange) => {
     await app.fetch(REQUESTS.get(methodOf(exchange)) ?? OTHER_REQUEST, exchange)
   }
 }
 
-/** Hono reads only the method of these, and making one for each call would slow the hot routes. */
+/**
+ * Shared placeholder requests, by method. Hono reads only their method, and creating a `Request`
+ * for each call would slow down the hot routes.
+ */
 const REQUESTS = new Map<string, Request>(
   HttpMethod.options.map((method) => [method, new Request('http://api', { method })]),
 )
@@ -59,12 +62,13 @@ async function serve(
 ): Promise<ApiRefusal | undefined> {
   const query = parseQuery(exchange, endpoint)
   if (!query.ok) return query.error
-  const schema = endpoint.body === undefined || isPayload(endpoint.body) ? undefined : endpoint.body
+  const isUnparsed = endpoint.body === undefined || isPayload(endpoint.body)
+  const schema = isUnparsed ? undefined : endpoint.body
   const body = schema && (await parseBody(exchange, endpoint, schema))
   if (body?.ok === false) return body.error
-  const declared = endpoint.audit ? endpoint.audit.action : endpoint.method.toLowerCase()
+  const defaultAction = endpoint.audit ? endpoint.audit.action : endpoint.method.toLowerCase()
   const { principal } = exchange
-  // A socket forgets its peer when it closes, which may be before a long call ends.
+  // Read the address now: it is lost when the socket closes, which may happen during a long call.
   const from = endpoint.audit ? (exchange.clientAddress ?? '') : ''
   return await serve({
     params,
@@ -72,7 +76,7 @@ async function serve(
     body: body?.value,
     principal,
     exchange,
-    async audit(subject, { action = declared, by = principal.name, detail, artifact } = {}) {
+    async audit(subject, { action = defaultAction, by = principal.name, detail, artifact } = {}) {
       await auditLog({ by, from, action, subject, detail, artifact })
     },
   })

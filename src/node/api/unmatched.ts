@@ -13,7 +13,10 @@ import { type ApiRefusal, methodNotAllowed, notFound } from './api-refusal.ts'
 import { mayUse, methodOf, patternsOf } from './matching.ts'
 import { pathOf } from './request.ts'
 
-/** Explains why none of the endpoints took a request: a missing right, the method, or the path. */
+/**
+ * Creates a function that returns the error for an unmatched request: a missing permission, a wrong
+ * method or an unknown path.
+ */
 export function createExplainer(
   endpoints: readonly Endpoint[],
 ): (exchange: Exchange) => ApiRefusal {
@@ -25,20 +28,20 @@ export function createExplainer(
     const { principal } = exchange
     const path = pathOf(exchange)
     const matching = byPath.match('ALL', path)[0].map(([endpoint]) => endpoint)
-    const usable = (endpoint: Endpoint) => mayUse(principal, endpoint, {})
+    const isUsable = (endpoint: Endpoint) => mayUse(principal, endpoint, {})
     if (matching.length > 0) {
       const methods = new Set<string>(matching.map(({ method }) => method))
-      const meant = matching.find(({ method }) => method === methodOf(exchange))
-      if (meant !== undefined) return lacksRight(principal, meant)
-      if (!matching.some(usable)) return challengeOf(principal)
+      const intended = matching.find(({ method }) => method === methodOf(exchange))
+      if (intended !== undefined) return permissionDenied(principal, intended)
+      if (!matching.some(isUsable)) return challengeOf(principal)
       return methodNotAllowed([...methods].join(', ').replace('GET', 'GET, HEAD'))
     }
     const { nearby, depth } = nearestTo(path, endpoints)
-    const mayKnow =
-      depth > ROOT_DEPTH ? nearby.some(usable) : isAllowed(principal, 'read:somewhere', {})
-    if (!mayKnow) return challengeOf(principal)
+    const maySeePaths =
+      depth > ROOT_DEPTH ? nearby.some(isUsable) : isAllowed(principal, 'read:somewhere', {})
+    if (!maySeePaths) return challengeOf(principal)
     const paths = nearby
-      .filter((endpoint) => !endpoint.isInternal || usable(endpoint))
+      .filter((endpoint) => !endpoint.isInternal || isUsable(endpoint))
       .map((endpoint) => segmentsOf(endpoint).slice(0, Math.max(depth, ROOT_DEPTH) + 1))
       .map((segments) => segments.join('/').replace(PATH_PARAMETER, '<$1>'))
     return notFound(`Available paths: ${[...new Set(paths)].sort().join(', ')}.`)
@@ -47,7 +50,7 @@ export function createExplainer(
 
 const ROOT_DEPTH = API_ROOT.split('/').length
 
-/** The endpoints that share the most leading segments with the path, and how many those are. */
+/** Returns the endpoints that share the most leading segments with the path, and that count. */
 function nearestTo(path: string, endpoints: readonly Endpoint[]) {
   const segments = path.split('/')
   const depthOf = (endpoint: Endpoint) => {
@@ -63,13 +66,13 @@ function segmentsOf({ path }: Endpoint): string[] {
   return `${API_ROOT}${path}`.split('/')
 }
 
-/** Names the right of the route, if it is one that can be granted. */
-function lacksRight(principal: Principal, endpoint: Endpoint): ApiRefusal {
+/** Returns the error for a missing permission. It names the permission if it can be granted. */
+function permissionDenied(principal: Principal, endpoint: Endpoint): ApiRefusal {
   const refusal = challengeOf(principal)
-  const named = rightsOf(endpoint).flatMap((right) => GRANTABLE[right] ?? [])
-  if (principal.isAnonymous || named.length === 0) return refusal
+  const needed = rightsOf(endpoint).flatMap((right) => GRANTABLE[right] ?? [])
+  if (principal.isAnonymous || needed.length === 0) return refusal
   const hint = limitHint(tokenLimitOn(principal, endpoint))
-  const detail = `${refusal.problem.detail} It needs permission to ${named.join(' or ')}.${hint}`
+  const detail = `${refusal.problem.detail} It needs permission to ${needed.join(' or ')}.${hint}`
   return { ...refusal, problem: { ...refusal.problem, detail } }
 }
 

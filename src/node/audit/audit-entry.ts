@@ -1,32 +1,35 @@
 /**
- * Entries of the audit log and their keys in the map. Pure.
+ * Audit log entries and their keys in the map. Pure.
  *
  *     space      partition key     sort key
  *     audit      2026-12           <TIME_MS_MAX - time> <id>     newest first
- *     platform   audit 2026-12     <time> <id>                   while 0.2.0 is a member
+ *     platform   audit 2026-12     <time> <id>                   while a member runs 0.2.0
  */
 import { concernsRepository } from '../../api-types/audit.ts'
 import type { AuditEvent } from '../../slice/index.ts'
 
 export type AuditEntry = AuditEvent & {
   readonly timeMs: number
-  /** Empty for what the server does by itself. */
+  /** Client address. Empty for actions that the server initiates. */
   readonly from: string
 }
 
-/** All given fields must match. */
+/** Filter for audit entries. All given fields must match. */
 export type AuditFilter = {
   readonly by?: string | undefined
   readonly action?: string | undefined
-  /** A part of the subject, the detail or an artifact's coordinates, in any letter case. */
+  /** Case-insensitive substring of the subject, the detail or the artifact's coordinates. */
   readonly subject?: string | undefined
   readonly repository?: string | undefined
 }
 
-/** A year, and the month that has begun. */
+/** Retention in months: a full year plus the current month. */
 export const MONTHS_KEPT = 13
 
-/** Keeps an entry small, whatever a request has named. A repository's paths have 1,024 bytes. */
+/**
+ * Length limit for the subject and the detail, which can contain request input. Repository paths
+ * have up to 1,024 bytes.
+ */
 const TEXT_LENGTH_MAX = 2_000
 
 const TIME_DIGITS = 15
@@ -57,29 +60,32 @@ export function matches(entry: AuditEntry, filter: AuditFilter): boolean {
   return [entry.subject, entry.detail, coordinates].some((it) => it?.toLowerCase().includes(wanted))
 }
 
-/** Sorts older entries first. */
+/** Returns a key that sorts older entries first. */
 export function ascendingKey(timeMs: number, id = ''): string {
   return `${String(timeMs).padStart(TIME_DIGITS, '0')} ${id}`
 }
 
-/** Sorts newer entries first. Without an id it sorts before all entries of that millisecond. */
+/**
+ * Returns a key that sorts newer entries first. Without an id, it precedes all entries of that
+ * millisecond.
+ */
 export function descendingKey(timeMs: number, id = ''): string {
   return ascendingKey(TIME_MS_MAX - timeMs, id)
 }
 
-/** The descending key of an ascending one, and the other way round. */
+/** Converts an ascending key to a descending key, or the reverse. */
 export function invertKey(key: string): string {
   return descendingKey(timeOfKey(key), key.slice(TIME_DIGITS + 1))
 }
 
-/** The time in an ascending key. */
+/** Returns the time in an ascending key. */
 export function timeOfKey(key: string): number {
   return Number(key.slice(0, TIME_DIGITS))
 }
 
-/** `2026-12`, in UTC; `back` months earlier. */
-export function monthOf(timeMs: number, back = 0): string {
+/** Returns the UTC month, such as `2026-12`, that is `monthsAgo` months before `timeMs`. */
+export function monthOf(timeMs: number, monthsAgo = 0): string {
   const date = new Date(timeMs)
-  const first = Date.UTC(date.getUTCFullYear(), date.getUTCMonth() - back)
+  const first = Date.UTC(date.getUTCFullYear(), date.getUTCMonth() - monthsAgo)
   return new Date(first).toISOString().slice(0, 7)
 }

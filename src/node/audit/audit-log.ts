@@ -26,7 +26,7 @@ export type AuditLogOptions = {
   readonly map: DistributedMap
   readonly writer: BatchWriter
   readonly newRequestId: () => RequestId
-  /** Whether all members read the space `audit`. */
+  /** Reports whether all members support the `audit` space. */
   readonly isKnownByAll: () => boolean
 }
 
@@ -34,36 +34,41 @@ export type AuditQuery = AuditFilter & {
   readonly count: number
   readonly sinceMs?: number | undefined
   readonly untilMs?: number | undefined
-  /** The `next` of the previous page. */
+  /** Cursor: the `next` value of the previous page. */
   readonly after?: string | undefined
 }
 
-/** Newest first. With `next` there may be more, even if this page is empty. */
+/**
+ * A page of entries, newest first. If `next` is set there may be more, even if the page is empty.
+ */
 export type AuditPage = { readonly entries: AuditEntry[]; readonly next?: string | undefined }
 
-type Keyed = { readonly key: string; readonly entry: AuditEntry }
+type KeyedEntry = { readonly key: string; readonly entry: AuditEntry }
 
 const SPACE = 'audit'
 
-/** Bounds a query whose filter matches little to a fraction of a second. */
+/** Limit on the entries that one query scans. Keeps a query with few matches under a second. */
 const EXAMINED_MAX = 20_000
 
-/** How long a cluster may have been switched off without expired months staying for good. */
+/**
+ * Number of expired months that a sweep covers. A cluster can be down this long without leaving
+ * expired entries behind.
+ */
 const MONTHS_SWEPT = 24
 
-/** The audit log in the map: who has changed what. */
+/** Stores and queries the audit log in the map. */
 export class AuditLog {
   readonly #options: AuditLogOptions
   readonly #space: MapSpace
-  readonly #releasedSpace: MapSpace
+  readonly #legacySpace: MapSpace
 
   constructor(options: AuditLogOptions) {
     this.#options = options
     this.#space = options.map.space(SPACE)
-    this.#releasedSpace = options.map.space('platform')
+    this.#legacySpace = options.map.space('platform')
   }
 
-  /** `id` is unique in the cluster. */
+  /** Queues an entry for writing. `id` must be unique in the cluster. */
   append(entry: AuditEntry, id: string): void {
     const { writer, isKnownByAll } = this.#options
     const month = monthOf(entry.timeMs)
@@ -71,7 +76,8 @@ export class AuditLog {
       const sortKey = descendingKey(entry.timeMs, id)
       writer.add({ space: this.#space, partitionKey: month, sortKey, value: entry })
     } else {
-      const [space, sortKey] = [this.#releasedSpace, ascendingKey(entry.timeMs, id)]
+      const space = this.#legacySpace
+      const sortKey = ascendingKey(entry.timeMs, id)
       writer.add({ space, partitionKey: `audit ${month}`, sortKey, value: entry })
     }
   }
@@ -96,15 +102,15 @@ export class AuditLog {
     return ok({ entries })
   }
 
-  /** Deletes the months that are no longer kept, as far as the map answers. Counts the entries. */
+  /** Deletes the entries of expired months. Returns the number deleted, and any failure. */
   async deleteExpired(
     nowMs: number,
     signal: AbortSignal,
   ): Promise<{ readonly count: number; readonly failure: JobResult }> {
     let count = 0
     let failure: JobResult
-    for (let back = MONTHS_KEPT; back < MONTHS_KEPT + MONTHS_SWEPT; back++) {
-      const month = monthOf(nowMs, back)
+    for (let monthsAgo = MONTHS_KEPT; monthsAgo < MONTHS_KEPT + MONTHS_SWEPT; monthsAgo++) {
+      const month = monthOf(nowMs, monthsAgo)
       for await (const page of scanPages(this.#space, month, '', { limit: OPERATIONS_MAX })) {
         if (!page.ok) return { count, failure: page }
         if (signal.aborted) return { count, failure }
@@ -112,54 +118,65 @@ export class AuditLog {
         const requestId = this.#options.newRequestId()
         if (deletes.length === 0) break
         const written = await this.#space.write(month, deletes, { requestId })
-        if (written.ok) count += deletes.length
-        else
+        if (written.ok) {
+          count += deletes.length
+        } else {
           failure = err({ reason: `audit log entries could not be deleted: ${written.error.kind}` })
+        }
       }
     }
     return { count, failure }
   }
 
-  /** All entries after a descending key, in pages, from both places. */
+  /**
+   * Yields the entries after the descending key `start`, merged from the current and legacy spaces.
+   */
   async *#pages(
     start: string,
     sinceMs: number,
     nowMs: number,
-  ): AsyncGenerator<Result<Keyed[], Unavailable>> {
-    const newest = monthOf(start === '' ? nowMs : Math.min(nowMs, timeOfKey(invertKey(start))))
-    for (let back = 0; back < MONTHS_KEPT && monthOf(nowMs, back) >= monthOf(sinceMs); back++) {
-      const month = monthOf(nowMs, back)
+  ): AsyncGenerator<Result<KeyedEntry[], Unavailable>> {
+    const startMs = start === '' ? nowMs : Math.min(nowMs, timeOfKey(invertKey(start)))
+    const newest = monthOf(startMs)
+    for (
+      let monthsAgo = 0;
+      monthsAgo < MONTHS_KEPT && monthOf(nowMs, monthsAgo) >= monthOf(sinceMs);
+      monthsAgo++
+    ) {
+      const month = monthOf(nowMs, monthsAgo)
       if (month > newest) continue
-      const released = await this.#releasedEntries(month)
-      if (!released.ok) return yield released
-      let waiting = released.value.filter(({ key }) => key > start)
+      const legacy = await this.#legacyEntries(month)
+      if (!legacy.ok) return yield legacy
+      let remainingLegacy = legacy.value.filter(({ key }) => key > start)
       for (let after: string | undefined = start; after !== undefined; ) {
         const page = await this.#space.scan(month, '', { after })
         if (!page.ok) return yield page
         const { entries, next }: typeof page.value = page.value
-        const due = waiting.filter(({ key }) => next === undefined || key <= next)
-        waiting = waiting.filter(({ key }) => next !== undefined && key > next)
-        const keyed = entries.flatMap(({ sortKey, value }) => keyedOf(sortKey, value))
-        yield ok([...keyed, ...due].sort((a, b) => (a.key < b.key ? -1 : 1)))
+        const legacyInPage = remainingLegacy.filter(({ key }) => next === undefined || key <= next)
+        remainingLegacy = remainingLegacy.filter(({ key }) => next !== undefined && key > next)
+        const keyed = entries.flatMap(({ sortKey, value }) => decodeKeyed(sortKey, value))
+        yield ok([...keyed, ...legacyInPage].sort((a, b) => (a.key < b.key ? -1 : 1)))
         after = next
       }
     }
   }
 
-  /** A month in the format of 0.2.0, which recorded no deploys and so has few entries. */
-  async #releasedEntries(month: string): Promise<Result<Keyed[], Unavailable>> {
-    const entries = await scanAll(this.#releasedSpace, `audit ${month}`)
+  /**
+   * Reads a whole month in the 0.2.0 format. That version recorded no deploys, so months are small.
+   */
+  async #legacyEntries(month: string): Promise<Result<KeyedEntry[], Unavailable>> {
+    const entries = await scanAll(this.#legacySpace, `audit ${month}`)
     if (!entries.ok) return entries
-    return ok(entries.value.flatMap(({ sortKey, value }) => keyedOf(invertKey(sortKey), value)))
+    return ok(entries.value.flatMap(({ sortKey, value }) => decodeKeyed(invertKey(sortKey), value)))
   }
 }
 
 /** Returns the partitions that receive new entries, including late entries of the previous month. */
 export function recentAuditPartitions(nowMs: number): readonly PartitionId[] {
-  return [0, 1].map((back) => partitionOf(SPACE, monthOf(nowMs, back)))
+  return [0, 1].map((monthsAgo) => partitionOf(SPACE, monthOf(nowMs, monthsAgo)))
 }
 
-function keyedOf(key: string, value: Uint8Array): Keyed[] {
+function decodeKeyed(key: string, value: Uint8Array): KeyedEntry[] {
   const entry = decodeEntry<AuditEntry>(value)
   return entry === undefined ? [] : [{ key, entry }]
 }

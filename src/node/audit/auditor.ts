@@ -19,7 +19,7 @@ export type AuditorOptions = {
   readonly clock: DeletionClock
   readonly newRequestId: () => RequestId
   readonly isKnownByAll: (feature: 'audit') => boolean
-  /** Whether this node is the one that sends webhooks and deletes old entries. */
+  /** Reports whether this node is the leader, which sends webhooks and deletes old entries. */
   readonly isLeader: () => boolean
   readonly log: Log
   readonly jobs: Jobs
@@ -27,7 +27,7 @@ export type AuditorOptions = {
 
 const SWEEP_INTERVAL_MS = 6 * 60 * 60_000
 
-/** Under a megabyte of entries. */
+/** Page size of `eventsSince`. A page stays under a megabyte. */
 const PAGE_ENTRIES = 1_000
 
 const DROPPED = 'an event could not be stored for the audit log or a webhook'
@@ -45,7 +45,7 @@ export function auditorOf(cluster: Cluster, newRequestId: () => RequestId, log: 
   })
 }
 
-/** Takes a node's events to the audit log and the webhooks. */
+/** Records a node's events in the audit log, and publishes them to webhooks. */
 export class Auditor implements AuditRecorder {
   readonly log: AuditLog
   readonly webhooks: Webhooks
@@ -53,7 +53,7 @@ export class Auditor implements AuditRecorder {
   readonly #writer: BatchWriter
   readonly #processId = randomBytes(6).toString('hex')
   readonly #expiry: Job
-  #count = 0
+  #sequence = 0
   #hasDropped = false
 
   constructor(options: AuditorOptions) {
@@ -88,7 +88,7 @@ export class Auditor implements AuditRecorder {
     void this.webhooks.follow()
   }
 
-  /** The time that a new entry gets. */
+  /** Returns the timestamp for a new entry. */
   nowMs(): number {
     return this.#clock.stampMs()
   }
@@ -100,7 +100,7 @@ export class Auditor implements AuditRecorder {
 
   enqueue(event: AuditEvent, { timeMs, source, sequence } = this.#newStamp()): void {
     const entry = entryOf(event, timeMs)
-    this.log.append(entry, idOf(source, COUNT_MAX - sequence))
+    this.log.append(entry, idOf(source, SEQUENCE_MAX - sequence))
     this.webhooks.publish(
       event.alert ? { ...entry, alert: event.alert } : entry,
       idOf(source, sequence),
@@ -116,7 +116,7 @@ export class Auditor implements AuditRecorder {
   }
 
   async *eventsSince(sinceMs: number): AsyncGenerator<Result<readonly AuditEvent[], Unavailable>> {
-    // Other nodes store their latest events with their next batch.
+    // Wait until the other nodes have written their pending batches.
     await sleep(2 * BATCH_DELAY_MS)
     let after: string | undefined
     do {
@@ -127,7 +127,7 @@ export class Auditor implements AuditRecorder {
     } while (after !== undefined)
   }
 
-  /** Call it when no request is under way, and while the map still takes writes. */
+  /** Flushes and stops. Call it after the last request, while the map still accepts writes. */
   async close(): Promise<void> {
     await Promise.all([this.webhooks.close(), this.#expiry.close(), this.#writer.close()])
   }
@@ -143,15 +143,15 @@ export class Auditor implements AuditRecorder {
   }
 
   #newStamp(): EventStamp {
-    this.#count += 1
-    return { timeMs: this.nowMs(), source: this.#processId, sequence: this.#count }
+    this.#sequence += 1
+    return { timeMs: this.nowMs(), source: this.#processId, sequence: this.#sequence }
   }
 }
 
-/** Orders the events that one source has in a millisecond. */
-function idOf(source: string, rank: number): string {
-  return `${source}/${rank.toString(36).padStart(COUNT_DIGITS, '0')}`
+/** Returns an entry id. `order` sorts the events of one source within the same millisecond. */
+function idOf(source: string, order: number): string {
+  return `${source}/${order.toString(36).padStart(SEQUENCE_DIGITS, '0')}`
 }
 
-const COUNT_DIGITS = 8
-const COUNT_MAX = 36 ** COUNT_DIGITS - 1
+const SEQUENCE_DIGITS = 8
+const SEQUENCE_MAX = 36 ** SEQUENCE_DIGITS - 1

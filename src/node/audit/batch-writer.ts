@@ -4,7 +4,7 @@ import { Mutex } from '../../base/mutex.ts'
 import { type MapOperation, type MapSpace, OPERATIONS_MAX } from '../../base/port.ts'
 import { err } from '../../base/result.ts'
 
-/** An entry that is written once and never changed, so that a repeated write does no harm. */
+/** An immutable map entry. Writing it again is harmless, so writes can be retried. */
 export type NewEntry = {
   readonly space: MapSpace
   readonly partitionKey: string
@@ -19,15 +19,15 @@ export type BatchWriterOptions = {
   readonly onDropped: (entry: NewEntry) => void
 }
 
-/** A build's files share one write, and so one sync of the disk. */
+/** Batching delay. It lets the files of one build share a write, and thus a disk sync. */
 export const BATCH_DELAY_MS = 200
 
 const RETRY_DELAY_MS = 1_000
 
-/** Some megabytes: the deploys of several minutes during which the map takes no write. */
+/** Queue limit (a few megabytes). It buffers several minutes of deploys while the map is down. */
 const PENDING_MAX = 20_000
 
-/** Writes entries to the map in batches, and retries until the map takes them. */
+/** Writes entries to the map in batches, and retries until the writes succeed. */
 export class BatchWriter {
   readonly #options: BatchWriterOptions
   readonly #job: Job
@@ -64,7 +64,7 @@ export class BatchWriter {
     return this.#queued
   }
 
-  /** Makes a last attempt, and drops what is left. */
+  /** Flushes one last time, and drops the entries that could not be written. */
   async close(): Promise<void> {
     this.#isClosed = true
     await Promise.all([this.#job.close(), this.flush()])
@@ -73,14 +73,18 @@ export class BatchWriter {
 
   async #writePending(): Promise<JobResult> {
     const groups = Map.groupBy(this.#pending.splice(0), (entry) => entry.partitionKey)
-    const left = await Promise.all([...groups.values()].map((group) => this.#writeGroup(group)))
-    this.#pending = [...left.flat(), ...this.#pending]
-    if (left.every((entries) => entries.length === 0)) return undefined
+    const unwritten = await Promise.all(
+      [...groups.values()].map((group) => this.#writeGroup(group)),
+    )
+    this.#pending = [...unwritten.flat(), ...this.#pending]
+    if (unwritten.every((entries) => entries.length === 0)) return undefined
     this.#job.wake(RETRY_DELAY_MS)
     return err({ reason: 'audit log and webhook entries cannot be stored' })
   }
 
-  /** Writes the entries of one partition key in order; resolves with those that are left. */
+  /**
+   * Writes the entries of one partition key in order. Returns the entries that were not written.
+   */
   async #writeGroup(entries: readonly NewEntry[]): Promise<readonly NewEntry[]> {
     for (let start = 0; start < entries.length; start += OPERATIONS_MAX) {
       const { space, partitionKey } = entries[start] as NewEntry
@@ -101,7 +105,7 @@ export function encodeEntry(value: object): Uint8Array {
   return Buffer.from(JSON.stringify({ format: FORMAT, ...value }))
 }
 
-/** The value of an entry; undefined if a newer program has written it in another format. */
+/** Decodes an entry. Returns undefined if a newer version wrote it in an unknown format. */
 export function decodeEntry<T>(bytes: Uint8Array): T | undefined {
   const { format, ...value } = JSON.parse(Buffer.from(bytes).toString())
   return format === FORMAT ? (value as T) : undefined

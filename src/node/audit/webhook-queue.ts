@@ -1,9 +1,9 @@
 /**
- * The messages that a webhook has yet to get, in the space `webhooks` of the map:
+ * Durable queue of a webhook's undelivered messages, in the `webhooks` space of the map:
  *
  *     partition key       sort key
- *     <name> <created>    message <time> <id>    deleted when it was delivered
- *     <name> <created>    status                 the result of the latest attempt
+ *     <name> <created>    message <time> <id>    deleted after delivery
+ *     <name> <created>    status                 result of the latest attempt
  */
 import type { RequestId } from '../../base/ids.ts'
 import {
@@ -26,80 +26,86 @@ export type WebhookQueueOptions = {
 export type Queued = {
   readonly sortKey: string
   readonly timeMs: number
-  /** Undefined if a newer program has written it in another format. */
+  /** The message, or undefined if a newer version wrote it in an unknown format. */
   readonly message: WebhookMessage | undefined
 }
 
-/** `error` is absent if the receiver has accepted the message. */
+/** A delivery attempt. `error` is absent if the receiver accepted the message. */
 export type Attempt = { readonly timeMs: number; readonly error?: string | undefined }
 
 export type QueueStatus = {
-  /** Counted up to 1,000. */
+  /** Number of queued messages, capped at 1,000. */
   readonly pending: number
   readonly lastAttempt?: Attempt | undefined
 }
 
-/** Leaves one operation of a write for the status. */
+/** Messages per page. One write must hold a delete for each message, plus the status update. */
 const PAGE_SIZE = OPERATIONS_MAX - 1
 
-const MESSAGE = 'message '
-const STATUS = 'status'
+const MESSAGE_PREFIX = 'message '
+const STATUS_KEY = 'status'
 
 export class WebhookQueue {
   readonly #options: WebhookQueueOptions
   readonly #partitionKey: string
 
-  /** A webhook that is removed and added again does not get the messages of its predecessor. */
+  /**
+   * The key includes `createdMs`, so a recreated webhook does not get its predecessor's messages.
+   */
   constructor({ name, createdMs }: Webhook, options: WebhookQueueOptions) {
     this.#options = options
     this.#partitionKey = `${name} ${createdMs}`
   }
 
-  /** Among messages of the same millisecond, `id` decides the order. */
+  /** Queues a message. `id` orders the messages within the same millisecond. */
   add(message: WebhookMessage, timeMs: number, id: string): void {
     const { space, writer } = this.#options
-    const sortKey = MESSAGE + ascendingKey(timeMs, id)
+    const sortKey = MESSAGE_PREFIX + ascendingKey(timeMs, id)
     writer.add({ space, partitionKey: this.#partitionKey, sortKey, value: message })
   }
 
-  /** The oldest messages. */
+  /** Returns a page of the oldest messages. */
   async head(): Promise<Result<readonly Queued[], Unavailable>> {
-    const page = await this.#options.space.scan(this.#partitionKey, MESSAGE, { limit: PAGE_SIZE })
+    const page = await this.#options.space.scan(this.#partitionKey, MESSAGE_PREFIX, {
+      limit: PAGE_SIZE,
+    })
     if (!page.ok) return page
     return ok(
       page.value.entries.map(({ sortKey, value }) => ({
         sortKey,
-        timeMs: timeOfKey(sortKey.slice(MESSAGE.length)),
+        timeMs: timeOfKey(sortKey.slice(MESSAGE_PREFIX.length)),
         message: decodeEntry<WebhookMessage>(value),
       })),
     )
   }
 
   /**
-   * Deletes messages of `head` and stores the latest attempt; resolves with whether that worked.
+   * Deletes the `done` messages and stores the latest attempt. Reports whether the write succeeded.
    */
   settle(done: readonly Queued[], attempt: Attempt | undefined): Promise<boolean> {
     const operations = done.map(({ sortKey }): MapOperation => ({ kind: 'delete', sortKey }))
-    if (attempt) operations.push({ kind: 'put', sortKey: STATUS, value: encodeEntry(attempt) })
+    if (attempt) operations.push({ kind: 'put', sortKey: STATUS_KEY, value: encodeEntry(attempt) })
     return this.#write(operations)
   }
 
   async status(): Promise<Result<QueueStatus, Unavailable>> {
     const { space } = this.#options
-    const page = await space.scan(this.#partitionKey, MESSAGE)
+    const page = await space.scan(this.#partitionKey, MESSAGE_PREFIX)
     if (!page.ok) return page
-    const last = await space.get(this.#partitionKey, STATUS)
+    const last = await space.get(this.#partitionKey, STATUS_KEY)
     if (!last.ok) return last
     const lastAttempt = last.value && decodeEntry<Attempt>(last.value.value)
     return ok({ pending: page.value.entries.length, lastAttempt })
   }
 
-  /** Deletes everything, as far as the map answers. */
+  /** Deletes all messages and the status. This is best effort: failures are not retried. */
   async clear(): Promise<void> {
-    for (let head = await this.head(); head.ok && head.value.length > 0; head = await this.head()) {
+    let head = await this.head()
+    while (head.ok && head.value.length > 0) {
       if (!(await this.settle(head.value, undefined))) return
+      head = await this.head()
     }
-    await this.#write([{ kind: 'delete', sortKey: STATUS }])
+    await this.#write([{ kind: 'delete', sortKey: STATUS_KEY }])
   }
 
   async #write(operations: readonly MapOperation[]): Promise<boolean> {

@@ -6,16 +6,18 @@ import { signedHeaders } from './webhook-signature.ts'
 
 export type DeliveryFailure = {
   readonly reason: string
-  /** The receiver refuses this very message, so repeating it would only hold up the next ones. */
+  /**
+   * Whether the receiver rejected this specific message. A retry would only delay later messages.
+   */
   readonly isFinal: boolean
 }
 
-/** Standard Webhooks recommends 15 to 30 s. */
+/** Delivery timeout. Standard Webhooks recommends 15 to 30 s. */
 const TIMEOUT_MS = 15_000
 
 const FINAL_STATUSES: ReadonlySet<number> = new Set([400, 413, 422])
 
-/** Posts a message, through the HTTP proxy of the usual variables. Follows no redirect. */
+/** Posts a message. Honours the HTTP proxy environment variables, and does not follow redirects. */
 export async function deliver(
   { url, secret }: Webhook,
   message: WebhookMessage,

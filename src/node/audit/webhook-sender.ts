@@ -9,7 +9,7 @@ import { deliver } from './webhook-request.ts'
 export type WebhookSenderOptions = {
   readonly webhook: Webhook
   readonly queue: WebhookQueue
-  /** Whether this node is the one that sends. */
+  /** Reports whether this node is the leader. Only the leader sends messages. */
   readonly isLeader: () => boolean
   readonly clock: DeletionClock
   readonly log: Log
@@ -19,13 +19,15 @@ export type WebhookSenderOptions = {
 const POLL_INTERVAL_MS = 500
 const BACK_OFF = { firstMs: 1_000, maxMs: 5 * 60_000 }
 
-/** A receiver may be down over a weekend. This also bounds the queue. */
+/**
+ * Message lifetime, long enough for a receiver that is down over a weekend. Also bounds the queue.
+ */
 const EXPIRY_MS = 3 * 24 * 60 * 60_000
 
 const FAILED = 'a webhook was not delivered'
 const DROPPED = 'webhook messages were dropped: the receiver did not accept them within three days'
 
-/** Sends a webhook's messages in order and at least once, until the job is closed. */
+/** Starts a job that delivers a webhook's messages in order and at least once. */
 export function startSender(options: WebhookSenderOptions): Job {
   const { webhook, queue, isLeader, jobs } = options
   const job: Job = jobs.add({
@@ -42,7 +44,7 @@ export function startSender(options: WebhookSenderOptions): Job {
   return job.start(0)
 }
 
-/** Fails at the first message that has to be repeated. */
+/** Delivers a page of messages. Stops with an error at the first message that must be retried. */
 async function sendPage(
   page: readonly Queued[],
   options: WebhookSenderOptions,
@@ -62,8 +64,8 @@ async function sendPage(
     if (failure?.isFinal === false) break
     done.push(queued)
   }
-  const isSettled =
-    (done.length > 0 || attempt !== undefined) && (await queue.settle(done, attempt))
+  const hasUpdates = done.length > 0 || attempt !== undefined
+  const isSettled = hasUpdates && (await queue.settle(done, attempt))
   if (isSettled && done.length === page.length) return ok(undefined)
   return err({ reason: attempt?.error ?? 'this node cannot process the queue right now' })
 }

@@ -1,4 +1,4 @@
-/** The HMAC signature of a webhook's requests (Standard Webhooks 1.0). */
+/** HMAC signatures for webhook requests (Standard Webhooks 1.0). */
 import { createHmac, randomBytes } from 'node:crypto'
 import type { WebhookMessage } from './webhook.ts'
 
@@ -8,7 +8,10 @@ export function newSecret(): string {
   return SECRET_PREFIX + randomBytes(32).toString('base64')
 }
 
-/** The time is that of the attempt: receivers refuse old signatures as replays. */
+/**
+ * Returns the signature headers. `nowMs` is the time of the delivery attempt, not of the event,
+ * because receivers reject old signatures as replays.
+ */
 export function signedHeaders(
   { id, body }: WebhookMessage,
   secret: string,

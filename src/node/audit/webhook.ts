@@ -1,4 +1,4 @@
-/** What a webhook is, and which events it gets. */
+/** Webhook definitions, event filtering and message bodies. */
 import { randomBytes } from 'node:crypto'
 import type { WebhookEvent } from '../../api-types/webhooks.ts'
 import type { AdvisoryAlert, ArtifactChange } from '../../slice/index.ts'
@@ -6,32 +6,33 @@ import type { AuditEntry } from './audit-entry.ts'
 
 export type Webhook = {
   readonly name: string
-  /** May contain a secret of the receiver: log only its origin. */
+  /** Receiver URL. It may contain a secret, so log only its origin. */
   readonly url: string
-  /** `whsec_` and the key in base64. */
+  /** Signing secret: `whsec_` followed by the key in base64. */
   readonly secret: string
   readonly events: readonly WebhookEvent[]
-  /** All if absent. */
+  /** Repository filter. If absent, every repository matches. */
   readonly repository?: string | undefined
-  /** The group includes all groups below it. Without one, every group matches. */
+  /** groupId filter, which includes subgroups. If absent, every groupId matches. */
   readonly groupId?: string | undefined
   readonly createdMs: number
 }
 
-/** The body of a request, and the id that stays the same when it is repeated. */
+/** A request body, with a message id that stays the same across retries. */
 export type WebhookMessage = { readonly id: string; readonly body: string }
 
 export function isSubscribed(webhook: Webhook, artifact: ArtifactChange): boolean {
-  if (!webhook.events.includes(artifact.change === 'deployed' ? 'deploy' : 'delete')) return false
+  const event = artifact.change === 'deployed' ? 'deploy' : 'delete'
+  if (!webhook.events.includes(event)) return false
   if (webhook.repository !== undefined && webhook.repository !== artifact.repository) return false
   if (webhook.groupId === undefined) return true
-  // By its path, the artifact `com.acme:payments` lies in the group `com.acme.payments`.
+  // Prefer coordinates: by path, `com.acme:payments` would match the group `com.acme.payments`.
   if (artifact.groupId !== undefined && artifact.version !== undefined) {
     return `${artifact.groupId}.`.startsWith(`${webhook.groupId}.`)
   }
   const group = `${webhook.groupId.replaceAll('.', '/')}/`
   const path = `${artifact.path}/`
-  // Deleting a directory above the group deletes the group too.
+  // Deleting a parent directory of the group also deletes the group.
   return path.startsWith(group) || group.startsWith(path)
 }
 
@@ -41,13 +42,22 @@ export function messageOf(entry: AuditEntry, artifact: ArtifactChange): WebhookM
   return newMessage(`artifact.${change}`, entry.timeMs, data)
 }
 
-/** Of each kind. Receivers limit the size of a body, and the queue that of a message. */
+/**
+ * Limit on the running hits, and on the released hits, in one message. Receivers and the queue both
+ * limit the message size.
+ */
 const HITS_MAX = 100
 
-/** With this a message fits into a value of the map. It is enough for some ten thousand releases. */
+/**
+ * Size limit of `releases`, so that a message fits into a map value. It is enough for over ten
+ * thousand releases.
+ */
 const RELEASES_BYTES_MAX = 128 * 1_024
 
-/** Undefined when the webhook wants none of the hits. What runs is in no repository. */
+/**
+ * Returns the message for an advisory alert, or undefined if no hit matches the webhook's filters.
+ * The repository filter does not apply to running applications.
+ */
 export function alertMessageOf(
   { events, repository, groupId }: Webhook,
   alert: AdvisoryAlert,
@@ -67,18 +77,19 @@ export function alertMessageOf(
     totalRunning: running.length,
     released: released.slice(0, HITS_MAX),
     totalReleased: released.length,
-    ...namesOfReleases(released),
+    ...affectedVersions(released),
   })
 }
 
-/** The versions that are hit, by `g:a`. They take far less room than the hits themselves. */
-function namesOfReleases(hits: AdvisoryAlert['released']) {
+/** Returns the affected versions by `groupId:artifactId`, which is far smaller than the hits. */
+function affectedVersions(hits: AdvisoryAlert['released']) {
   const releases: Record<string, string[]> = {}
   let sizeBytes = 0
   let omittedReleases = 0
   for (const name of new Set(hits.map(({ artifact }) => artifact))) {
     const colon = name.lastIndexOf(':')
-    const [artifact, version] = [name.slice(0, colon), name.slice(colon + 1)]
+    const artifact = name.slice(0, colon)
+    const version = name.slice(colon + 1)
     const added = artifact in releases ? version : { [artifact]: [version] }
     sizeBytes += Buffer.byteLength(`${JSON.stringify(added)},`)
     if (sizeBytes > RELEASES_BYTES_MAX) omittedReleases++

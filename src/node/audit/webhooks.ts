@@ -21,7 +21,7 @@ export type WebhooksOptions = {
   readonly map: DistributedMap
   readonly writer: BatchWriter
   readonly newRequestId: () => RequestId
-  /** Whether this node is the one that sends. */
+  /** Reports whether this node is the leader. Only the leader sends messages. */
   readonly isLeader: () => boolean
   readonly clock: DeletionClock
   readonly log: Log
@@ -35,69 +35,75 @@ export type WebhookRefusal =
   | Unavailable
   | OutcomeUnknown
 
-type Running = {
+type ActiveWebhook = {
   readonly webhook: Webhook
   readonly queue: WebhookQueue
   readonly sender: Job
 }
 
-/** Control keys `webhook/<name>`. */
+/** Prefix of the control keys `webhook/<name>`. */
 const PREFIX = 'webhook/'
 const FORMAT = 1
 
-/** Each is polled twice a second, and adds a write to each batch of events. */
+/** Webhook limit. Each webhook is polled twice a second, and adds a write to each event batch. */
 export const WEBHOOKS_MAX = 100
 
-/** The webhooks of a cluster: their definitions, and on each node a queue and a sender for each. */
+/** Stores the cluster's webhook definitions, and runs a queue and a sender for each webhook. */
 export class Webhooks {
   readonly #options: WebhooksOptions
-  readonly #running = new Map<string, Running>()
+  readonly #running = new Map<string, ActiveWebhook>()
   readonly #follower: ControlFollower
-  /** Events from before the first read of the webhooks, which takes no longer than a deploy. */
-  #early: [AuditEntry, string][] | undefined = []
+  /**
+   * Events that are buffered until the definitions are first read, which takes no longer than a
+   * deploy. Undefined after that read.
+   */
+  #buffered: [AuditEntry, string][] | undefined = []
 
   constructor(options: WebhooksOptions) {
     this.#options = options
     this.#follower = new ControlFollower({ control: options.control, sleep })
   }
 
-  /** Keeps a queue and a sender for each webhook, until `close`. */
+  /** Watches the definitions until `close`, and starts and stops senders to match them. */
   follow(): Promise<void> {
     return this.#follower.follow(PREFIX, async () => {
       const webhooks = await this.#follower.answer(() => this.#read())
       if (!webhooks?.ok) return
       this.#reconcile(webhooks.value)
-      const early = this.#early ?? []
-      this.#early = undefined
-      for (const [entry, id] of early) this.publish(entry, id)
+      const buffered = this.#buffered ?? []
+      this.#buffered = undefined
+      for (const [entry, id] of buffered) this.publish(entry, id)
     })
   }
 
-  /** Until then, published entries wait in memory. */
+  /**
+   * Whether the definitions have been read. Until then, published entries are buffered in memory.
+   */
   get isLoaded(): boolean {
-    return this.#early === undefined
+    return this.#buffered === undefined
   }
 
-  /** Queues the entry for the webhooks that want it. */
+  /** Queues the entry for each webhook that subscribes to it. */
   publish(entry: AuditEntry, id: string): void {
     const { artifact, alert, timeMs } = entry
     if (artifact === undefined && alert === undefined) return
-    this.#early?.push([entry, id])
+    this.#buffered?.push([entry, id])
     for (const { webhook, queue } of this.#running.values()) {
-      const isWanted = artifact !== undefined && isSubscribed(webhook, artifact)
-      const message = isWanted
-        ? { ...messageOf(entry, artifact), id: messageIdOf(webhook, id) }
-        : alert && alertMessageOf(webhook, alert, timeMs)
-      if (message !== undefined) queue.add(message, timeMs, id)
+      if (artifact !== undefined && isSubscribed(webhook, artifact)) {
+        queue.add({ ...messageOf(entry, artifact), id: messageIdOf(webhook, id) }, timeMs, id)
+      } else if (alert !== undefined) {
+        const message = alertMessageOf(webhook, alert, timeMs)
+        if (message !== undefined) queue.add(message, timeMs, id)
+      }
     }
   }
 
   async add(
-    given: Omit<Webhook, 'secret' | 'createdMs'>,
+    fields: Omit<Webhook, 'secret' | 'createdMs'>,
   ): Promise<Result<Webhook, WebhookRefusal>> {
     const { control, newRequestId } = this.#options
     if (this.#running.size >= WEBHOOKS_MAX) return err({ kind: 'too-many' })
-    const webhook = { ...given, secret: newSecret(), createdMs: Date.now() }
+    const webhook = { ...fields, secret: newSecret(), createdMs: Date.now() }
     const key = PREFIX + webhook.name
     const written = await control.write(
       [{ kind: 'put', key, value: JSON.stringify({ format: FORMAT, ...webhook }) }],
@@ -134,7 +140,7 @@ export class Webhooks {
     return ok(listed)
   }
 
-  /** Sends a `ping` past the queue; resolves with the reason if the receiver has not taken it. */
+  /** Sends a `ping`, bypassing the queue. Returns the failure reason, or undefined if delivered. */
   async ping(name: string): Promise<Result<string | undefined, WebhookRefusal>> {
     const found = await this.#find(name)
     if (!found.ok) return found
@@ -143,7 +149,7 @@ export class Webhooks {
     return ok(delivered.ok ? undefined : delivered.error.reason)
   }
 
-  /** Stops sending. Events are still queued, for the node that sends next. */
+  /** Stops sending. Events are still queued, and the next leader delivers them. */
   async close(): Promise<void> {
     this.#follower.close()
     await Promise.all([...this.#running.values()].map(({ sender }) => sender.close()))
@@ -153,7 +159,7 @@ export class Webhooks {
     for (const [name, { webhook, queue, sender }] of this.#running) {
       if (webhooks.some(({ secret }) => secret === webhook.secret)) continue
       this.#running.delete(name)
-      // Each node clears the queue after its own last additions.
+      // Every node clears the queue, after it has flushed its own pending messages.
       void Promise.all([sender.close(), this.#options.writer.flush()]).then(() => queue.clear())
     }
     for (const webhook of webhooks) {
@@ -161,7 +167,7 @@ export class Webhooks {
     }
   }
 
-  #start(webhook: Webhook): Running {
+  #start(webhook: Webhook): ActiveWebhook {
     const { isLeader, clock, log, jobs } = this.#options
     const queue = this.#queueOf(webhook)
     return { webhook, queue, sender: startSender({ webhook, queue, isLeader, clock, log, jobs }) }
@@ -188,7 +194,9 @@ export class Webhooks {
   }
 }
 
-/** The same for an event that is published again after a crash. */
+/**
+ * Returns a deterministic message id, so an event that is republished after a crash keeps its id.
+ */
 function messageIdOf({ name }: Webhook, eventId: string): string {
   return `msg_${hash('sha256', `${name} ${eventId}`).slice(0, 32)}`
 }

@@ -2,7 +2,7 @@ import type { TrustRule } from '../../../api-types/trust.ts'
 
 export type Claims = Readonly<Record<string, unknown>>
 
-/** Whether a token has the audience and all claims of the rule. */
+/** Reports whether a token's claims match the rule's audience and all of its claim patterns. */
 export function matchesClaims(rule: TrustRule, claims: Claims): boolean {
   return (
     valuesOf(claims, 'aud').includes(rule.audience) &&
@@ -10,18 +10,21 @@ export function matchesClaims(rule: TrustRule, claims: Claims): boolean {
   )
 }
 
-/** A list matches if one of its items does. */
+/** Reports whether a claim matches the pattern. A list claim matches if any item does. */
 export function hasClaim(claims: Claims, name: string, pattern: string): boolean {
   return valuesOf(claims, name).some((text) => matches(pattern, text))
 }
 
-/** The value of a claim, or the items of a list. Numbers and booleans become text. */
+/** Returns the value of a claim, or the items of a list claim, converted to strings. */
 export function valuesOf(claims: Claims, name: string): string[] {
   const values = [claimAt(claims, name)].flat()
   return values.filter((value) => typeof value !== 'object' && value !== undefined).map(String)
 }
 
-/** Dots lead into objects, as in `realm_access.roles`, unless they belong to a name, as in a URL. */
+/**
+ * Returns the claim at a dotted path such as `realm_access.roles`. A claim name may itself contain
+ * dots, as a URL does.
+ */
 export function claimAt(claims: Claims, path: string): unknown {
   if (Object.hasOwn(claims, path)) return claims[path]
   for (const [name, value] of Object.entries(claims)) {
@@ -32,7 +35,10 @@ export function claimAt(claims: Claims, path: string): unknown {
   return undefined
 }
 
-/** `*` stands for any text. Not a regular expression, which could take exponential time. */
+/**
+ * Reports whether `text` matches a pattern in which `*` matches anything. Avoids regular
+ * expressions, which could take exponential time.
+ */
 function matches(pattern: string, text: string): boolean {
   const [first = '', ...middle] = pattern.split('*')
   const last = middle.pop()

@@ -8,15 +8,18 @@ import { expiredToken } from '../credential.ts'
 import { reasonOf } from '../secure-url.ts'
 import type { TokenCipher } from '../token-cipher.ts'
 
-/** A verified token of a CI job, with the rules that it matches. There is at least one. */
+/** A verified CI job token, with the trust rules that it matches (at least one). */
 export type Job = { readonly rules: readonly TrustRule[]; readonly expiresMs: number }
 
-/** Enough to compile, test and upload in one step. */
+/** Lifetime of an exchanged token: long enough to compile, test and upload in one step. */
 const LIFETIME_MS = 3_600_000
 
 const PREFIX = 'aether_job_'
 
-/** Longer than a token of the cluster, whose random part can begin in the same way. */
+/**
+ * Format of an exchanged token. The minimum length excludes cluster tokens whose random part
+ * happens to begin with `job_`.
+ */
 const EXCHANGED_TOKEN = /^aether_job_[\w-]{60,}$/
 
 const Contents = z.strictObject({ rules: z.array(z.string()), expiresMs: z.number() })
@@ -26,8 +29,8 @@ export function isExchangedToken(text: string): boolean {
 }
 
 /**
- * The tokens that CI jobs get for their own, short-lived ones. None is stored: each contains its
- * expiry and the digests of its rules, encrypted with a key of the cluster.
+ * Issues and verifies the tokens that CI jobs get in exchange for their short-lived OIDC tokens.
+ * They are not stored: each contains its expiry and its rule digests, encrypted with a cluster key.
  */
 export class ExchangedTokens {
   readonly #cipher: TokenCipher
@@ -50,7 +53,10 @@ export class ExchangedTokens {
     }
   }
 
-  /** Undefined for a token that this cluster has not issued. `current` are the rules of now. */
+  /**
+   * Verifies a token against the `current` trust rules. Returns undefined if this cluster did not
+   * issue it.
+   */
   async read(
     token: string,
     current: readonly TrustRule[],
@@ -72,7 +78,7 @@ export class ExchangedTokens {
   }
 }
 
-/** Of the whole rule, so that a new one with the same name gives the token no rights. */
+/** Hashes the whole rule, so that a new rule with the same name does not apply to old tokens. */
 function digestOfRule(rule: TrustRule): string {
   return hash('sha256', JSON.stringify(rule), 'base64url').slice(0, 22)
 }

@@ -4,16 +4,16 @@ import { fetchAs } from '../../../outbound/fetch.ts'
 import type { Log } from '../../../slice/index.ts'
 import { isSecureUrl, reasonOf } from '../secure-url.ts'
 
-/** A key that the issuer has withdrawn stops working about this long afterwards. */
+/** Key refresh interval. A key that the issuer withdraws keeps working for about this long. */
 const REFRESH_MS = 10 * 60_000
 
-/** Anyone can send tokens with unknown key ids, which must not flood the issuer with requests. */
+/** Minimum time between fetches, so that tokens with unknown key ids cannot flood the issuer. */
 const COOLDOWN_MS = 5_000
 
-/** For each of the two requests. Maven and Gradle wait longer than both together. */
+/** Timeout for each of the two requests. Their sum is below the timeouts of Maven and Gradle. */
 const TIMEOUT_MS = 5_000
 
-/** Real documents have some kilobytes. */
+/** Size limit for discovery documents and key sets, which normally have a few kilobytes. */
 const DOCUMENT_BYTES_MAX = 1_024 * 1_024
 
 const Discovery = z.object({ issuer: z.string(), jwks_uri: z.string() })
@@ -22,8 +22,8 @@ const KeySet = z.object({ keys: z.array(z.looseObject({ kid: z.optional(z.string
 export type Keys = readonly Readonly<Record<string, unknown>>[]
 
 /**
- * The signing keys of one issuer, found by OpenID Connect Discovery. Unlike the remote key set of
- * `jose` it keeps the last keys for as long as the issuer is down.
+ * Caches the signing keys of one issuer, found through OpenID Connect Discovery. Unlike the remote
+ * key set of `jose`, it keeps the last keys for as long as the issuer is down.
  */
 export class IssuerKeys {
   readonly #issuer: string
@@ -39,7 +39,10 @@ export class IssuerKeys {
     this.#log = log
   }
 
-  /** Waits for the issuer only if the key is not known yet. An error is the reason, as a clause. */
+  /**
+   * Returns the issuer's keys. Waits for a fetch only if `keyId` is not cached. The error is a
+   * sentence fragment that gives the reason.
+   */
   async including(keyId: string | undefined): Promise<Result<Keys, string>> {
     const isKnown = () => this.#keys.some((key) => keyId === undefined || key['kid'] === keyId)
     const nowMs = Date.now()

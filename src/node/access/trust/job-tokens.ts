@@ -15,18 +15,18 @@ export type JobTokensOptions = {
   readonly log: Log
 }
 
-/** The clocks of the issuer and of this node may differ by this much. */
+/** Allowed clock skew between the issuer and this node. */
 const CLOCK_TOLERANCE_MS = 30_000
 
-/** A token with a long life is verified again after this time, with the keys of then. */
-const VERIFIED_MS = 60_000
+/** Cache lifetime of a verified token. After that it is checked against the current keys. */
+const CACHE_LIFETIME_MS = 60_000
 
-/** A JSON Web Token in compact form: its header begins with `{"`. */
+/** A JSON Web Token in compact form. `eyJ` is the base64 encoding of its header's leading `{"`. */
 const JWT = /^eyJ[\w-]+\.[\w-]+\.[\w-]*$/
 
 /**
- * Accepts the OIDC token of a CI job as its password, if a trust rule matches its claims, and the
- * token that the job got in exchange for it.
+ * Authenticates CI jobs. Accepts a job's OIDC token if a trust rule matches its claims, and the
+ * token that a job received in exchange for its OIDC token.
  */
 export class JobTokens implements TokenVerifier {
   readonly #options: JobTokensOptions
@@ -49,14 +49,14 @@ export class JobTokens implements TokenVerifier {
     return job.ok ? ok(job.value && this.#credentialOf(job.value)) : job
   }
 
-  /** Verifies a token from the issuer of a job. Undefined for every other kind of token. */
+  /** Verifies a job's OIDC token. Returns undefined for any other kind of token. */
   async readOwnToken(token: string): Promise<Result<Job | undefined, Problem>> {
     const decoded = await decode(token)
     if (decoded === undefined) return ok(undefined)
     // The claims are not verified yet: they only select the rules whose keys are tried.
     const { claims, keyId } = decoded
-    const ofIssuer = this.#options.rules().filter(({ issuer }) => issuer === claims['iss'])
-    const candidates = ofIssuer.filter((rule) => matchesClaims(rule, claims))
+    const issuerRules = this.#options.rules().filter(({ issuer }) => issuer === claims['iss'])
+    const candidates = issuerRules.filter((rule) => matchesClaims(rule, claims))
     const matched: TrustRule[] = []
     let problem: Problem | undefined
     for (const rule of candidates) {
@@ -64,7 +64,7 @@ export class JobTokens implements TokenVerifier {
       if (verified.ok) matched.push(rule)
       else if (problem?.status !== 503) problem = verified.error
     }
-    if (matched.length === 0) return err(problem ?? noRuleFor(claims, ofIssuer.length > 0))
+    if (matched.length === 0) return err(problem ?? noRuleFor(claims, issuerRules.length > 0))
     return ok({ rules: matched, expiresMs: Number(claims['exp']) * 1_000 + CLOCK_TOLERANCE_MS })
   }
 
@@ -76,16 +76,22 @@ export class JobTokens implements TokenVerifier {
       permissions: rules.flatMap((rule) => policy.ofRole(`trust:${rule.name}`, rule)),
       releases: rules.find(({ role }) => role === 'release')?.blueprint,
     })
-    return { principal, validUntilMs: Math.min(expiresMs, Date.now() + VERIFIED_MS) }
+    return { principal, validUntilMs: Math.min(expiresMs, Date.now() + CACHE_LIFETIME_MS) }
   }
 
-  /** Checks the signature and the times. A local key set takes no `none` and no shared secret. */
+  /**
+   * Verifies the signature and validity period. `createLocalJWKSet` rejects the `none` algorithm
+   * and shared secrets.
+   */
   async #verifySignature(
     token: string,
-    { issuer, keys: given }: TrustRule,
+    { issuer, keys: configuredKeys }: TrustRule,
     keyId: string | undefined,
   ): Promise<Result<void, Problem>> {
-    const keys = given === undefined ? await this.#keysOf(issuer).including(keyId) : ok(given)
+    const keys =
+      configuredKeys === undefined
+        ? await this.#keysOf(issuer).including(keyId)
+        : ok(configuredKeys)
     if (!keys.ok) {
       const detail = `The keys of ${issuer} cannot be fetched right now: ${keys.error}.`
       return err({ status: 503, title: 'Issuer unavailable', detail })
@@ -117,7 +123,7 @@ export class JobTokens implements TokenVerifier {
 const EXCHANGE_IT =
   'Have the job exchange its OIDC token for a one-hour token first: aether token exchange'
 
-/** Undefined for a text that is no JSON Web Token. */
+/** Decodes a JSON Web Token without verifying it. Returns undefined if the text is not a JWT. */
 async function decode(token: string) {
   const { decodeJwt, decodeProtectedHeader } = await import('jose')
   try {
@@ -127,7 +133,10 @@ async function decode(token: string) {
   }
 }
 
-/** Shows what the token says, never what the rules ask for: the sender may be anyone. */
+/**
+ * Returns the 401 for a token that matches no rule. It quotes only the token's claims, never the
+ * rules, because the sender is unauthenticated.
+ */
 function noRuleFor(claims: Claims, isIssuerKnown: boolean): Problem {
   const show = (name: string) => `${name} ${JSON.stringify(valuesOf(claims, name).join(' '))}`
   const what = isIssuerKnown ? `matches ${show('aud')} and ${show('sub')}` : `has ${show('iss')}`

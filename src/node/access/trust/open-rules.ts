@@ -1,16 +1,19 @@
-/** Whether a trust rule names whose jobs it means. A public CI service issues tokens to anyone. */
+/**
+ * Detects trust rules that would also match other people's jobs. A public CI service issues tokens
+ * to anyone, so a rule must identify a project or its owner.
+ */
 
 import type { TrustRule } from '../../../api-types/trust.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 
-/** A value without `*`: `acme*` also matches `acme-evil`. */
-const WHOLE = /^[^*]+$/
+/** Matches a value without `*`. A wildcard is unsafe: `acme*` also matches `acme-evil`. */
+const EXACT = /^[^*]+$/
 
-/** A path whose first part, the owner, is whole. */
+/** Matches a path whose first segment, the owner, has no wildcard. */
 const OWNED_PATH = /^[^*/]+(?:\/|$)/
 
 type PublicIssuer = {
-  /** The claims that identify a project or its owner, with the patterns by which they do. */
+  /** Claims that identify a project or its owner, each with the form that its pattern must have. */
   readonly identifying: Readonly<Record<string, RegExp>>
   readonly example: string
 }
@@ -19,15 +22,15 @@ const PUBLIC_ISSUERS: ReadonlyMap<string, PublicIssuer> = new Map<string, Public
   [
     'https://token.actions.githubusercontent.com',
     {
-      // Not `job_workflow_ref` or `actor`: a stranger's job can call your workflow, or be started
-      // by your comment.
+      // `job_workflow_ref` and `actor` are left out: someone else's job can call your workflow, or
+      // be triggered by your comment.
       identifying: {
         repository: OWNED_PATH,
-        repository_id: WHOLE,
-        repository_owner: WHOLE,
-        repository_owner_id: WHOLE,
-        enterprise: WHOLE,
-        enterprise_id: WHOLE,
+        repository_id: EXACT,
+        repository_owner: EXACT,
+        repository_owner_id: EXACT,
+        enterprise: EXACT,
+        enterprise_id: EXACT,
         workflow_ref: OWNED_PATH,
         sub: /^(?:repo:[^*/]+[/@]|repository_(?:id|owner|owner_id):[^*:]+(?::|$))/,
       },
@@ -39,13 +42,13 @@ const PUBLIC_ISSUERS: ReadonlyMap<string, PublicIssuer> = new Map<string, Public
     {
       identifying: {
         project_path: OWNED_PATH,
-        project_id: WHOLE,
+        project_id: EXACT,
         namespace_path: OWNED_PATH,
-        namespace_id: WHOLE,
+        namespace_id: EXACT,
         job_project_path: OWNED_PATH,
-        job_project_id: WHOLE,
+        job_project_id: EXACT,
         job_namespace_path: OWNED_PATH,
-        job_namespace_id: WHOLE,
+        job_namespace_id: EXACT,
         sub: /^(?:project_path:[^*/]+\/|project_id:\d+(?::|$))/,
       },
       example: 'project_path=acme/shop',
@@ -55,9 +58,9 @@ const PUBLIC_ISSUERS: ReadonlyMap<string, PublicIssuer> = new Map<string, Public
     'https://agent.buildkite.com',
     {
       identifying: {
-        organization_slug: WHOLE,
-        organization_id: WHOLE,
-        pipeline_id: WHOLE,
+        organization_slug: EXACT,
+        organization_id: EXACT,
+        pipeline_id: EXACT,
         sub: /^organization:[^*:]+:/,
       },
       example: 'organization_slug=acme',
@@ -66,13 +69,13 @@ const PUBLIC_ISSUERS: ReadonlyMap<string, PublicIssuer> = new Map<string, Public
   [
     'https://accounts.google.com',
     {
-      identifying: { sub: WHOLE, email: /@[^*]+\.iam\.gserviceaccount\.com$|^[^*]+$/, hd: WHOLE },
+      identifying: { sub: EXACT, email: /@[^*]+\.iam\.gserviceaccount\.com$|^[^*]+$/, hd: EXACT },
       example: 'email=builder@acme.iam.gserviceaccount.com',
     },
   ],
 ])
 
-/** Claims of GitHub and GitLab that any project can have with the same value as ours. */
+/** GitHub and GitLab claims that do not identify a project, since any project can match them. */
 const GENERIC_CLAIMS: ReadonlySet<string> = new Set([
   'aud',
   'base_ref',
@@ -100,10 +103,13 @@ const GENERIC_CLAIMS: ReadonlySet<string> = new Set([
   'workflow',
 ])
 
-/** With which the `sub` of every job of GitHub, GitLab and Kubernetes begins. */
+/** Prefixes that the `sub` claims of all GitHub, GitLab or Kubernetes jobs have in common. */
 const GENERIC_PREFIX = /^(?:repo|project_path|system:serviceaccount):/
 
-/** Whom the rule trusts by mistake, and the remedy; undefined if it names a project or an owner. */
+/**
+ * Describes the jobs that the rule trusts unintentionally, and the fix. Returns undefined if the
+ * rule identifies a project or an owner.
+ */
 export function whyOpenToStrangers({ issuer, claims }: TrustRule): string | undefined {
   const known = PUBLIC_ISSUERS.get(issuer.replace(/\/$/, ''))
   const isIdentifying = ([name, pattern]: [string, string]) => {
@@ -121,7 +127,7 @@ export function whyOpenToStrangers({ issuer, claims }: TrustRule): string | unde
   )
 }
 
-/** For a stored rule that would be refused as a new one. */
+/** Returns a warning for a stored rule that is too broad to be accepted as a new rule. */
 export function warningOn(rule: TrustRule): string | undefined {
   const reason = whyOpenToStrangers(rule)
   return (
@@ -130,7 +136,10 @@ export function warningOn(rule: TrustRule): string | undefined {
   )
 }
 
-/** The claims of other issuers are not known, so any counts that is not known to be generic. */
+/**
+ * Reports whether a claim pattern of an unknown issuer restricts the rule. Any claim qualifies if
+ * it is not known to be generic and its pattern starts with specific text.
+ */
 function isSelective(name: string, pattern: string): boolean {
   const [fixedStart = ''] = pattern.replace(GENERIC_PREFIX, '').split('*')
   return !GENERIC_CLAIMS.has(name) && /[\p{L}\p{N}]/u.test(fixedStart)

@@ -5,7 +5,7 @@ import { type ControlAccess, ControlTable, type NoAnswer } from '../control-tabl
 
 const PREFIX = 'access/trust/'
 
-/** The trust rules of the cluster, one key of the control state for each. */
+/** Stores the cluster's trust rules in the control state, one key per rule. */
 export class TrustStore {
   readonly #table: ControlTable<TrustRule>
 
@@ -26,13 +26,13 @@ export class TrustStore {
     this.#table.close()
   }
 
-  /** Ascending by name. */
+  /** Returns all rules, sorted by name. */
   async list(): Promise<Result<readonly TrustRule[], Unavailable>> {
     const rows = await this.#table.read()
     return rows.ok ? ok(rows.value.map(({ value }) => value)) : rows
   }
 
-  /** False when a rule of this name exists. */
+  /** Adds a rule. Returns false if a rule with this name already exists. */
   async add(rule: TrustRule): Promise<Result<boolean, NoAnswer>> {
     const key = PREFIX + rule.name
     const written = await this.#table.write(
@@ -43,13 +43,15 @@ export class TrustStore {
     return written.error.kind === 'conflict' ? ok(false) : err(written.error)
   }
 
-  /** Undefined when there is no such rule. */
+  /** Removes a rule and returns it. Returns undefined if it does not exist. */
   async remove(name: string): Promise<Result<TrustRule | undefined, NoAnswer>> {
     const rules = await this.list()
     if (!rules.ok) return rules
     const rule = rules.value.find((each) => each.name === name)
     if (rule === undefined) return ok(undefined)
     const written = await this.#table.write([{ kind: 'delete', key: PREFIX + name }])
-    return written.ok || written.error.kind === 'conflict' ? ok(rule) : err(written.error)
+    // A write without preconditions cannot conflict; the check only narrows the error type.
+    if (written.ok || written.error.kind === 'conflict') return ok(rule)
+    return err(written.error)
   }
 }

@@ -31,7 +31,7 @@ export type AccountsOptions = {
   readonly local: LocalAccounts
   readonly attempts: SignInAttempts
   readonly cipher: TokenCipher
-  /** The time by which expired tokens are deleted: see `DeletionClock`. */
+  /** Returns the cluster time used to delete expired tokens. See `DeletionClock`. */
   readonly reachedMs: () => number
   readonly log: Log
 }
@@ -45,7 +45,7 @@ export type AccountRefusal =
 
 type RevokedToken = { readonly user: string; readonly name: string }
 
-/** Signs people in, locally or at the identity provider, and issues and revokes their tokens. */
+/** Signs users in, locally or with the identity provider, and issues and revokes their tokens. */
 export class Accounts {
   readonly #options: AccountsOptions
   #provider: Promise<LdapProvider | OidcProvider> | undefined
@@ -54,32 +54,38 @@ export class Accounts {
     this.#options = options
   }
 
-  /** The kind of the identity provider. */
+  /** Type of the configured identity provider. */
   get method(): 'ldap' | 'oidc' | 'none' {
     const { ldap, oidc } = this.#options.settings
     if (ldap !== undefined) return 'ldap'
     return oidc === undefined ? 'none' : 'oidc'
   }
 
-  /** Whether anybody can sign in here. */
+  /** Whether sign-in is available, through an identity provider or for local users. */
   get hasSignIn(): boolean {
     return this.method !== 'none' || this.#options.local.isInUse
   }
 
-  /** What an administrator should change in the settings, as a clause. */
+  /** Warning about unsafe sign-in settings, as a sentence fragment. */
   get warning(): string | undefined {
     const { oidc } = this.#options.settings
     return oidc && whyOpenToAnyone(oidc)
   }
 
-  /** The user as requests find them now: a suspension by time holds before it is stored. */
+  /**
+   * Returns the user's effective state. It clears an expired lockout, and applies a suspension that
+   * is due but not stored yet.
+   */
   current(user: UserRecord): UserRecord {
     const nowMs = Date.now()
     const lockedUntilMs = (user.lockedUntilMs ?? 0) > nowMs ? user.lockedUntilMs : undefined
     return suspendIfUnconfirmed({ ...user, lockedUntilMs }, this.#options.settings.recheck, nowMs)
   }
 
-  /** Only for a `method` other than `none`. Its library is loaded with the first call. */
+  /**
+   * Returns the identity provider, whose library is loaded on first use. `method` must not be
+   * `none`.
+   */
   provider(): Promise<LdapProvider | OidcProvider> {
     this.#provider ??= loadProvider(this.#options)
     return this.#provider
@@ -96,9 +102,9 @@ export class Accounts {
     if (!isPrintableName(name)) return err({ kind: 'rejected', reason: 'the name is not valid' })
     const user = await users.get(userIdOf(name))
     if (!user.ok) return user
-    // The password of a local user is never sent to the directory.
-    const isOfDirectory = this.method === 'ldap' && user.value?.local === undefined
-    const provider = isOfDirectory ? await this.provider() : undefined
+    // The password of a local user is never sent to the LDAP directory.
+    const isLdapUser = this.method === 'ldap' && user.value?.local === undefined
+    const provider = isLdapUser ? await this.provider() : undefined
     if (provider?.method !== 'ldap') return local.signIn(name, user.value, password, address)
     return this.#signIn({ address, name, user: user.value }, () => provider.signIn(name, password))
   }
@@ -119,7 +125,7 @@ export class Accounts {
     return this.#signIn({ address }, () => provider.signIn(response))
   }
 
-  /** The token's text has to be shown now. */
+  /** Creates a personal token. Its text cannot be retrieved later. */
   async createToken(
     name: string,
     { lifetimeMs, ...fields }: TokenRequest,
@@ -132,9 +138,12 @@ export class Accounts {
     const changed = await users.change<AccountRefusal>(name, (user) => {
       if (user === undefined || user.leftMs !== undefined) return err({ kind: 'signed-out' })
       if (user.disabledMs !== undefined) return err({ kind: 'disabled' })
-      const staysConfirmed = user.local !== undefined || provider?.canRecheck(user) === true
-      const uncheckedMs = staysConfirmed ? Infinity : UNCONFIRMED_MS_MAX
-      const lifetimeMsMax = Math.min(settings.tokenLifetime, user.signedInMs + uncheckedMs - nowMs)
+      const canStayConfirmed = user.local !== undefined || provider?.canRecheck(user) === true
+      const unconfirmedMsMax = canStayConfirmed ? Infinity : UNCONFIRMED_MS_MAX
+      const lifetimeMsMax = Math.min(
+        settings.tokenLifetime,
+        user.signedInMs + unconfirmedMsMax - nowMs,
+      )
       if ((lifetimeMs ?? 0) > lifetimeMsMax) return err({ kind: 'too-long', lifetimeMsMax })
       token = { ...fields, createdMs: nowMs, expiresMs: nowMs + (lifetimeMs ?? lifetimeMsMax) }
       return withToken(user, { ...token, sha256: digestOf(text) }, this.#options.reachedMs())
@@ -151,7 +160,7 @@ export class Accounts {
     return token === undefined ? err({ kind: 'unknown-token' }) : ok(showToken(token))
   }
 
-  /** Revokes a personal token by its text, also a suspended one. Undefined if it is unknown. */
+  /** Revokes a personal token, even a suspended one, by its text. Returns undefined if unknown. */
   async revokeByText(text: string): Promise<Result<RevokedToken | undefined, AccountRefusal>> {
     const user = await this.#options.users.get(PERSONAL_TOKEN.exec(text)?.[1] ?? '')
     if (!user.ok) return user
@@ -164,9 +173,9 @@ export class Accounts {
 
   async #signIn(
     sender: Sender,
-    askProvider: () => Promise<SignInResult>,
+    authenticate: () => Promise<SignInResult>,
   ): Promise<Result<SignedIn, AccountRefusal>> {
-    const account = await this.#options.attempts.run(sender, askProvider)
+    const account = await this.#options.attempts.run(sender, authenticate)
     if (!account.ok) {
       const { error } = account
       if (error.kind === 'rate-limited') return err(error)
@@ -178,9 +187,10 @@ export class Accounts {
 
   async #issueLoginToken(account: Account): Promise<Result<SignedIn, AccountRefusal>> {
     const { users, settings } = this.#options
-    const uncheckedMs = (await this.provider()).canRecheck(account) ? Infinity : UNCONFIRMED_MS_MAX
+    const provider = await this.provider()
+    const unconfirmedMsMax = provider.canRecheck(account) ? Infinity : UNCONFIRMED_MS_MAX
     const nowMs = Date.now()
-    const lifetimeMs = Math.min(settings.tokenLifetime, uncheckedMs)
+    const lifetimeMs = Math.min(settings.tokenLifetime, unconfirmedMsMax)
     const { shown, record } = makeLoginToken(account.name, nowMs, lifetimeMs)
     const changed = await users.change(account.name, (user) =>
       afterSignIn(user, account, record, nowMs, this.#options.reachedMs()),

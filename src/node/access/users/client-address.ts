@@ -3,13 +3,16 @@ import { isIP } from 'node:net'
 import type { Networks } from '../../../base/networks.tcp.ts'
 
 export type ClientAddress = {
-  /** The other end of the connection. */
+  /** Remote address of the connection. */
   readonly peer: string
-  /** Whom the peer names as its client, as a proxy does; otherwise the peer. It may be a lie. */
+  /** Client address from the forwarding headers, or `peer` if there is none. It can be spoofed. */
   readonly client: string
 }
 
-/** A proxy appends the address that it sees, so only the last one is not the client's own word. */
+/**
+ * Returns the peer and client addresses of a request. Uses the last forwarded address, which the
+ * nearest proxy appended, because the client controls the earlier entries.
+ */
 export function clientAddressOf({ headers, socket }: IncomingMessage): ClientAddress {
   const peer = socket.remoteAddress ?? ''
   const list = headers['x-forwarded-for'] ?? headers['x-real-ip'] ?? headers.forwarded ?? ''
@@ -19,23 +22,23 @@ export function clientAddressOf({ headers, socket }: IncomingMessage): ClientAdd
 }
 
 /**
- * The last address on the request's way that is none of the trusted `proxies`. Only
- * `X-Forwarded-For` counts, since a proxy passes on the other headers as the client sent them.
+ * Returns the nearest address in the forwarding chain that is not one of the trusted `proxies`.
+ * Uses only `X-Forwarded-For`, since proxies pass the other headers through from the client.
  */
 export function trustedAddressOf({ headers, socket }: IncomingMessage, proxies?: Networks): string {
-  // Node takes the socket off a request whose body was not read to its end, whatever its types say.
+  // Despite its types, Node detaches the socket from a request whose body was not fully read.
   let address = socket?.remoteAddress ?? ''
   const list = proxies && headers['x-forwarded-for']
   if (list === undefined) return address
   for (const entry of String(list).split(',').reverse()) {
-    const before = withoutPort(entry.trim())
-    if (!proxies?.has(address) || isIP(before) === 0) break
-    address = before
+    const previousHop = withoutPort(entry.trim())
+    if (!proxies?.has(address) || isIP(previousHop) === 0) break
+    address = previousHop
   }
   return address
 }
 
-/** Some proxies add the port, which differs for each connection. */
+/** Strips the port, which some proxies include and which differs for each connection. */
 function withoutPort(node: string): string {
   return node.replace(/^\[(.*)\](?::\d+)?$|^([\d.]+):\d+$/, '$1$2')
 }

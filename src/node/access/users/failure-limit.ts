@@ -1,16 +1,16 @@
 import { boundedMap } from '../../../base/bounded-map.ts'
 
-/** Failures count for this long after the first one. */
+/** Length of the window in which failures are counted. It starts with the first attempt. */
 const WINDOW_MS = 5 * 60_000
 
-/** Some megabytes. Beyond that the least recently used key is forgotten. */
+/** Number of tracked keys (a few megabytes). The least recently used key is evicted first. */
 const KEYS_MAX = 10_000
 
 type Window = { readonly endMs: number; attempts: number }
 
 /**
- * Limits the failed attempts for each key. An attempt counts as failed from its start, so that
- * attempts in parallel cannot pass the limit. Pure.
+ * Fixed-window rate limiter for failed attempts per key. An attempt counts as failed as soon as it
+ * starts, so that concurrent attempts cannot exceed the limit. Pure.
  */
 export class FailureLimit {
   readonly #failuresMax: number
@@ -20,7 +20,7 @@ export class FailureLimit {
     this.#failuresMax = failuresMax
   }
 
-  /** How long the next attempt has to wait; 0 when it may begin now. */
+  /** Returns how long the next attempt has to wait, or 0 if it is allowed now. */
   waitMs(key: string, nowMs: number): number {
     const window = this.#windows.get(key)
     if (window === undefined || window.attempts < this.#failuresMax) return 0

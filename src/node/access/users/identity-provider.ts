@@ -3,29 +3,32 @@ import type { Result } from '../../../base/result.ts'
 
 export type Membership = {
   readonly groups: readonly string[]
-  /** Why groups may be missing, as a clause with the remedy. */
+  /** Sentence fragment that explains why groups may be missing, and how to fix that. */
   readonly warning?: string | undefined
 }
 
-/** The message in the log for a `warning`. */
+/** Log message for a `Membership.warning`. */
 export const GROUPS_MISSING = "a user's groups could not be determined"
 
-/** A person as the identity provider describes them. */
+/** A user as described by the identity provider. */
 export type Account = Membership & {
-  /** In lower case. */
+  /** User name, in lower case. */
   readonly name: string
-  /** Never given to another person, unlike the name. */
+  /** Stable account id. Unlike the name, it is never reassigned to another person. */
   readonly subject: string
-  /** Lets this server ask an OpenID provider about the person while they are away. Encrypted. */
+  /** Encrypted OIDC refresh token, used to recheck the account in the background. */
   readonly refreshToken?: string | undefined
 }
 
-/** `reason` is a clause without secrets. */
+/** A failed sign-in. `reason` is a sentence fragment that contains no secrets. */
 export type SignInFailure = { readonly kind: 'rejected' | 'unavailable'; readonly reason: string }
 
 export type SignInResult = Result<Account, SignInFailure>
 
-/** A provider may replace the refresh token even if it then fails to tell the groups. */
+/**
+ * Result of a recheck. Any result can carry a new refresh token, because a provider may rotate the
+ * token and then fail to return the groups.
+ */
 export type AccountStatus = Pick<Account, 'refreshToken'> &
   (
     | ({ readonly kind: 'active' } & Membership)
@@ -38,26 +41,29 @@ export const OTHER_PROVIDER: AccountStatus = {
 }
 
 export type IdentityProvider = {
-  /** Whether `recheck` can tell anything about the account. */
+  /** Reports whether `recheck` can determine the status of the account. */
   canRecheck(account: Account): boolean
-  /** `refused` only when the provider says so: any failure is `unavailable`. */
+  /**
+   * Queries the account's status. Returns `refused` only if the provider explicitly rejects the
+   * account; any other failure is `unavailable`.
+   */
   recheck(account: Account): Promise<AccountStatus>
 }
 
-/** For each request to a provider. A person waits for several in a row. */
+/** Timeout for each provider request. A sign-in makes several requests in sequence. */
 export const PROVIDER_TIMEOUT_MS = 10_000
 
-/** Directories compare names without case, so `Alice` and `alice` are one user. */
+/** Normalizes a user name. Directories ignore case, so `Alice` and `alice` are the same user. */
 export function normalUserName(name: string): string {
   return name.trim().toLowerCase()
 }
 
-/** Names appear in logs, in records and on terminals. */
+/** Reports whether a name is safe to put into logs, records and terminal output. */
 export function isPrintableName(name: string): boolean {
   return /^\P{C}{1,256}$/u.test(name)
 }
 
-/** Read for each use, so that a new secret counts at once. */
+/** Reads a secret from a file. It is not cached, so a rotated secret takes effect immediately. */
 export async function readSecretFile(path: string): Promise<string> {
   const secret = (await readFile(path, 'utf8')).replace(/^\uFEFF|\r?\n$/g, '')
   if (secret === '') throw new Error(`${path} is empty`)

@@ -1,6 +1,6 @@
 import type { Entry } from 'ldapts'
 
-/** What `accountIdOf` and `isDisabled` read. A directory ignores those that it does not have. */
+/** Attributes read by `accountIdOf` and `isDisabled`. Directories ignore unknown attributes. */
 export const STATUS_ATTRIBUTES = [
   'entryUUID',
   'objectGUID',
@@ -10,16 +10,16 @@ export const STATUS_ATTRIBUTES = [
   'pwdAccountLockedTime',
 ]
 
-/** The flag ACCOUNTDISABLE of Active Directory. */
+/** Active Directory's ACCOUNTDISABLE flag in `userAccountControl`. */
 const ACCOUNT_DISABLED = 0x2
 
-/** Active Directory counts times in 100 ns since 1601. */
+/** Offset of the Unix epoch. Active Directory counts time in units of 100 ns since 1601. */
 const MS_FROM_1601_TO_1970 = 11_644_473_600_000
 
-/** With this time OpenLDAP's password policy locks an account until an administrator opens it. */
-const LOCKED_FOR_GOOD = '000001010000Z'
+/** Lock time with which OpenLDAP locks an account until an administrator unlocks it. */
+const PERMANENTLY_LOCKED = '000001010000Z'
 
-/** The values of an attribute, whose name has no case. Binary ones are in hex. */
+/** Returns an attribute's values, with binary values in hex. The name is case-insensitive. */
 export function textsOf(entry: Entry, attribute: string): string[] {
   const wanted = attribute.toLowerCase()
   return Object.entries(entry)
@@ -28,7 +28,10 @@ export function textsOf(entry: Entry, attribute: string): string[] {
     .map((value) => (typeof value === 'string' ? value : value.toString('hex')))
 }
 
-/** Stays when the entry moves, and differs for a new person with the same name. */
+/**
+ * Returns a stable account id. It survives a move of the entry, and differs for a new person with
+ * the same name. Falls back to the DN if the entry has no UUID.
+ */
 export function accountIdOf(entry: Entry): string {
   const [id = entry.dn] = [...textsOf(entry, 'entryUUID'), ...textsOf(entry, 'objectGUID')]
   return `ldap ${id.toLowerCase()}`
@@ -38,14 +41,18 @@ export function isLdapAccountId(subject: string): boolean {
   return subject.startsWith('ldap ')
 }
 
-/** A lockout after wrong passwords does not count: anyone can cause one. */
+/**
+ * Reports whether the account is disabled or expired. A lockout after wrong passwords does not
+ * count, because anyone can cause one.
+ */
 export function isDisabled(entry: Entry, nowMs: number): boolean {
   const first = (attribute: string) => textsOf(entry, attribute)[0] ?? ''
   const expires = Number(first('accountExpires'))
+  const hasExpired = expires > 0 && expires / 10_000 - MS_FROM_1601_TO_1970 <= nowMs
   return (
     (Number(first('userAccountControl')) & ACCOUNT_DISABLED) !== 0 ||
-    (expires > 0 && expires / 10_000 - MS_FROM_1601_TO_1970 <= nowMs) ||
+    hasExpired ||
     first('nsAccountLock').toLowerCase() === 'true' ||
-    first('pwdAccountLockedTime') === LOCKED_FOR_GOOD
+    first('pwdAccountLockedTime') === PERMANENTLY_LOCKED
   )
 }

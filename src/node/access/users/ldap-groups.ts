@@ -3,24 +3,24 @@ import { normalUserName } from './identity-provider.ts'
 import { textsOf } from './ldap-entry.ts'
 import type { LdapSettings } from './settings.ts'
 
-/** A primary group does not list its members: these attributes of a user name it. */
+/** User attributes that identify the primary group, which does not list its members. */
 export const PRIMARY_GROUP_ATTRIBUTES = ['gidNumber', 'primaryGroupID', 'objectSid']
 
-/** Below the page limits of OpenLDAP (500) and Active Directory (1,000). */
+/** Search page size, below the limits of OpenLDAP (500) and Active Directory (1,000). */
 const GROUPS_PER_PAGE = 200
 
-/** The groups whose parents one search asks for. The request stays within some ten kilobytes. */
+/** Number of groups whose parents one search looks up. Keeps a request to tens of kilobytes. */
 const MEMBERS_PER_SEARCH = 50
 
-/** More would not fit into the record of a user. It also ends the search in a huge hierarchy. */
+/** Group limit per user. More would not fit into a user record. Also bounds the nested search. */
 const GROUPS_MAX = 5_000
 
-/** With this matching rule Active Directory follows nested groups itself. */
+/** Matching rule with which Active Directory resolves nested groups on the server. */
 const IN_CHAIN = ':1.2.840.113556.1.4.1941:'
 
 /**
- * The names of a user's groups: those that list the user, the primary one, and all groups that
- * contain one of these. `name` is the user's, in normal form.
+ * Returns the names of a user's groups: direct groups, the primary group, and all groups that
+ * contain those groups. `name` is the normalized user name.
  */
 export async function findGroups(
   client: Client,
@@ -29,7 +29,7 @@ export async function findGroups(
   name: string,
 ): Promise<string[]> {
   const found = new Map<string, Entry>()
-  /** Returns the DNs that were not known yet, so that groups which contain each other end. */
+  /** Runs a search and returns only new DNs, so that cycles in the group hierarchy terminate. */
   const search = async (filter: string | Filter) => {
     const paged = { pageSize: GROUPS_PER_PAGE }
     const { searchEntries } = await client.search(groupBase, { filter, attributes: ['cn'], paged })
@@ -39,20 +39,23 @@ export async function findGroups(
     return added.map(({ dn }) => dn)
   }
 
-  // `memberUid` is compared with its case.
-  const spelt = textsOf(user, userAttribute).filter((each) => normalUserName(each) === name)
-  const spellings = new Set([...spelt, name])
-  const direct = await search(anyOf([...spellings].map((it) => fill(groupFilter, user.dn, it))))
+  // `memberUid` is case-sensitive, so also search for the name as the directory spells it.
+  const storedNames = textsOf(user, userAttribute).filter((each) => normalUserName(each) === name)
+  const spellings = new Set([...storedNames, name])
+  const directFilters = [...spellings].map((it) => expandFilter(groupFilter, user.dn, it))
+  const direct = await search(anyOf(directFilters))
   const pending = groupFilter.includes(IN_CHAIN) ? [] : direct
   for (const filter of primaryGroupFilters(user)) pending.push(...(await search(filter)))
   while (pending.length > 0) {
     const members = pending.splice(0, MEMBERS_PER_SEARCH)
-    pending.push(...(await search(anyOf(members.map((dn) => fill(groupFilter, dn, name))))))
+    const parentFilters = members.map((dn) => expandFilter(groupFilter, dn, name))
+    const parents = await search(anyOf(parentFilters))
+    pending.push(...parents)
   }
   return [...found.values()].flatMap((group) => textsOf(group, 'cn'))
 }
 
-function fill(groupFilter: string, dn: string, name: string): string {
+function expandFilter(groupFilter: string, dn: string, name: string): string {
   return groupFilter.replace(/\{(dn|name)\}/g, (_, key) => Filter.escape(key === 'dn' ? dn : name))
 }
 
@@ -67,7 +70,7 @@ function primaryGroupFilters(user: Entry): (string | Filter)[] {
   const [sid] = textsOf(user, 'objectSid')
   const [relativeId] = textsOf(user, 'primaryGroupID')
   if (sid === undefined || relativeId === undefined) return filters
-  // The SID of the group is that of the user, with the group's relative id in the last four bytes.
+  // The group's SID is the user's SID with the group's relative id in the last four bytes.
   const value = Buffer.from(sid, 'hex')
   value.writeUInt32LE(Number(relativeId), value.length - 4)
   return [...filters, new EqualityFilter({ attribute: 'objectSid', value })]

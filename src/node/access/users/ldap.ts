@@ -26,14 +26,14 @@ import {
 import { findGroups, PRIMARY_GROUP_ATTRIBUTES } from './ldap-groups.ts'
 import type { LdapSettings } from './settings.ts'
 
-/** The same for an unknown name, so that nobody can try out which names exist. */
+/** Error for both a wrong password and an unknown name, to prevent user enumeration. */
 const WRONG_PASSWORD = { kind: 'rejected', reason: 'the name or the password is wrong' } as const
 
-/** A directory hides the entries that one may not read, so the three cannot be told apart. */
+/** Lists all three causes, because a directory hides unreadable entries as if they were missing. */
 const NOT_FOUND =
   'the directory has no entry for this user, or the entry does not match user_filter, or bind_dn cannot read it'
 
-/** Signs people in at an LDAP directory or Active Directory, with a connection for each time. */
+/** Signs users in with LDAP or Active Directory. Each operation opens a new connection. */
 export class LdapProvider implements IdentityProvider {
   readonly method = 'ldap'
   readonly #settings: LdapSettings
@@ -42,21 +42,21 @@ export class LdapProvider implements IdentityProvider {
     this.#settings = settings
   }
 
-  /** `name` is in normal form. */
+  /** Verifies a user's password and returns the account. `name` must be normalized. */
   async signIn(name: string, password: string): Promise<SignInResult> {
     // A bind without a password succeeds as an anonymous one (RFC 4513 §5.1.2).
     if (password === '') return err(WRONG_PASSWORD)
     try {
-      return await this.#connected(async (client) => {
+      return await this.#withConnection(async (client) => {
         const entry = await this.#findUser(client, name)
         if (entry === undefined || isDisabled(entry, Date.now())) return err(WRONG_PASSWORD)
-        // Before the bind: the person may lack the right to search for groups.
+        // Search before binding as the user, who may not have permission to search for groups.
         const groups = await findGroups(client, this.#settings, entry, name)
-        if (!(await canBind(client, entry.dn, password))) return err(WRONG_PASSWORD)
+        if (!(await tryBind(client, entry.dn, password))) return err(WRONG_PASSWORD)
         return ok({ name, subject: accountIdOf(entry), groups })
       })
     } catch (cause) {
-      return err({ kind: 'unavailable', reason: describe(cause) })
+      return err({ kind: 'unavailable', reason: describeError(cause) })
     }
   }
 
@@ -67,7 +67,7 @@ export class LdapProvider implements IdentityProvider {
   async recheck({ name, subject }: Account): Promise<AccountStatus> {
     if (!isLdapAccountId(subject)) return OTHER_PROVIDER
     try {
-      return await this.#connected<AccountStatus>(async (client) => {
+      return await this.#withConnection<AccountStatus>(async (client) => {
         const entry = await this.#findUser(client, name)
         if (entry === undefined) return refused(NOT_FOUND)
         if (accountIdOf(entry) !== subject)
@@ -76,7 +76,7 @@ export class LdapProvider implements IdentityProvider {
         return { kind: 'active', groups: await findGroups(client, this.#settings, entry, name) }
       })
     } catch (cause) {
-      return { kind: 'unavailable', reason: describe(cause) }
+      return { kind: 'unavailable', reason: describeError(cause) }
     }
   }
 
@@ -87,7 +87,8 @@ export class LdapProvider implements IdentityProvider {
       attributes: [userAttribute, ...STATUS_ATTRIBUTES, ...PRIMARY_GROUP_ATTRIBUTES],
       explicitBufferAttributes: ['objectGUID', 'objectSid'],
     })
-    // Directories also match other spellings, each of which would become a user of its own.
+    // Require an exact match: directories also match other spellings of a name, and each spelling
+    // would become a separate user.
     const [entry, other] = searchEntries.filter((each) =>
       textsOf(each, userAttribute).map(normalUserName).includes(name),
     )
@@ -95,8 +96,8 @@ export class LdapProvider implements IdentityProvider {
     return entry
   }
 
-  /** Runs `work` on a new connection that is encrypted, and bound as the search account. */
-  async #connected<T>(work: (client: Client) => Promise<T>): Promise<T> {
+  /** Runs `work` on a new connection, after setting up TLS and binding as the search account. */
+  async #withConnection<T>(work: (client: Client) => Promise<T>): Promise<T> {
     const { url, bindDn, bindPasswordFile, certificateAuthority } = this.#settings
     const { protocol, hostname } = new URL(url)
     const tlsOptions = await tlsOptionsFor(hostname, certificateAuthority)
@@ -112,7 +113,7 @@ export class LdapProvider implements IdentityProvider {
       const wantsTls = !isLoopback(hostname) || certificateAuthority !== undefined
       if (protocol === 'ldap:' && wantsTls) await startTls(client, tlsOptions)
       if (bindDn !== undefined && bindPasswordFile !== undefined) {
-        const isBound = await canBind(client, bindDn, await readSecretFile(bindPasswordFile))
+        const isBound = await tryBind(client, bindDn, await readSecretFile(bindPasswordFile))
         if (!isBound) throw new Error('the directory rejected bind_dn or its password')
       }
       return await work(client)
@@ -126,7 +127,10 @@ function refused(reason: string): AccountStatus {
   return { kind: 'refused', reason }
 }
 
-/** The client would replace a lost connection by one that is neither encrypted nor bound. */
+/**
+ * Wraps a connect function so that it works only once. Otherwise the LDAP client would replace a
+ * lost connection with a new connection that is neither encrypted nor bound.
+ */
 function onlyOnce<Connect extends (...args: never[]) => unknown>(open: Connect): Connect {
   let isUsed = false
   const guarded = (...args: never[]) => {
@@ -140,21 +144,21 @@ function onlyOnce<Connect extends (...args: never[]) => unknown>(open: Connect):
 async function tlsOptionsFor(hostname: string, authority?: string): Promise<ConnectionOptions> {
   const host = hostname.replace(/^\[|\]$/g, '')
   return {
-    // After StartTLS the certificate would otherwise be checked against `localhost`.
+    // Without `host`, StartTLS would check the certificate against `localhost`.
     host,
     ...(isIP(host) === 0 && { servername: host }),
     ...(authority !== undefined && { ca: await readFile(authority) }),
   }
 }
 
-/** The time limits of the client do not cover this handshake. */
+/** Runs StartTLS with a timeout. The LDAP client's own timeouts do not cover this handshake. */
 async function startTls(client: Client, options: ConnectionOptions): Promise<void> {
   const started = client.startTLS(options).then(() => true)
   const isStarted = await Promise.race([started, sleep(PROVIDER_TIMEOUT_MS, false, { ref: false })])
   if (!isStarted) throw new Error('StartTLS timed out')
 }
 
-async function canBind(client: Client, dn: string, password: string): Promise<boolean> {
+async function tryBind(client: Client, dn: string, password: string): Promise<boolean> {
   try {
     await client.bind(dn, password)
     return true
@@ -164,8 +168,8 @@ async function canBind(client: Client, dn: string, password: string): Promise<bo
   }
 }
 
-/** The message of an LDAP error is often only its code, and its name says more. */
-function describe(cause: unknown): string {
+/** Describes an error, including its name: the message of an LDAP error is often just a code. */
+function describeError(cause: unknown): string {
   const isNamed = cause instanceof Error && cause.name !== 'Error'
   return isNamed ? `${cause.name}: ${reasonOf(cause).trim()}` : reasonOf(cause)
 }

@@ -30,7 +30,7 @@ export type LocalAccountsOptions = {
   readonly control: ControlAccess
   readonly attempts: SignInAttempts
   readonly tokenLifetimeMs: number
-  /** The time by which expired tokens are deleted: see `DeletionClock`. */
+  /** Returns the cluster time used to delete expired tokens. See `DeletionClock`. */
   readonly reachedMs: () => number
   /** Called when `isInUse` may have changed. */
   readonly onChange: () => void
@@ -40,29 +40,32 @@ export type LocalRefusal = LocalUserRefusal | AttemptRefusal | UserRefusal | NoA
 
 type Invitation = { readonly user: UserRecord; readonly code: string; readonly expiresMs: number }
 
-type Answer<T> = Promise<Result<T, LocalRefusal>>
+type LocalResult<T> = Promise<Result<T, LocalRefusal>>
 
-type Decide = (user: UserRecord | undefined) => Result<UserRecord, LocalRefusal>
+type UserUpdate = (user: UserRecord | undefined) => Result<UserRecord, LocalRefusal>
 
-/** Exists from the first local user on, so that no anonymous request has to list the users. */
+/**
+ * Control key that is set when the first local user is added, so that anonymous requests never have
+ * to list the users.
+ */
 const IN_USE_KEY = 'access/local-users'
 
-/** A link survives a week's holiday, and is worthless in an old mailbox. */
+/** Lifetime of an invitation link. It outlasts a week's holiday, but not an old mailbox. */
 const LINK_LIFETIME_MS = 7 * 86_400_000
 
-/** The last of them waits some seconds for its turn. */
+/** Length limit of the hash queue. The last request in a full queue waits a few seconds. */
 const WAITING_HASHES_MAX = 32
 
 const BUSY = { kind: 'unavailable', reason: 'Too many password checks are in progress' } as const
 
-/** The same for an unknown name, so that nobody can find out which names exist. */
+/** Error for both a wrong password and an unknown name, to prevent user enumeration. */
 const WRONG_PASSWORD = { kind: 'rejected', reason: 'the name or the password is wrong' } as const
 
-/** Adds local users, and checks and sets their passwords. Names are given in their normal form. */
+/** Adds local users, and checks and sets their passwords. All names must be normalized. */
 export class LocalAccounts {
   readonly #options: LocalAccountsOptions
   readonly #inUse: ControlTable<true>
-  /** One hash at a time: the other threads of the pool read and write artifacts. */
+  /** Runs one hash at a time, which leaves the rest of the thread pool for artifact I/O. */
   readonly #hashing = new Mutex()
   #waitingHashes = 0
 
@@ -85,43 +88,43 @@ export class LocalAccounts {
     return this.#inUse.rows.length > 0
   }
 
-  async add(name: string, groups: readonly string[]): Answer<Invitation> {
+  async add(name: string, groups: readonly string[]): LocalResult<Invitation> {
     if (!this.isInUse) {
-      const noted = await this.#inUse.write([{ kind: 'put', key: IN_USE_KEY, value: 'true' }])
-      if (!noted.ok && noted.error.kind !== 'conflict') return err(noted.error)
+      const marked = await this.#inUse.write([{ kind: 'put', key: IN_USE_KEY, value: 'true' }])
+      if (!marked.ok && marked.error.kind !== 'conflict') return err(marked.error)
     }
     return this.#invite(name, (user, link) =>
       user === undefined ? ok(newLocalUser(name, groups, link)) : err(refusalOfTaken(user)),
     )
   }
 
-  reset(name: string): Answer<Invitation> {
+  reset(name: string): LocalResult<Invitation> {
     return this.#invite(name, (user, link) => afterReset(user && unlocked(user, Date.now()), link))
   }
 
-  setGroups(name: string, groups: readonly string[]): Answer<UserRecord> {
+  setGroups(name: string, groups: readonly string[]): LocalResult<UserRecord> {
     return this.#change(name, (user) => withGroups(user, groups))
   }
 
-  /** `user` is the record of that name, if there is one. */
+  /** Signs a local user in. `user` is the stored record for `name`, if there is one. */
   async signIn(
     name: string,
     user: UserRecord | undefined,
     password: string,
     address: ClientAddress,
-  ): Answer<SignedIn> {
-    const unchanged = await this.#checkPassword(name, user, password, address)
-    return unchanged.ok ? this.#issueLoginToken(name, unchanged.value) : unchanged
+  ): LocalResult<SignedIn> {
+    const precondition = await this.#checkPassword(name, user, password, address)
+    return precondition.ok ? this.#issueLoginToken(name, precondition.value) : precondition
   }
 
-  /** Uses up the link, and signs the user in. */
-  async setPassword(name: string, code: string, password: string): Answer<SignedIn> {
-    const withLink: Decide = (user) => requireLink(user, digestOf(code), Date.now())
+  /** Sets the password with an invitation code, which is then invalid, and signs the user in. */
+  async setPassword(name: string, code: string, password: string): LocalResult<SignedIn> {
+    const withLink: UserUpdate = (user) => requireLink(user, digestOf(code), Date.now())
     const read = await this.#options.users.get(userIdOf(name))
-    // Checked before the slow hash, so that a stranger causes none.
+    // Check the code first, so that a request without a valid link cannot trigger a slow hash.
     const invited = read.ok ? withLink(read.value) : read
     if (!invited.ok) return invited
-    const hash = await this.#inTurn(() => hashPassword(password))
+    const hash = await this.#queueHash(() => hashPassword(password))
     if (!hash.ok) return hash
     return this.#issueLoginToken(name, (current) => {
       const user = withLink(current)
@@ -133,40 +136,46 @@ export class LocalAccounts {
     login: { readonly user: string; readonly token: string },
     { oldPassword, password }: { readonly oldPassword: string; readonly password: string },
     address: ClientAddress,
-  ): Answer<UserRecord> {
+  ): LocalResult<UserRecord> {
     const read = await this.#options.users.get(userIdOf(login.user))
     const local = read.ok ? requireLocal(read.value) : read
     if (!local.ok) return local
-    const unchanged = await this.#checkPassword(login.user, local.value, oldPassword, address)
-    if (!unchanged.ok) return unchanged
-    const hash = await this.#inTurn(() => hashPassword(password))
+    const precondition = await this.#checkPassword(login.user, local.value, oldPassword, address)
+    if (!precondition.ok) return precondition
+    const hash = await this.#queueHash(() => hashPassword(password))
     if (!hash.ok) return hash
     return this.#change(login.user, (current) => {
-      const user = unchanged.value(current)
+      const user = precondition.value(current)
       return user.ok ? ok(withPassword(user.value, hash.value, login.token)) : user
     })
   }
 
-  /** Resolves with a check for the following write: a reset in the meantime has to win. */
+  /**
+   * Verifies a password. Returns a precondition for the next write, which fails if the password has
+   * been changed or reset in the meantime.
+   */
   #checkPassword(
     name: string,
     user: UserRecord | undefined,
     password: string,
     address: ClientAddress,
-  ): Answer<Decide> {
+  ): LocalResult<UserUpdate> {
     const hash = user?.local?.passwordHash
-    const unchanged: Decide = (current) =>
+    const precondition: UserUpdate = (current) =>
       current !== undefined && current.local?.passwordHash === hash
         ? ok(current)
         : err(WRONG_PASSWORD)
-    return this.#options.attempts.run<Decide, LocalRefusal>({ address, name, user }, async () => {
-      const isRight = await this.#inTurn(() => matchesHash(password, hash))
-      if (!isRight.ok) return isRight
-      return isRight.value ? ok(unchanged) : err(WRONG_PASSWORD)
-    })
+    return this.#options.attempts.run<UserUpdate, LocalRefusal>(
+      { address, name, user },
+      async () => {
+        const matched = await this.#queueHash(() => matchesHash(password, hash))
+        if (!matched.ok) return matched
+        return matched.value ? ok(precondition) : err(WRONG_PASSWORD)
+      },
+    )
   }
 
-  async #inTurn<T>(hash: () => Promise<T>): Promise<Result<T, typeof BUSY>> {
+  async #queueHash<T>(hash: () => Promise<T>): Promise<Result<T, typeof BUSY>> {
     if (this.#waitingHashes >= WAITING_HASHES_MAX) return err(BUSY)
     this.#waitingHashes += 1
     try {
@@ -176,22 +185,23 @@ export class LocalAccounts {
     }
   }
 
-  async #issueLoginToken(name: string, decide: Decide): Answer<SignedIn> {
+  async #issueLoginToken(name: string, decide: UserUpdate): LocalResult<SignedIn> {
     const { tokenLifetimeMs, reachedMs } = this.#options
     const nowMs = Date.now()
     const { shown, record } = makeLoginToken(name, nowMs, tokenLifetimeMs)
     const changed = await this.#change(name, (current) => {
       const user = decide(current)
-      if (user.ok && user.value.disabledMs !== undefined) return err({ kind: 'disabled' })
-      return user.ok ? ok(afterLocalSignIn(user.value, record, nowMs, reachedMs())) : user
+      if (!user.ok) return user
+      if (user.value.disabledMs !== undefined) return err({ kind: 'disabled' })
+      return ok(afterLocalSignIn(user.value, record, nowMs, reachedMs()))
     })
     return changed.ok ? ok({ ...shown, user: name, groups: changed.value.groups }) : changed
   }
 
   async #invite(
     name: string,
-    decide: (user: UserRecord | undefined, link: Link) => ReturnType<Decide>,
-  ): Answer<Invitation> {
+    decide: (user: UserRecord | undefined, link: Link) => ReturnType<UserUpdate>,
+  ): LocalResult<Invitation> {
     const code = randomBytes(32).toString('base64url')
     const expiresMs = Date.now() + LINK_LIFETIME_MS
     const link = { sha256: digestOf(code), expiresMs }
@@ -199,7 +209,7 @@ export class LocalAccounts {
     return changed.ok ? ok({ user: changed.value, code, expiresMs }) : changed
   }
 
-  async #change(name: string, decide: Decide): Answer<UserRecord> {
+  async #change(name: string, decide: UserUpdate): LocalResult<UserRecord> {
     const changed = await this.#options.users.change(name, decide)
     if (!changed.ok) return changed
     assert(changed.value.after !== undefined, 'a local user was unexpectedly removed by an update')

@@ -1,4 +1,4 @@
-/** How the record of a local user changes. Pure. */
+/** Pure state transitions of a local user's record. */
 import { err, ok, type Result } from '../../../base/result.ts'
 import type { TokenRecord } from '../token.ts'
 import { normalGroups, withLogin } from './user.ts'
@@ -8,10 +8,10 @@ export type LocalUserRefusal = {
   readonly kind: 'unknown-user' | 'not-local' | 'user-exists' | 'provider-has-name' | 'link-invalid'
 }
 
-/** What is stored of the link at which a password is set. */
+/** Stored form of an invitation link: the digest of its code, and its expiry. */
 export type Link = { readonly sha256: string; readonly expiresMs: number }
 
-type Decided = Result<UserRecord, LocalUserRefusal>
+type UserResult = Result<UserRecord, LocalUserRefusal>
 
 export function newLocalUser(name: string, groups: readonly string[], link: Link): UserRecord {
   return {
@@ -31,25 +31,35 @@ export function refusalOfTaken({ local }: UserRecord): LocalUserRefusal {
   return { kind: local === undefined ? 'provider-has-name' : 'user-exists' }
 }
 
-export function withGroups(user: UserRecord | undefined, groups: readonly string[]): Decided {
+export function withGroups(user: UserRecord | undefined, groups: readonly string[]): UserResult {
   const local = requireLocal(user)
   return local.ok ? ok({ ...local.value, groups: normalGroups(groups) }) : local
 }
 
-/** All tokens end too: whoever had stolen the password may have made some. */
-export function afterReset(user: UserRecord | undefined, link: Link): Decided {
+/**
+ * Replaces the password with a new invitation link. Also revokes all tokens, because someone who
+ * stole the password may have created tokens.
+ */
+export function afterReset(user: UserRecord | undefined, link: Link): UserResult {
   const local = requireLocal(user)
   return local.ok ? ok({ ...local.value, tokens: [], local: { link } }) : local
 }
 
-/** The user, if this is the digest of their link's code, and the link is still good. */
-export function requireLink(user: UserRecord | undefined, sha256: string, nowMs: number): Decided {
+/** Returns the user if `sha256` is the digest of their invitation code and it has not expired. */
+export function requireLink(
+  user: UserRecord | undefined,
+  sha256: string,
+  nowMs: number,
+): UserResult {
   const link = user?.local?.link
-  const isGood = user !== undefined && link?.sha256 === sha256 && nowMs < link.expiresMs
-  return isGood ? ok(user) : err({ kind: 'link-invalid' })
+  const isValid = user !== undefined && link?.sha256 === sha256 && nowMs < link.expiresMs
+  return isValid ? ok(user) : err({ kind: 'link-invalid' })
 }
 
-/** It uses up the link, and ends every sign-in but that with the token `keptLogin`. */
+/**
+ * Sets the password, removes the invitation link, and revokes all login tokens except the one named
+ * `keptLogin`.
+ */
 export function withPassword(
   user: UserRecord,
   passwordHash: string,
@@ -69,7 +79,7 @@ export function afterLocalSignIn(
   return { ...user, tokens, signedInMs: nowMs, confirmedMs: nowMs }
 }
 
-export function requireLocal(user: UserRecord | undefined): Decided {
+export function requireLocal(user: UserRecord | undefined): UserResult {
   if (user === undefined) return err({ kind: 'unknown-user' })
   return user.local === undefined ? err({ kind: 'not-local' }) : ok(user)
 }

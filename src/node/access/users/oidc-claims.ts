@@ -1,17 +1,17 @@
-/** What the claims of an OpenID provider say about a person, and whether they may sign in. Pure. */
+/** Extracts a user's name and groups from OIDC claims, and decides who may sign in. Pure. */
 import { err, ok, type Result } from '../../../base/result.ts'
 import { type Claims, claimAt, hasClaim, valuesOf } from '../trust/claims.ts'
 import { isPrintableName, type Membership, normalUserName } from './identity-provider.ts'
 import { DEFAULT_GROUPS_CLAIM, type OidcSettings } from './settings.ts'
 
-/** Whether the claims have all that the settings ask about. Otherwise UserInfo may have more. */
+/** Reports whether all claims that the settings use are present. If not, query UserInfo. */
 export function isComplete(claims: Claims, settings: OidcSettings): boolean {
   const { usernameClaim, groupsClaim, requiredClaims } = settings
   const names = [usernameClaim, groupsClaim, ...requiredClaims.map(({ name }) => name)]
   return names.every((name) => claimAt(claims, name) !== undefined)
 }
 
-/** The name of the user. An error is the reason, as a clause. */
+/** Returns the normalized user name. The error is a sentence fragment that gives the reason. */
 export function nameIn(claims: Claims, { usernameClaim }: OidcSettings): Result<string, string> {
   const claim = claimAt(claims, usernameClaim)
   const name = typeof claim === 'string' ? normalUserName(claim) : ''
@@ -22,7 +22,10 @@ export function nameIn(claims: Claims, { usernameClaim }: OidcSettings): Result<
   return usernameClaim === 'email' && isUnverified(claims) ? err(UNVERIFIED) : ok(name)
 }
 
-/** The groups of a person who has the required claims and groups. An error is a clause. */
+/**
+ * Checks the required claims and groups, and returns the user's groups. The error is a sentence
+ * fragment that gives the reason.
+ */
 export function admit(claims: Claims, settings: OidcSettings): Result<Membership, string> {
   const { groupsClaim, requiredClaims, requiredGroups } = settings
   for (const { name, pattern } of requiredClaims) {
@@ -46,12 +49,14 @@ function isUnverified(claims: Claims): boolean {
   return String(claims['email_verified']) === 'false'
 }
 
-/** Undefined when the person is just in no group, for which many providers send no claim. */
+/**
+ * Explains why the claims contain no groups. Returns undefined if the user simply has no groups, in
+ * which case many providers omit the claim.
+ */
 function whyNoGroups(claims: Claims, groupsClaim: string): string | undefined {
-  const isElsewhere = Object.hasOwn(Object(claims['_claim_names']), groupsClaim)
-  if (isElsewhere || (groupsClaim === DEFAULT_GROUPS_CLAIM && claims['hasgroups'] === true)) {
-    return OVERAGE
-  }
+  const isDistributedClaim = Object.hasOwn(Object(claims['_claim_names']), groupsClaim)
+  const hasOverageFlag = groupsClaim === DEFAULT_GROUPS_CLAIM && claims['hasgroups'] === true
+  if (isDistributedClaim || hasOverageFlag) return OVERAGE
   const claim = claimAt(claims, groupsClaim)
   if (claim === undefined || claim === null) {
     if (groupsClaim === DEFAULT_GROUPS_CLAIM) return undefined
@@ -62,7 +67,8 @@ function whyNoGroups(claims: Claims, groupsClaim: string): string | undefined {
       `(it sent only ${namesOf(claims)}); ${remedy}`
     )
   }
-  if (![claim].flat().some((value) => typeof value === 'object')) return undefined
+  const containsObjects = [claim].flat().some((value) => typeof value === 'object')
+  if (!containsObjects) return undefined
   const remedy = 'set groups_claim to a claim that is a list, such as realm_access.roles'
   return `the claim ${groupsClaim} is not a list of names; ${remedy}`
 }

@@ -5,10 +5,13 @@ import type { OidcSettings } from './settings.ts'
 
 export type Tokens = oidc.TokenEndpointResponse & oidc.TokenEndpointResponseHelpers
 
-/** `isByFallback`: the provider has refused the secret in the header, and taken it in the body. */
+/**
+ * Token endpoint response. `usedFallback` is true if the provider rejected the client secret in the
+ * header, but accepted it in the body.
+ */
 export type Granted = { readonly tokens: Tokens; readonly isByFallback: boolean }
 
-/** This server as a client of an OpenID provider, with the provider's metadata. */
+/** OIDC client for one provider, configured from the provider's discovery metadata. */
 export class OidcClient {
   readonly config: oidc.Configuration
   readonly #fallback: oidc.Configuration | undefined
@@ -42,26 +45,30 @@ export class OidcClient {
   }
 
   /**
-   * Asks the token endpoint. The standard has the secret percent-encoded in the Basic header, which
-   * Google and GitLab do not decode. So a refused client tries again with the secret in the body.
+   * Sends a request to the token endpoint. The standard percent-encodes the client secret in the
+   * Basic header, which Google and GitLab do not decode. If the client is rejected, the request is
+   * therefore retried with the secret in the body.
    */
-  async grant(ask: (config: oidc.Configuration) => Promise<Tokens>): Promise<Granted> {
+  async grant(send: (config: oidc.Configuration) => Promise<Tokens>): Promise<Granted> {
     const fallback = this.#fallback
     if (fallback === undefined || !this.#prefersFallback) {
       try {
-        return { tokens: await ask(this.config), isByFallback: false }
+        return { tokens: await send(this.config), isByFallback: false }
       } catch (cause) {
-        if (fallback === undefined || !isClientRefused(cause)) throw cause
+        if (fallback === undefined || !isClientRejected(cause)) throw cause
       }
     }
-    const tokens = await ask(fallback)
+    const tokens = await send(fallback)
     this.#prefersFallback = true
     return { tokens, isByFallback: true }
   }
 }
 
-/** With a challenge in the answer the library does not read the error in its body. */
-function isClientRefused(cause: unknown): boolean {
+/**
+ * Reports whether the provider rejected the client's credentials. If the response has a
+ * `WWW-Authenticate` challenge, `openid-client` does not parse the error in its body.
+ */
+function isClientRejected(cause: unknown): boolean {
   if (cause instanceof oidc.WWWAuthenticateChallengeError) return cause.status === 401
   return cause instanceof oidc.ResponseBodyError && cause.error === 'invalid_client'
 }

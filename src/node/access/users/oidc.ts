@@ -29,15 +29,15 @@ export type AuthorizationResponse = {
   readonly codeVerifier: string
 }
 
-/** Requested if the provider announces them: some refuse a scope that they do not know. */
-const USUAL_SCOPES = ['profile', 'email', 'groups', 'offline_access']
+/** Default scopes. Only advertised scopes are requested: some providers reject unknown scopes. */
+const DEFAULT_SCOPES = ['profile', 'email', 'groups', 'offline_access']
 
-/** How long the provider's metadata and the client secret are kept. */
-const DISCOVERY_MS = 5 * 60_000
+/** Cache lifetime of the provider's metadata and the client secret. */
+const DISCOVERY_CACHE_MS = 5 * 60_000
 
 /**
- * Signs people in by the authorization code flow with PKCE. The state and the code verifier stay
- * with the client, so any node can finish a sign-in that another has begun.
+ * Signs users in with the authorization code flow and PKCE. The client keeps the state and the code
+ * verifier, so any node can finish a sign-in that another node started.
  */
 export class OidcProvider implements IdentityProvider {
   readonly method = 'oidc'
@@ -50,7 +50,7 @@ export class OidcProvider implements IdentityProvider {
     this.#cipher = cipher
   }
 
-  /** Where the browser signs in. */
+  /** Returns the provider URL at which the browser signs in. */
   async authorizationUrl(request: AuthorizationRequest): Promise<Result<string, SignInFailure>> {
     try {
       const { config } = await this.#discover()
@@ -60,7 +60,7 @@ export class OidcProvider implements IdentityProvider {
         state: request.state,
         code_challenge: request.codeChallenge,
         code_challenge_method: 'S256',
-        // Binds the code to the verifier even at a provider that ignores PKCE.
+        // The nonce binds the code to the verifier even if the provider ignores PKCE.
         nonce: request.codeChallenge,
       })
       return ok(url.href)
@@ -81,7 +81,8 @@ export class OidcProvider implements IdentityProvider {
       const { tokens, isByFallback } = await client.grant((config) =>
         oidc.authorizationCodeGrant(config, new URL(callbackUrl), checks),
       )
-      // Settings that need no fallback work in released versions, so they only get a warning.
+      // Reject settings that let anyone sign in, but only if the fallback was needed. Without the
+      // fallback such settings work in released versions, so they only cause a warning.
       const whyOpen = isByFallback ? whyOpenToAnyone(settings) : undefined
       if (whyOpen !== undefined) return err({ kind: 'unavailable', reason: whyOpen })
       const sub = tokens.claims()?.sub ?? ''
@@ -94,7 +95,7 @@ export class OidcProvider implements IdentityProvider {
         ...membership.value,
         name: name.value,
         subject: this.#subjectPrefix + sub,
-        refreshToken: await this.#refreshTokenIn(tokens),
+        refreshToken: await this.#encryptRefreshToken(tokens),
       })
     } catch (cause) {
       return err({ kind: isRejection(cause) ? 'rejected' : 'unavailable', reason: describe(cause) })
@@ -115,10 +116,10 @@ export class OidcProvider implements IdentityProvider {
       const previous = await this.#cipher.decrypt(account.refreshToken ?? '')
       if (previous === undefined) return { kind: 'refused', reason: OTHER_KEY }
       const { tokens } = await client.grant((config) => oidc.refreshTokenGrant(config, previous))
-      refreshToken = await this.#refreshTokenIn(tokens)
+      refreshToken = await this.#encryptRefreshToken(tokens)
       if ((tokens.claims()?.sub ?? sub) !== sub) return { kind: 'refused', reason: OTHER_ACCOUNT }
       const claims = await this.#claimsOf(client, tokens, sub)
-      // Without an ID token and a UserInfo endpoint the provider has only confirmed the account.
+      // Without an ID token or UserInfo endpoint there are no claims, so keep the known groups.
       const membership = 'sub' in claims ? admit(claims, this.#settings) : ok({ groups, warning })
       if (!membership.ok) return { kind: 'refused', reason: membership.error, refreshToken }
       return { kind: 'active', ...membership.value, refreshToken }
@@ -128,7 +129,7 @@ export class OidcProvider implements IdentityProvider {
     }
   }
 
-  async #refreshTokenIn({ refresh_token: text }: Tokens): Promise<string | undefined> {
+  async #encryptRefreshToken({ refresh_token: text }: Tokens): Promise<string | undefined> {
     return text === undefined ? undefined : this.#cipher.encrypt(text)
   }
 
@@ -136,7 +137,7 @@ export class OidcProvider implements IdentityProvider {
     return `${new URL(this.#settings.issuer).href} `
   }
 
-  /** The claims of the ID token, and those of the UserInfo endpoint if one is missing. */
+  /** Returns the ID token's claims, completed from the UserInfo endpoint if any are missing. */
   async #claimsOf({ config }: OidcClient, tokens: Tokens, sub: string): Promise<Claims> {
     const claims: Claims = tokens.claims() ?? {}
     const hasUserInfo = config.serverMetadata().userinfo_endpoint !== undefined
@@ -145,7 +146,7 @@ export class OidcProvider implements IdentityProvider {
   }
 
   #discover(): Promise<OidcClient> {
-    if (this.#discovery === undefined || Date.now() - this.#discovery.atMs > DISCOVERY_MS) {
+    if (this.#discovery === undefined || Date.now() - this.#discovery.atMs > DISCOVERY_CACHE_MS) {
       this.#discovery = { client: OidcClient.discover(this.#settings), atMs: Date.now() }
       this.#discovery.client.catch(() => {
         this.#discovery = undefined
@@ -160,23 +161,23 @@ const OTHER_ACCOUNT = 'the provider returned a different account'
 
 const ENTRA = /^https:\/\/(?:login\.microsoftonline\.\w+|sts\.windows\.net)\//
 
-/** The parameters of an authorization request that ask for the claims and a refresh token. */
+/** Returns the authorization parameters that request the claims and a refresh token. */
 function accessParameters(
   provider: oidc.ServerMetadata,
   settings: OidcSettings,
 ): Record<string, string> {
-  const announced = provider.scopes_supported ?? USUAL_SCOPES.slice(0, 2)
-  const usual = USUAL_SCOPES.filter((scope) => announced.includes(scope))
-  const scopes = new Set(['openid', ...(settings.scopes ?? usual)])
+  const advertised = provider.scopes_supported ?? DEFAULT_SCOPES.slice(0, 2)
+  const defaults = DEFAULT_SCOPES.filter((scope) => advertised.includes(scope))
+  const scopes = new Set(['openid', ...(settings.scopes ?? defaults)])
   const issuer = new URL(settings.issuer).href
-  // Entra ID needs no consent for a refresh token, and many tenants let no user give one.
+  // Entra ID needs no consent for a refresh token, and many tenants forbid user consent.
   const isEntra = ENTRA.test(issuer) || 'cloud_instance_name' in provider
   const needsConsent = GOOGLE.test(issuer) || (scopes.has('offline_access') && !isEntra)
-  const knowsOfflineScope = scopes.has('offline_access') || announced.includes('offline_access')
+  const supportsOfflineScope = scopes.has('offline_access') || advertised.includes('offline_access')
   return {
     scope: [...scopes].join(' '),
-    // Google has this in place of the scope. Others ignore unknown parameters (RFC 6749 §3.1).
-    ...(!knowsOfflineScope && { access_type: 'offline' }),
+    // Google uses this instead of the scope. Others ignore unknown parameters (RFC 6749 §3.1).
+    ...(!supportsOfflineScope && { access_type: 'offline' }),
     ...((settings.promptConsent ?? needsConsent) && { prompt: 'consent' }),
   }
 }

@@ -1,4 +1,4 @@
-/** OpenID providers at which anyone in the world can have an account, and use it here. Pure. */
+/** Detects OIDC settings that let anyone with an account at a public provider sign in. Pure. */
 import type { OidcSettings } from './settings.ts'
 
 export const GOOGLE = /^https:\/\/accounts\.google\.com\/$/
@@ -12,10 +12,10 @@ const OPEN_ISSUERS = [
   },
 ]
 
-/** Every account has these claims with the same value. */
+/** Claims whose value is the same for all accounts, so requiring them restricts nobody. */
 const COMMON_CLAIMS = ['aud', 'azp', 'email_verified', 'iss']
 
-/** A clause with the remedy if the settings let strangers sign in; otherwise undefined. */
+/** Returns a warning with the fix if the settings let anyone sign in; otherwise undefined. */
 export function whyOpenToAnyone(settings: OidcSettings): string | undefined {
   const { issuer, requiredClaims, requiredGroups } = settings
   const open = OPEN_ISSUERS.find((each) => each.issuer.test(new URL(issuer).href))

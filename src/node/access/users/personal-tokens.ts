@@ -22,30 +22,35 @@ export type PersonalTokensOptions = {
   readonly users: UserStore
   readonly policy: () => AccessPolicy
   readonly onUse: (sha256: string) => void
-  /** How often the identity provider is asked about each user. */
+  /** Interval at which each user is rechecked with the identity provider. */
   readonly recheckMs: number
-  /** Without an identity provider only the tokens of local users are accepted. */
+  /** Whether an identity provider is configured. If not, only local users' tokens are accepted. */
   readonly hasProvider: boolean
 }
 
-/** The map has no watch, so other nodes notice a revoked token after at most this time. */
-const FRESH_MS = 2_000
+/**
+ * Cache lifetime of a verified token. The map cannot be watched, so other nodes need up to this
+ * long to notice a revocation.
+ */
+const CACHE_LIFETIME_MS = 2_000
 
-/** Without a quorum a build waits this long, and then goes on with the last known record. */
+/**
+ * Timeout for reading a user. Without a quorum, builds then continue with the last known record.
+ */
 const READ_TIMEOUT_MS = 1_000
 
-/** How long that record is used before the map is asked again. */
-const FALLBACK_MS = 10_000
+/** Cache lifetime of a token that was verified against the last known record. */
+const FALLBACK_LIFETIME_MS = 10_000
 
-/** Users whose last known record is kept, a few kilobytes each. */
-const KNOWN_MAX = 5_000
+/** Number of last known user records to keep, at a few kilobytes each. */
+const LAST_KNOWN_MAX = 5_000
 
-/** The text of a new personal token. It names the record that has its digest. */
+/** Generates the text of a personal token. It embeds the user id, which locates the user record. */
 export function makePersonalTokenText(user: string): string {
   return makeTokenText(`u${userIdOf(user)}_`)
 }
 
-/** The token of a sign-in: what its user is shown, and what is stored. */
+/** Creates a login token. `shown` is returned to the user, and `record` is stored. */
 export function makeLoginToken(user: string, nowMs: number, lifetimeMs: number) {
   const text = makePersonalTokenText(user)
   const token: Token = {
@@ -58,10 +63,12 @@ export function makeLoginToken(user: string, nowMs: number, lifetimeMs: number) 
   return { shown: { ...token, token: text }, record: { ...token, sha256: digestOf(text) } }
 }
 
-/** Verifies personal tokens by their owner's record. It never asks the identity provider. */
+/**
+ * Verifies personal tokens against their owner's record, without contacting the identity provider.
+ */
 export class PersonalTokens implements TokenVerifier {
   readonly #options: PersonalTokensOptions
-  readonly #lastKnown = boundedMap<string, UserRecord>(KNOWN_MAX)
+  readonly #lastKnown = boundedMap<string, UserRecord>(LAST_KNOWN_MAX)
 
   constructor(options: PersonalTokensOptions) {
     this.#options = options
@@ -75,7 +82,7 @@ export class PersonalTokens implements TokenVerifier {
     const { user, isCurrent } = await this.#read(PERSONAL_TOKEN.exec(text)?.[1] ?? '')
     const sha256 = digestOf(text)
     const token = user?.tokens.find((each) => each.sha256 === sha256)
-    if (user === undefined || token === undefined) return err(isCurrent ? ENDED : UNAVAILABLE)
+    if (user === undefined || token === undefined) return err(isCurrent ? REVOKED : UNAVAILABLE)
     if (user.local === undefined && !this.#options.hasProvider) return err(PROVIDER_GONE)
     if (user.disabledMs !== undefined) return err(DISABLED)
     const { expiresMs = 0 } = token
@@ -84,11 +91,14 @@ export class PersonalTokens implements TokenVerifier {
     const reason = suspensionOf(suspendIfUnconfirmed(user, this.#options.recheckMs, nowMs))
     if (reason !== undefined) return err(suspended(reason))
     this.#options.onUse(sha256)
-    const validUntilMs = Math.min(expiresMs, nowMs + (isCurrent ? FRESH_MS : FALLBACK_MS))
+    const cacheMs = isCurrent ? CACHE_LIFETIME_MS : FALLBACK_LIFETIME_MS
+    const validUntilMs = Math.min(expiresMs, nowMs + cacheMs)
     return ok({ principal: this.#principalOf(user, token), validUntilMs })
   }
 
-  /** Call it when this node has changed a user, so that no older record is fallen back on. */
+  /**
+   * Drops a user's last known record. Call it after a change, so that the fallback is not stale.
+   */
   forget(name: string): void {
     this.#lastKnown.delete(userIdOf(name))
   }
@@ -114,7 +124,10 @@ export class PersonalTokens implements TokenVerifier {
     })
   }
 
-  /** `needed` may be a whole repository, so each grant that covers a part of it counts. */
+  /**
+   * Explains how the token's restrictions deny something that its user may do; undefined if they do
+   * not. `needed` may be a whole repository, so every grant that overlaps it is considered.
+   */
   #explainLimit(user: UserRecord, token: TokenRecord, needed: Permission): string | undefined {
     let explanation: string | undefined
     for (const granted of this.#options.policy().ofUser(user)) {
@@ -147,7 +160,7 @@ const DISABLED: Problem = {
   detail: 'An administrator has disabled the user who owns this token.',
 }
 
-const ENDED: Problem = {
+const REVOKED: Problem = {
   status: 401,
   title: 'Wrong credentials - run aether login',
   detail: `The token was revoked, its user was removed, or the user's password was reset. ${SIGN_IN_AGAIN}`,

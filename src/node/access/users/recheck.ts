@@ -11,26 +11,26 @@ export type RecheckOptions = {
   readonly users: UserStore
   readonly provider: () => Promise<IdentityProvider>
   readonly intervalMs: number
-  /** The time that the cluster has reached: one node's wrong clock must not suspend everybody. */
+  /** Returns the cluster time, so that one node's wrong clock cannot suspend all users. */
   readonly reachedMs: () => number
   readonly audit: (action: string, subject: string) => Promise<void>
   readonly log: Log
   readonly jobs: Jobs
 }
 
-/** Each poll reads all users. */
+/** Longest poll interval. Each poll reads all users. */
 const POLL_INTERVAL_MS_MAX = 30_000
 
-/** A check that has not ended by then was that of a node which has died. */
+/** Lease on a user's check. If it expires, the checking node is assumed to have crashed. */
 const LEASE_MS = 5 * 60_000
 
-/** A failover takes about as long. */
+/** Delay before a failed write is retried, about the duration of a failover. */
 const RETRY_MS = 3_000
 
 /**
- * Asks the identity provider in the background about every user who has a valid token. It updates
- * their groups, suspends those whom the provider refuses or has not confirmed for long, and
- * reinstates those whom it confirms again.
+ * Background job that rechecks every user who has a valid token with the identity provider. It
+ * updates their groups, suspends users who are rejected or have gone unconfirmed for too long, and
+ * reinstates users who are confirmed again.
  */
 export class Recheck {
   readonly #options: RecheckOptions
@@ -49,11 +49,11 @@ export class Recheck {
   }
 
   start(): void {
-    // After a long stop the users wait for their confirmation.
+    // Run immediately: after a long downtime, users may be suspended until they are confirmed.
     this.#job.start(0)
   }
 
-  /** Waits for a check under way: the provider may already have replaced its refresh token. */
+  /** Stops the job. Waits for a running check, since the provider may have rotated the token. */
   close(): Promise<void> {
     return this.#job.close()
   }
@@ -62,13 +62,13 @@ export class Recheck {
     const listed = await this.#options.users.list()
     if (!listed.ok) return listed
     const due = listed.value.filter((user) => this.#isDue(user))
-    const asked = await this.#askProvider(due, signal)
+    const result = await this.#checkWithProvider(due, signal)
     await this.#suspendUnconfirmed(due, signal)
-    return asked
+    return result
   }
 
-  async #askProvider(due: readonly UserRecord[], signal: AbortSignal): Promise<JobResult> {
-    // The longest wait first, so that a user whose check always fails holds nobody up.
+  async #checkWithProvider(due: readonly UserRecord[], signal: AbortSignal): Promise<JobResult> {
+    // Check the most overdue users first, so that a user whose check always fails blocks nobody.
     for (const user of due.toSorted((a, b) => a.checkedMs - b.checkedMs)) {
       const provider = await this.#options.provider()
       if (signal.aborted) break
@@ -80,7 +80,10 @@ export class Recheck {
     return undefined
   }
 
-  /** Requests do not depend on this. It is for the audit log, and for nodes of 0.3.0. */
+  /**
+   * Stores the suspension of users who have gone unconfirmed for too long. Requests compute this on
+   * their own; the stored state is for the audit log and for 0.3.0 nodes.
+   */
   async #suspendUnconfirmed(due: readonly UserRecord[], signal: AbortSignal): Promise<void> {
     const { users, intervalMs, reachedMs } = this.#options
     const suspend = (user: UserRecord) => suspendIfUnconfirmed(user, intervalMs, reachedMs())
@@ -95,40 +98,43 @@ export class Recheck {
     if (local !== undefined) return false
     const nowMs = Date.now()
     const hasToken = tokens.some((token) => !isExpired(token, nowMs))
-    // A check far in the future was stamped by a wrong clock.
+    // Use the absolute value: a check time far in the future comes from a wrong clock.
     const sinceMs = Math.abs(nowMs - checkedMs)
     return hasToken && sinceMs >= (isBeingChecked ? LEASE_MS : this.#options.intervalMs)
   }
 
-  /** Undefined when another node checks this user: a refresh token must not be used twice. */
+  /**
+   * Takes the lease on a user and checks the account. Returns undefined if the lease is not
+   * acquired, because two nodes must not use the same refresh token.
+   */
   async #check(
     name: string,
     provider: IdentityProvider,
     signal: AbortSignal,
   ): Promise<AccountStatus | undefined> {
     const { users } = this.#options
-    const claimed = await users.change(name, (user) =>
-      ok(
-        user !== undefined && this.#isDue(user)
-          ? { ...user, checkedMs: Date.now(), isBeingChecked: true }
-          : user,
-      ),
-    )
-    const checked = claimed.ok ? claimed.value.after : undefined
-    if (!claimed.ok || checked === undefined || checked === claimed.value.before) return undefined
-    const status = await provider.recheck(checked)
-    await this.#store(checked, status, signal)
+    const claimed = await users.change<never>(name, (user) => {
+      if (user === undefined || !this.#isDue(user)) return ok(user)
+      return ok({ ...user, checkedMs: Date.now(), isBeingChecked: true })
+    })
+    if (!claimed.ok) return undefined
+    const { before, after: leased } = claimed.value
+    if (leased === undefined || leased === before) return undefined
+    const status = await provider.recheck(leased)
+    await this.#store(leased, status, signal)
     return status
   }
 
-  /** Retried, since losing a replaced refresh token would suspend the user. */
+  /**
+   * Stores the check result. Retries, since losing a rotated refresh token would suspend the user.
+   */
   async #store(
     { name, signedInMs }: UserRecord,
     status: AccountStatus,
     signal: AbortSignal,
   ): Promise<void> {
     do {
-      // A sign-in in the meantime has brought newer facts.
+      // Discard the result if the user has signed in meanwhile, which stored newer data.
       const changed = await this.#options.users.change(name, (user) =>
         ok(user?.signedInMs === signedInMs ? afterCheck(user, status, Date.now()) : user),
       )

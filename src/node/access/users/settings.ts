@@ -16,9 +16,9 @@ const LdapSection = z.strictObject({
   url: z.string().regex(/^ldaps?:\/\/[^/\s]+\/?$/, 'must be like ldaps://ldap.example.com'),
   /** A PEM file with the CAs to trust instead of Node's default CAs. */
   certificateAuthority: Path.optional(),
-  /** The account that searches for people and groups. Without one the search is anonymous. */
+  /** The account that searches for users and groups. Without it, searches are anonymous. */
   bindDn: Text.optional(),
-  /** A file with that account's password. */
+  /** A file with the password of `bind_dn`. */
   bindPasswordFile: Path.optional(),
   /** Required. The base DN for user searches. */
   base: Text,
@@ -44,7 +44,7 @@ const LdapSection = z.strictObject({
   groupFilter: LdapFilter.default('(|(member={dn})(uniqueMember={dn})(memberUid={name}))'),
 })
 
-/** `hd=example.com`. As in a trust rule, `*` in the value stands for any text. */
+/** A claim such as `hd=example.com`. As in a trust rule, `*` in the value matches any text. */
 const RequiredClaim = z
   .string()
   .regex(/^[^=]+=.+$/, 'must be name=value, such as "hd=example.com"')
@@ -71,9 +71,9 @@ const OidcSection = z.strictObject({
   usernameClaim: Text.default('preferred_username'),
   /** The claim with the groups. Dots select nested fields, as in `realm_access.roles`. */
   groupsClaim: Text.default(DEFAULT_GROUPS_CLAIM),
-  /** An account needs all of these claims, such as `["hd=example.com"]`. */
+  /** Claims that an account must have to sign in, such as `["hd=example.com"]`. All must match. */
   requiredClaims: z.array(RequiredClaim).default([]),
-  /** An account needs one of these groups. */
+  /** An account must be in at least one of these groups to sign in. */
   requiredGroups: z.array(Text).min(1).optional(),
   /**
    * Sends `prompt=consent`. Enabled by default for providers that may require it to issue a refresh
@@ -82,14 +82,17 @@ const OidcSection = z.strictObject({
   promptConsent: z.optional(boolean()),
 })
 
-/** Such a refusal quotes the whole section, where an unknown key may hold a password. */
-function ofValidSection(error: string) {
+/**
+ * Returns refinement options that report `error` only if the section has no other issues. The
+ * message quotes the whole section, in which an unknown key might hold a password.
+ */
+function errorIfOtherwiseValid(error: string) {
   return { error, when: ({ issues }: z.core.ParsePayload) => issues.length === 0 }
 }
 
 const DEFAULT_RECHECK = '10m'
 
-/** `[sign_in]` of aether.toml. One provider only, so that a user's name means one person. */
+/** The `[sign_in]` section of aether.toml. Allows one provider, so that user names are unique. */
 export const SignInSection = z
   .strictObject({
     /** The default and maximum lifetime of a personal token. */
@@ -99,19 +102,21 @@ export const SignInSection = z
     /** Sign-in by LDAP or Active Directory. */
     ldap: LdapSection.refine(
       ({ bindDn, bindPasswordFile }) => (bindDn === undefined) === (bindPasswordFile === undefined),
-      ofValidSection('needs bind_dn and bind_password_file together'),
+      errorIfOtherwiseValid('needs bind_dn and bind_password_file together'),
     ).optional(),
-    /** Sign-in by OpenID Connect. Give either this or `ldap`. */
+    /** Sign-in by OpenID Connect. Cannot be combined with `ldap`. */
     oidc: OidcSection.optional(),
   })
   .refine(
     ({ ldap, oidc }) => ldap === undefined || oidc === undefined,
-    ofValidSection('accepts either [sign_in.oidc] or [sign_in.ldap], not both'),
+    errorIfOtherwiseValid('accepts either [sign_in.oidc] or [sign_in.ldap], not both'),
   )
   .refine(
     ({ ldap, oidc, recheck }) =>
       (ldap ?? oidc) !== undefined || recheck === Duration.parse(DEFAULT_RECHECK),
-    ofValidSection('must include either [sign_in.oidc] or [sign_in.ldap] when "recheck" is set'),
+    errorIfOtherwiseValid(
+      'must include either [sign_in.oidc] or [sign_in.ldap] when "recheck" is set',
+    ),
   )
 
 export type SignInSettings = z.output<typeof SignInSection>

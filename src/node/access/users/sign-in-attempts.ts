@@ -4,10 +4,10 @@ import type { ClientAddress } from './client-address.ts'
 import { type RateLimited, SignInLimits } from './sign-in-limits.ts'
 import type { UserRecord } from './user-store.ts'
 
-/** `reason` is a clause without secrets. */
+/** A denied sign-in attempt. `reason` is a sentence fragment that contains no secrets. */
 export type AttemptRefusal = RateLimited | { readonly kind: 'rejected'; readonly reason: string }
 
-/** `user` is the record with that name, if there is one. */
+/** Origin of a sign-in attempt. `user` is the stored record for `name`, if there is one. */
 export type Sender = {
   readonly address: ClientAddress
   readonly name?: string
@@ -16,7 +16,7 @@ export type Sender = {
 
 type OnLocked = (user: UserRecord, untilMs: number) => void
 
-/** Counts and logs the sign-ins that are rejected, of local users and of the provider's together. */
+/** Rate-limits and logs rejected sign-ins, for both local and identity provider users. */
 export class SignInAttempts {
   readonly #limits = new SignInLimits()
   readonly #log: Log
@@ -27,12 +27,12 @@ export class SignInAttempts {
     this.#log = log
   }
 
-  /** Runs `attempt` unless too many have been rejected. Its other failures do not count. */
+  /** Runs `attempt` unless the rate limit is exceeded. Only `rejected` errors count as failures. */
   async run<T, E extends { readonly kind: string; readonly reason?: string }>(
     { address, name, user }: Sender,
     attempt: () => Promise<Result<T, E>>,
   ): Promise<Result<T, E | RateLimited>> {
-    // Each node counts in memory. An unlock changes the key, and so resets the count on all nodes.
+    // Each node counts in memory. An unlock changes the key, which resets the count on all nodes.
     const key = name && `${name}\n${user?.unlockedMs ?? user?.nameReusedMs ?? 0}`
     const refund = this.#limits.begin(address, key)
     if (!refund.ok) return refund
@@ -40,11 +40,13 @@ export class SignInAttempts {
     const untilMs = Date.now() + Math.round(lockMs)
     const result = await attempt()
     if (!result.ok && result.error.kind === 'rejected') {
-      // Without the name: people type their password there by mistake.
+      // Do not log the name: people sometimes type their password into that field.
       const fields = { address: address.peer, client: address.client, reason: result.error.reason }
       this.#log.warn(fields, 'a sign-in was refused')
       if (user !== undefined && lockMs > 0) this.#onLocked(user, untilMs)
-    } else refund.value()
+    } else {
+      refund.value()
+    }
     return result
   }
 }

@@ -18,7 +18,7 @@ import { scanAll } from '../../../base/scan.ts'
 
 const Tokens = z.array(z.strictObject({ ...Token.shape, sha256: z.string() }))
 
-/** A local user has a password, or else a link at which to set one. */
+/** Credentials of a local user: a password hash, or an invitation link for setting a password. */
 const LocalLogin = z.strictObject({
   passwordHash: z.optional(z.string()),
   link: z.optional(z.strictObject({ sha256: z.string(), expiresMs: z.number() })),
@@ -27,31 +27,37 @@ const LocalLogin = z.strictObject({
 const UserRecord = z.extend(
   z.omit(User, { isLocal: true, linkExpiresMs: true, clusterTokens: true }),
   {
-    /** Local users have 2. Nodes before 0.5.0 refuse it, or they would ask the provider about them. */
+    /**
+     * Format 2 marks local users. Nodes before 0.5.0 reject it; otherwise they would recheck these
+     * users with the provider.
+     */
     format: z.literal([1, 2]),
     subject: z.string(),
-    /** Encrypted by `TokenCipher`. */
+    /** OIDC refresh token, encrypted by `TokenCipher`. */
     refreshToken: z.optional(z.string()),
-    /** When a node last began to ask the provider. */
+    /** Start time of the most recent recheck with the provider. */
     checkedMs: z.number(),
-    /** That node has not stored the answer yet, and no other may ask meanwhile. */
+    /** Whether a recheck is in progress. No other node may start one meanwhile. */
     isBeingChecked: z.optional(z.boolean()),
     tokens: Tokens,
     local: z.optional(LocalLogin),
-    /** When an earlier user with this name was removed. */
+    /** Time at which an earlier user with this name was removed. */
     nameReusedMs: z.optional(z.number()),
-    /** Failed sign-ins before this time do not count. */
+    /** Time of the last unlock. Earlier failed sign-ins do not count. */
     unlockedMs: z.optional(z.number()),
   },
 )
 
-/** Nodes of 0.3.0 accept all `tokens`, so those of a suspended user are stored beside them. */
+/**
+ * Stored form of a user. A suspended user's tokens move to `suspendedTokens`, because 0.3.0 nodes
+ * accept everything in `tokens`.
+ */
 const StoredUser = z.extend(UserRecord, { suspendedTokens: z.optional(Tokens) })
 
-/** Replaces the record of a removed user. Older nodes treat it as no user, too. */
+/** Record that replaces a removed user. Older nodes also treat it as a missing user. */
 const Tombstone = z.object({ removedMs: z.number() })
 
-/** A person with all their tokens, so that one write ends them all. */
+/** A user with all their tokens, so that a single write can revoke them all. */
 export type UserRecord = Infer<typeof UserRecord>
 
 export type UserChange = {
@@ -70,12 +76,12 @@ export const USER_SPACE = 'users'
 
 const PARTITION_KEY = 'users'
 
-/** The key of a user's record. Personal tokens contain it, so it does not reveal the name. */
+/** Returns the key of a user's record. It is a hash of the name, since personal tokens embed it. */
 export function userIdOf(name: string): string {
   return hash('sha256', name).slice(0, 24)
 }
 
-/** The users, in the replicated map. Local ones and those of a provider share one set of names. */
+/** Stores users in the replicated map. Local and identity provider users share one namespace. */
 export class UserStore {
   readonly #options: UserStoreOptions
 
@@ -88,13 +94,13 @@ export class UserStore {
     return entry.ok ? ok(entry.value && decode(entry.value.value)) : entry
   }
 
-  /** This node's own copy, which may be out of date; undefined if it has none. */
+  /** Returns this node's local copy of a user, which may be stale; undefined if there is none. */
   peek(id: string): UserRecord | undefined {
     const entry = this.#space.peek(PARTITION_KEY, id)
     return entry && decode(entry.value)
   }
 
-  /** Ascending by name. */
+  /** Returns all users, sorted by name. */
   async list(): Promise<Result<readonly UserRecord[], Unavailable>> {
     const entries = await scanAll(this.#space, PARTITION_KEY)
     if (!entries.ok) return entries
@@ -103,8 +109,8 @@ export class UserStore {
   }
 
   /**
-   * Replaces a record atomically by what `decide` makes of it; undefined removes it. `decide` is
-   * called again if somebody else has changed the record meanwhile.
+   * Atomically replaces a user record with the result of `decide`; undefined removes the user.
+   * `decide` is called again if the record was changed concurrently.
    */
   async change<E>(
     name: string,
@@ -128,7 +134,7 @@ export class UserStore {
       const condition = entry.value?.version ?? 'absent'
       const operation: MapOperation = { kind: 'put', sortKey, value, condition }
       let written = await this.#write(operation)
-      // A full disk accepts only deletes, and must not prevent a removal.
+      // A full disk accepts only deletes. Remove the user without a tombstone in that case.
       if (!written.ok && written.error.kind === 'no-space' && change.after === undefined) {
         written = await this.#write({ kind: 'delete', sortKey, condition })
       }
@@ -161,7 +167,7 @@ function encode(user: UserRecord): Buffer {
   return Buffer.from(JSON.stringify(stored))
 }
 
-/** Undefined for a record of a later format, whose tokens are then refused. */
+/** Parses a user record. Returns undefined for a newer format, whose tokens are then rejected. */
 function decode(bytes: Uint8Array): UserRecord | undefined {
   const stored = StoredUser.safeParse(JSON.parse(Buffer.from(bytes).toString())).data
   if (stored === undefined) return undefined

@@ -1,4 +1,4 @@
-/** How the record of a user changes. Pure. */
+/** Pure state transitions and views of a user record. */
 import type { Token } from '../../../api-types/tokens.ts'
 import type { User } from '../../../api-types/users.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
@@ -6,10 +6,10 @@ import { isExpired, showToken, type TokenRecord } from '../token.ts'
 import { type Account, isPrintableName } from './identity-provider.ts'
 import type { UserRecord } from './user-store.ts'
 
-/** All tokens of a user are in one record, which is read for their requests. */
+/** Token limit per user. All tokens are in one record, which is read to authenticate requests. */
 export const OWN_TOKENS_MAX = 100
 
-/** One for each machine and browser. A further sign-in ends the oldest. */
+/** Login token limit per user (one per machine or browser). Another sign-in evicts the oldest. */
 const LOGIN_TOKENS_MAX = 20
 
 export type UserRefusal = {
@@ -24,8 +24,8 @@ export type UserRefusal = {
 }
 
 /**
- * The record after a sign-in that has issued `token`. It ends a suspension, and drops the tokens
- * that had expired by `reachedMs`.
+ * Returns the user record after a sign-in that issued `token`. Lifts any suspension, and drops the
+ * tokens that had expired by `reachedMs`.
  */
 export function afterSignIn(
   user: UserRecord | undefined,
@@ -35,10 +35,11 @@ export function afterSignIn(
   reachedMs: number,
 ): Result<UserRecord, UserRefusal> {
   if (user?.local !== undefined) return err({ kind: 'local-account' })
-  // A new person with the name of an earlier one must not inherit their grants.
+  // A new person who has the name of an earlier user must not inherit that user's grants.
   if (user !== undefined && user.subject !== account.subject) return err({ kind: 'other-account' })
   if (user?.disabledMs !== undefined) return err({ kind: 'disabled' })
-  // Some providers issue a refresh token only at the first consent. A refused one is of no use.
+  // Some providers issue a refresh token only at the first consent, so keep the earlier token,
+  // unless the user was suspended: a rejected token is useless.
   const earlierRefreshToken = user?.leftMs === undefined ? user?.refreshToken : undefined
   return ok({
     format: 1,
@@ -55,7 +56,7 @@ export function afterSignIn(
   })
 }
 
-/** The tokens with that of a further sign-in, and without the expired ones. */
+/** Adds a login token, and drops expired tokens and the oldest logins above the limit. */
 export function withLogin(
   tokens: readonly TokenRecord[],
   token: TokenRecord,
@@ -66,7 +67,7 @@ export function withLogin(
   return [...valid.filter(({ isLogin }) => !isLogin), ...logins]
 }
 
-/** Expired tokens make room for it, and free their names. */
+/** Adds a personal token. Expired tokens are dropped first, which frees their slots and names. */
 export function withToken(
   user: UserRecord,
   token: TokenRecord,
@@ -104,12 +105,12 @@ export function clusterTokensOf(
   return [...found].filter((token) => !isExpired(token, nowMs)).map((token) => showToken(token))
 }
 
-/** Ascending and each once, without those that no grant could name. */
+/** Sorts and deduplicates group names, and drops names that are not valid in a grant. */
 export function normalGroups(groups: readonly string[]): string[] {
   return [...new Set(groups.filter(isPrintableName))].sort()
 }
 
-/** The user as the API shows them, without secrets. `lastUses` are by digest. */
+/** Returns the API view of a user, without secrets. `lastUses` is keyed by token digest. */
 export function showUser(user: UserRecord, lastUses?: ReadonlyMap<string, number>): User {
   const { name, groups, signedInMs, confirmedMs, leftMs, suspendedBecause, warning } = user
   const tokens = user.tokens.map((token) => showToken(token, lastUses))

@@ -22,7 +22,7 @@ const STATUS: Readonly<Record<string, readonly [number, string]>> = {
   'no-space': [507, 'Disk full'],
 }
 
-/** The HTTP form of a service's refusal. */
+/** Converts a service's refusal to an HTTP error response. */
 export function adminRefusal(refusal: AdminRefusal, principal: Principal): ApiRefusal {
   if (refusal.kind === 'forbidden' && principal.isAnonymous) return challengeOf(principal)
   const problem = 'status' in refusal ? refusal : problemOf(refusal)

@@ -5,20 +5,20 @@ import type { AdminProgress, Download, Exchange } from '../../../slice/index.ts'
 import { HEARTBEAT_MS, JSON_LINES_HEADERS, jsonLine, sendJson } from '../../http/json.ts'
 import type { ApiRefusal } from '../api-refusal.ts'
 
-/** How often a person needs to see progress. Calls that end sooner get a plain answer. */
+/** Interval between progress updates. Calls that finish sooner get a plain JSON response. */
 const PROGRESS_INTERVAL_MS = 250
 
 /**
- * The response to one call of an admin method. It is a JSON document, unless the client accepts
- * JSON lines and the call lasts: then it is a line for each progress event, and one for the
- * outcome.
+ * Writes the response to one admin method call. This is normally a JSON document. If the client
+ * accepts JSON Lines and the call is slow, it is a stream of progress lines and a final result
+ * line.
  */
 export class AdminResponse implements Disposable {
   readonly #exchange: Exchange
   readonly #stopping: AbortSignal
   readonly #cancel = new AbortController()
   readonly #timer: NodeJS.Timeout | undefined
-  #unsent: AdminProgress | undefined
+  #pendingProgress: AdminProgress | undefined
   #lastWriteMs = performance.now()
 
   constructor(exchange: Exchange, stopping: AbortSignal) {
@@ -31,13 +31,13 @@ export class AdminResponse implements Disposable {
     if (wantsLines) this.#timer = setInterval(() => this.#flush(), PROGRESS_INTERVAL_MS)
   }
 
-  /** Aborted when the client disconnects or the node stops before the call has ended. */
+  /** Signal that aborts if the client disconnects or the node stops before the call finishes. */
   get signal(): AbortSignal {
     return this.#cancel.signal
   }
 
   readonly progress = (event: AdminProgress): void => {
-    this.#unsent = event
+    this.#pendingProgress = event
   }
 
   send(status: number, result: object): undefined {
@@ -46,7 +46,7 @@ export class AdminResponse implements Disposable {
     else sendJson(response, status, result)
   }
 
-  /** A failure half-way closes the connection: the client must notice that bytes are missing. */
+  /** Streams a download. A failure closes the connection, so that the client notices truncation. */
   async download({ sizeBytes, bytes }: Download): Promise<undefined> {
     const { response } = this.#exchange
     clearInterval(this.#timer)
@@ -55,7 +55,10 @@ export class AdminResponse implements Disposable {
     await pipeline(source, response).catch(() => response.destroy())
   }
 
-  /** Returns the refusal if it can still be sent with its own status. */
+  /**
+   * Returns the refusal for the caller to send. If the headers have already been sent, writes it as
+   * the last line of the stream instead, and returns undefined.
+   */
   refuse(refusal: ApiRefusal): ApiRefusal | undefined {
     const { response, requestId } = this.#exchange
     if (!response.headersSent) return refusal
@@ -73,12 +76,12 @@ export class AdminResponse implements Disposable {
 
   #flush(): void {
     const { response } = this.#exchange
-    const progress = this.#unsent
+    const progress = this.#pendingProgress
     const isQuiet = progress === undefined && performance.now() - this.#lastWriteMs < HEARTBEAT_MS
     if (isQuiet || response.writableNeedDrain) return
     if (!response.headersSent) response.writeHead(200, JSON_LINES_HEADERS)
     response.write(progress === undefined ? '\n' : jsonLine({ progress }))
-    this.#unsent = undefined
+    this.#pendingProgress = undefined
     this.#lastWriteMs = performance.now()
   }
 }

@@ -24,18 +24,16 @@ export type AdminService = {
   readonly outdated?: OutdatedService | undefined
 }
 
-/** The routes of all admin methods and their aliases. `stopping` aborts the calls in flight. */
+/** Returns the routes of all admin methods and their aliases. `stopping` aborts running calls. */
 export function adminRoutes(services: readonly AdminService[], stopping: AbortSignal): Route[] {
   const methods = services.flatMap(({ name: service, methods, outdated }) =>
     methods.map((method) => ({ service, outdated, method, info: method.describe() })),
   )
   const routes = methods.flatMap(({ service, outdated, method, info }) => {
     const path = adminMethodPath(service, info.name)
-    const own = (info.readOnly ? (['GET', 'POST'] as const) : (['POST'] as const)).map((verb) => ({
-      method: verb,
-      path,
-    }))
-    return [...own, ...(info.aliases ?? [])].map((alias) => {
+    const verbs = info.readOnly ? (['GET', 'POST'] as const) : (['POST'] as const)
+    const standard = verbs.map((verb) => ({ method: verb, path }))
+    return [...standard, ...(info.aliases ?? [])].map((alias) => {
       return adminRoute({ method, info, outdated }, alias, stopping)
     })
   })
@@ -107,7 +105,7 @@ function withoutFields(schema: JsonSchema, names: readonly string[]): JsonSchema
   return { ...schema, properties: Object.fromEntries(kept), required }
 }
 
-/** Path parameters win over the body, and the body over the query. */
+/** Builds a method's input. Path parameters override the body, which overrides the query. */
 async function inputOf(
   { exchange, params }: ApiRequest,
   endpoint: Endpoint,
@@ -120,11 +118,11 @@ async function inputOf(
   if (typeof body !== 'object' || Array.isArray(body)) {
     return err(badRequest(endpoint.usage ?? 'The request body must be a JSON object.'))
   }
-  // Beside a body, unknown parameters are ignored: an open schema would take them for input.
-  const isTaken = (name: string) => endpoint.query || Object.hasOwn(propertiesOf(schema), name)
+  // With a JSON body, ignore unknown query parameters: an open schema would accept them as input.
+  const isAccepted = (name: string) => endpoint.query || Object.hasOwn(propertiesOf(schema), name)
   const query = inputFromText(
     schema,
-    [...queryOf(exchange)].filter(([name]) => isTaken(name)),
+    [...queryOf(exchange)].filter(([name]) => isAccepted(name)),
   )
   return ok({ ...query, ...body, ...inputFromText(schema, Object.entries(params)) })
 }

@@ -8,7 +8,7 @@ import {
   describeIssues,
 } from '../../../slice/index.ts'
 
-/** Carries a call to a service in its own process. */
+/** Sends an admin call to a service that runs in its own process. */
 export type AdminTransport = (
   method: string,
   input: unknown,
@@ -16,8 +16,8 @@ export type AdminTransport = (
 ) => Promise<Result<unknown, AdminRefusal>>
 
 /**
- * The admin methods that a descriptor lists. The node validates their input against its JSON
- * Schema, so that the service needs no library for that.
+ * Returns the admin methods that a service descriptor lists. The node validates each input against
+ * the method's JSON Schema, so that the service needs no validation library.
  */
 export function describedMethods(
   infos: readonly AdminMethodInfo[],

@@ -1,6 +1,6 @@
 /**
- * A service keeps its version when the nodes are upgraded, so a command of the new release may ask
- * it for a method or a field that it lacks. These refusals say what to do about that.
+ * Adds upgrade advice to errors from outdated services. A service keeps its version when the nodes
+ * are upgraded, so a newer CLI may use a method or field that the service does not have.
  */
 
 import { adminMethodPath } from '../../../api-types/admin.ts'
@@ -8,16 +8,16 @@ import { API_ROOT } from '../../../api-types/endpoint.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import type { ApiRefusal } from '../api-refusal.ts'
 
-/** A service whose running version is older than the one that came with the node. */
+/** A service whose running version is older than the version bundled with the node. */
 export type OutdatedService = {
   readonly name: string
   readonly running: string
   readonly bundled: string
-  /** It runs inside the node, and its methods may have paths outside of `/services`. */
+  /** Whether the service runs inside the node. If so, it may have routes outside `/services`. */
   readonly isInside: boolean
 }
 
-/** For a request that no route has taken. */
+/** Adds upgrade advice to a 404 or 405 for a path that a newer service version may serve. */
 export function withUnknownPathAdvice(
   refusal: ApiRefusal,
   path: string,
@@ -33,11 +33,11 @@ export function withUnknownPathAdvice(
     const next = `Version ${bundled} is bundled with the nodes. To upgrade to it: aether infra upgrade ${shellWord(name)}`
     return { problem: { ...problem, detail, next } }
   }
-  const isOfService = path.startsWith(`${API_ROOT}/services/`)
-  return withAdvice(refusal, isOfService ? undefined : outdated.find(({ isInside }) => isInside))
+  const isServicePath = path.startsWith(`${API_ROOT}/services/`)
+  return withAdvice(refusal, isServicePath ? undefined : outdated.find(({ isInside }) => isInside))
 }
 
-/** For the refusal of a method, which may not know a field or a value of its input. */
+/** Adds upgrade advice to a 400, since an outdated service may not know an input field or value. */
 export function withInputAdvice(
   refusal: ApiRefusal,
   service: OutdatedService | undefined,

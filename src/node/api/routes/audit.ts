@@ -9,8 +9,8 @@ const DEFAULT_COUNT = 50
 export function auditRoutes(auditor: Pick<Auditor, 'log' | 'nowMs'>): Route[] {
   return [
     route(listAudit, async ({ query }) => {
-      const wanted = Math.floor(Number(query.count)) || DEFAULT_COUNT
-      const count = Math.max(1, Math.min(wanted, AUDIT_COUNT_MAX))
+      const requested = Math.floor(Number(query.count)) || DEFAULT_COUNT
+      const count = Math.max(1, Math.min(requested, AUDIT_COUNT_MAX))
       const page = await auditor.log.query({ ...query, count }, auditor.nowMs())
       return page.ok ? page : err(unanswered(page.error, 'aether cluster status'))
     }),

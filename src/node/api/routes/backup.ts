@@ -15,14 +15,17 @@ import { type ApiRefusal, badRequest } from '../api-refusal.ts'
 import { acceptStream, readBytes } from '../request.ts'
 import { type Route, rawRoute, route } from '../route.ts'
 
-/** The largest write of the map, in a page. */
+/** Size limit of a restore page, which must hold the largest write of the map. */
 const PAGE_BYTES_MAX = 8 * 1_024 * 1_024
 
-/** Chunks that are being sent, 4 MiB each, and requests that wait for their turn. */
-const CHUNKS_AT_ONCE = 8
+/** Limits on chunk downloads: concurrent transfers of up to 4 MiB each, and queued requests. */
+const CONCURRENT_CHUNKS_MAX = 8
 const CHUNKS_WAITING_MAX = 64
 
-/** Source and target refuse by throwing. */
+/**
+ * Returns the backup and restore routes. `ClusterSource` and `ClusterTarget` report errors by
+ * throwing, so each route converts those exceptions to responses.
+ */
 export function backupRoutes(parts: BackupParts): Route[] {
   const source = new ClusterSource(parts)
   const routes = [
@@ -58,7 +61,7 @@ function sourceRoutes(source: ClusterSource, partitionCount: number): Route[] {
     rawRoute(backup.readPage, async ({ query, exchange }) => {
       if (query.partition >= partitionCount) return badRequest('There is no such partition.')
       const page = await source.page(query)
-      if (query.damage === undefined) requireWhole(page)
+      if (query.damage === undefined) requireUndamaged(page)
       const { bytes = new Uint8Array(), ...head } = page ?? {}
       const body = encodeBinary((writer) => writer.sizedText(JSON.stringify(head)).bytes(bytes))
       return sendBytes(exchange.response, body)
@@ -66,8 +69,8 @@ function sourceRoutes(source: ClusterSource, partitionCount: number): Route[] {
   ]
 }
 
-/** An older command line would take a page that lacks entries for a whole one. */
-function requireWhole(page: SourcePage | undefined): void {
+/** Throws if the page has unreadable entries. An older CLI would treat such a page as complete. */
+function requireUndamaged(page: SourcePage | undefined): void {
   const damaged = page?.unreadableRecords?.[0] ?? page?.unreadableBlobs?.[0]
   if (damaged === undefined) return
   const next =
@@ -76,8 +79,8 @@ function requireWhole(page: SourcePage | undefined): void {
 }
 
 function blobRoute(source: ClusterSource): Route {
-  const sending = new Semaphore(CHUNKS_AT_ONCE, CHUNKS_WAITING_MAX)
-  // Reused from chunk to chunk, and left to the garbage collector between backups.
+  const sending = new Semaphore(CONCURRENT_CHUNKS_MAX, CHUNKS_WAITING_MAX)
+  // The buffers are reused across chunks, and can be garbage-collected between backups.
   let pool = new WeakRef<Uint8Array[]>([])
   return rawRoute(backup.readBlob, async ({ query, exchange: { response } }) => {
     const isSent = await sending.take(async () => {
@@ -87,7 +90,8 @@ function blobRoute(source: ClusterSource): Route {
       const bytes = buffer.subarray(0, query.size)
       const isRead = await source.readBlob(query.digest, query.start, bytes)
       sendBytes(response, isRead ? bytes : new Uint8Array())
-      // The socket of a client that has gone may still refer to the buffer.
+      // Reuse the buffer only on success: the socket of a disconnected client may still refer to
+      // it.
       await finished(response).then(
         () => buffers.push(buffer),
         () => {},

@@ -20,17 +20,20 @@ import { fromPlatform, platformRefusal } from '../platform-refusal.ts'
 import { readBytes } from '../request.ts'
 import { type Route, route } from '../route.ts'
 
-/** A blueprint names dozens of slices at most, and is control state, whose values have 64 KiB. */
+/**
+ * Size limit of a blueprint file. It is enough for dozens of slices, and leaves room within the 64
+ * KiB value limit of the control state.
+ */
 const BLUEPRINT_BYTES_MAX = 16 * 1_024
 
 /**
- * Fetching the dependencies of a thin jar can take minutes. `102 Processing` keeps the command
- * line waiting, which gives up after two minutes of silence.
+ * Interval between `102 Processing` responses. Fetching the dependencies of a thin jar can take
+ * minutes, and the CLI times out after two minutes of silence.
  */
-const PROCESSING_MS = 60_000
+const PROCESSING_INTERVAL_MS = 60_000
 
-/** An instance in one of these states is shown with the end of its log. */
-const TROUBLED: ReadonlySet<string> = new Set(['waiting', 'failed'])
+/** Instance states for which the response includes the tail of the instance's log. */
+const STATES_WITH_LOG: ReadonlySet<string> = new Set(['waiting', 'failed'])
 const EXCERPT_LINES = 10
 
 export function blueprintRoutes(platform: Platform): Route[] {
@@ -52,17 +55,17 @@ function readRoutes(platform: Platform): Route[] {
 
     route(getBlueprint, async ({ params: { name } }) => {
       if (!platform.state.records.blueprints.has(name)) {
-        // Another node may just have applied it.
+        // Reread the state, since another node may have just applied the blueprint.
         const read = await platform.state.read()
         if (!read.ok)
           return err(platformRefusal({ kind: 'unavailable', detail: read.error.reason }))
       }
       const found = platform.statuses().find((it) => it.name === name)
       if (found === undefined) return unknown(name)
-      // A client that reads "healthy" sends requests at once.
+      // Wait for the router, since a client that sees "healthy" sends requests immediately.
       if (found.state === 'healthy') await platform.routes.untilTaken()
       const instances = found.instances.map(async (instance) => {
-        if (!TROUBLED.has(instance.state)) return instance
+        if (!STATES_WITH_LOG.has(instance.state)) return instance
         const { id, reason } = instance
         return { ...instance, log: await platform.logs.excerpt(id, EXCERPT_LINES, reason) }
       })
@@ -70,11 +73,12 @@ function readRoutes(platform: Platform): Route[] {
     }),
 
     route(getBlueprintHistory, async ({ params: { name } }) => {
-      const past = await platform.history.versions(name)
-      if (!past.ok) return err(platformRefusal({ kind: 'unavailable', detail: past.error.reason }))
-      if (past.value.length === 0) return unknown(name)
+      const history = await platform.history.versions(name)
+      if (!history.ok)
+        return err(platformRefusal({ kind: 'unavailable', detail: history.error.reason }))
+      if (history.value.length === 0) return unknown(name)
       const failed = new Set(platform.state.records.blueprints.get(name)?.record.failed)
-      const versions = past.value.map((it) => {
+      const versions = history.value.map((it) => {
         return { ...summaryOf(it), hasFailed: failed.has(it.revision), text: it.text }
       })
       return ok({ versions })
@@ -84,7 +88,7 @@ function readRoutes(platform: Platform): Route[] {
   ]
 }
 
-/** `Deployments` writes the audit entries of these, with the revision. */
+/** Returns the routes that change blueprints. `Deployments` audits them, with the revision. */
 function changeRoutes(platform: Platform): Route[] {
   const { deployments } = platform
   return [
@@ -92,10 +96,13 @@ function changeRoutes(platform: Platform): Route[] {
       const file = await readBytes(exchange, BLUEPRINT_BYTES_MAX)
       if (!file.ok) return file
       const { 'dry-run': isDryRun = false, canary: percent } = query
-      const interim = setInterval(() => exchange.response.writeProcessing(), PROCESSING_MS)
+      const keepAlive = setInterval(
+        () => exchange.response.writeProcessing(),
+        PROCESSING_INTERVAL_MS,
+      )
       const applied = await deployments
         .apply(file.value, authorOf(exchange), { isDryRun, percent })
-        .finally(() => clearInterval(interim))
+        .finally(() => clearInterval(keepAlive))
       if (!applied.ok) return fromPlatform(applied)
       const { changes, superfluous, settings, classPaths } = applied.value
       const notes = [...applied.value.notes, ...platform.statusReports.notes()]
@@ -144,7 +151,7 @@ function summarized(result: Result<Revision, PlatformRefusal>): Result<Revision,
   return result.ok ? ok(summaryOf(result.value)) : fromPlatform(result)
 }
 
-/** A deployment has more fields than its type here says. */
+/** Copies only the `Revision` fields, because the object passed in may have additional fields. */
 function summaryOf({ name, revision, appliedMs, by, slices }: Revision): Revision {
   const shown = slices.map(({ name, artifact, instances }) => ({ name, artifact, instances }))
   return { name, revision, appliedMs, by, slices: shown }

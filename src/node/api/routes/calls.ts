@@ -14,7 +14,11 @@ import { type ApiRefusal, notFound } from '../api-refusal.ts'
 import { readBytes } from '../request.ts'
 import { type Route, rawRoute } from '../route.ts'
 
-/** `isInline` says whether a service runs inside the node, and so knows who calls it. */
+/**
+ * Returns the routes for method calls. `isInline` reports whether a service runs inside the node.
+ * Only such a service sees the caller's identity, so other services can be called only by instances
+ * and administrators.
+ */
 export function callRoutes(calls: PlatformCalls, isInline: (service: string) => boolean): Route[] {
   return [
     rawRoute(callMethod, async ({ params: { method }, principal, exchange }) => {
@@ -23,11 +27,11 @@ export function callRoutes(calls: PlatformCalls, isInline: (service: string) => 
       const mayCallAll = principal.instanceOf !== undefined || principal.may('administer')
       if (!mayCallAll && !isInline(method.slice(0, slashAt))) return challengeOf(principal)
       const waitMs = waitMsOf(exchange.request.headers[DEADLINE_HEADER.toLowerCase()])
-      if (!waitMs.ok) return refused(waitMs.error)
+      if (!waitMs.ok) return callRefusal(waitMs.error)
       const input = await readBytes(exchange, CALL_BYTES_MAX, tooLarge)
       if (!input.ok) return input.error
       const outcome = await calls.ask(principal, method, input.value, waitMs.value)
-      if (!outcome.ok) return refused(outcome.error)
+      if (!outcome.ok) return callRefusal(outcome.error)
       if (outcome.value.length === 0) exchange.response.writeHead(204).end()
       else sendJsonText(exchange.response, 200, outcome.value)
       return undefined
@@ -42,20 +46,20 @@ export function callRoutes(calls: PlatformCalls, isInline: (service: string) => 
   ]
 }
 
-function refused(failure: CallFailure): ApiRefusal {
+function callRefusal(failure: CallFailure): ApiRefusal {
   const problem = problemOf(failure)
   return problem.status === 503 ? { problem, headers: RETRY_SOON } : { problem }
 }
 
 function tooLarge(bytesMax: number): ApiRefusal {
-  return refused({ kind: 'refused-input', detail: `the input has more than ${bytesMax} bytes` })
+  return callRefusal({ kind: 'refused-input', detail: `the input has more than ${bytesMax} bytes` })
 }
 
 const NO_METHOD = notFound(
   'Specify the service and the method: POST /api/v1/call/<service>/<method>.',
 )
 
-const NOT_OPEN = refused({ kind: 'no-instance', detail: 'This node is starting or stopping.' })
+const NOT_OPEN = callRefusal({ kind: 'no-instance', detail: 'This node is starting or stopping.' })
 
 const NO_UPGRADE: ApiRefusal = {
   problem: {

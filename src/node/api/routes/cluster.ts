@@ -25,14 +25,14 @@ import {
 import type { RestartRequests } from '../restart-requests.ts'
 import { type Route, route } from '../route.ts'
 
-/** A change is answered when it is committed. */
+/** Returns the cluster administration routes. They respond once a change is committed. */
 export function clusterRoutes(
   admin: ClusterAdmin,
   restarts: RestartRequests,
   { clockStatus, keyStatus }: Pick<Cluster, 'clockStatus' | 'keyStatus'>,
   services: Pick<Services, 'serving'>,
 ): Route[] {
-  const answerWith = (status: ClusterStatus) => {
+  const statusResponse = (status: ClusterStatus) => {
     const serving = services.serving()
     const serviceOutages = serving.flatMap(({ service, outages }) =>
       outages.map((outage) => ({ service, ...outage })),
@@ -42,21 +42,21 @@ export function clusterRoutes(
   }
   const setDraining = async (id: NodeId, isDraining: boolean) => {
     const refusal = await admin.data.setDraining(id, isDraining)
-    return refusal ? err(drainRefusal(id, refusal)) : answerWith(admin.status())
+    return refusal ? err(drainRefusal(id, refusal)) : statusResponse(admin.status())
   }
   return [
-    route(getCluster, () => answerWith(admin.status())),
+    route(getCluster, () => statusResponse(admin.status())),
 
     route(addMember, async ({ body }) => {
       const id = body.id as NodeId
       const added = await admin.add(id)
-      return added.ok ? answerWith(added.value) : err(addRefusal(id, added.error))
+      return added.ok ? statusResponse(added.value) : err(addRefusal(id, added.error))
     }),
 
     route(removeMember, async ({ params, query }) => {
       const id = params.id as NodeId
       const removed = await admin.remove(id, query.force)
-      return removed.ok ? answerWith(removed.value) : err(removeRefusal(id, removed.error))
+      return removed.ok ? statusResponse(removed.value) : err(removeRefusal(id, removed.error))
     }),
 
     route(drainMember, ({ params }) => setDraining(params.id as NodeId, true)),
@@ -65,7 +65,7 @@ export function clusterRoutes(
 
     route(setReplicas, async ({ body }) => {
       const refusal = await admin.data.setReplicas(body.count)
-      return refusal ? err(moveRefusal(refusal)) : answerWith(admin.status())
+      return refusal ? err(moveRefusal(refusal)) : statusResponse(admin.status())
     }),
 
     route(restartMember, async ({ body }) => {
@@ -94,7 +94,7 @@ export function clusterRoutes(
 
     route(acceptLoss, async () => {
       const refusal = await admin.data.acceptLoss()
-      return refusal ? err(unanswered(refusal, 'Try again.')) : answerWith(admin.status())
+      return refusal ? err(unanswered(refusal, 'Try again.')) : statusResponse(admin.status())
     }),
   ]
 }

@@ -7,23 +7,27 @@ import { type ApiRefusal, badRequest } from '../api-refusal.ts'
 import type { Route } from '../route.ts'
 import { type ValueStore, valueRoutes } from './values.ts'
 
-/** The control store over HTTP. Idempotency keys are remembered for the next thousand writes. */
+/** Exposes the control store over HTTP. Idempotency keys are kept for the next 1,000 writes. */
 export function controlRoutes(control: ControlStore, newRequestId: () => RequestId): Route[] {
-  return valueRoutes(controlValue, valuesOf(control), newRequestId)
+  return valueRoutes(controlValue, valueStoreOf(control), newRequestId)
 }
 
-/** The only keys that are reachable from outside, never the platform's own. */
-const USER_KEYS = 'user/'
+/** Prefix of the keys that clients can access. All other keys are reserved for the platform. */
+const USER_KEY_PREFIX = 'user/'
 
-/** The largest value that a `ControlStore` takes, since every node holds all values in memory. */
+/**
+ * Value size limit of a `ControlStore`. It is small because every node holds all values in memory.
+ */
 const VALUE_BYTES_MAX = 64 * 1_024
 
 const NOT_TEXT = badRequest(
   'A value must be UTF-8 text: encode binary data, for example as Base64.',
 )
 
-/** The control state's values are text, and its versions revisions. */
-function valuesOf(control: ControlStore): ValueStore<{ key: string }, string, Revision> {
+/**
+ * Adapts the control store to `ValueStore`. Its values are text, and its versions are revisions.
+ */
+function valueStoreOf(control: ControlStore): ValueStore<{ key: string }, string, Revision> {
   return {
     valueBytesMax: VALUE_BYTES_MAX,
     keyOf,
@@ -48,7 +52,7 @@ function valuesOf(control: ControlStore): ValueStore<{ key: string }, string, Re
 }
 
 function keyOf({ key }: { key: string }): Result<string, ApiRefusal> {
-  if (key.startsWith(USER_KEYS) && key.length > USER_KEYS.length) return ok(key)
+  if (key.startsWith(USER_KEY_PREFIX) && key.length > USER_KEY_PREFIX.length) return ok(key)
   const detail = 'The key must start with user/, as in /api/v1/control/user/name.'
   return err({ problem: { status: 403, title: 'Reserved key', detail } })
 }

@@ -9,8 +9,8 @@ export type Inviter = Pick<Invitations, 'invite'>
 export function invitationRoutes(invitations: Inviter): Route[] {
   return [
     route(createInvitation, async () => {
-      const made = await invitations.invite()
-      return made.ok ? made : err(inviteRefusal(made.error))
+      const invitation = await invitations.invite()
+      return invitation.ok ? invitation : err(inviteRefusal(invitation.error))
     }),
   ]
 }

@@ -11,7 +11,7 @@ import { type Route, rawRoute } from '../route.ts'
 
 const LINES_DEFAULT = 100
 
-/** The lines are sorted in memory. */
+/** Line limit of a response, since the lines are sorted in memory. */
 const LINES_MAX = 10_000
 
 export function logRoutes(platform: Platform, authenticator: Authenticator): Route[] {
@@ -23,15 +23,15 @@ export function logRoutes(platform: Platform, authenticator: Authenticator): Rou
       const { sinceMs } = query
       const requested = query.lines ?? (sinceMs === undefined ? LINES_DEFAULT : LINES_MAX)
       const count = Math.max(0, Math.min(Number(requested) || 0, LINES_MAX))
-      const { lines = [], silent = [] } = query.follow
-        ? {}
-        : await logs.gather(owner, count, sinceMs)
-      // A deleted blueprint has left its logs.
+      const gathered = query.follow ? undefined : await logs.gather(owner, count, sinceMs)
+      const lines = gathered?.lines ?? []
+      const unreachableNodes = gathered?.silent ?? []
+      // A deleted blueprint can still have logs, so it is not reported as unknown.
       const hasLogs = lines.length > 0 || (await logs.last(owner, 1)).length > 0
-      const refusal = hasLogs ? undefined : refuseUnknown(platform, name, query.slice)
+      const refusal = hasLogs ? undefined : checkExists(platform, name, query.slice)
       if (refusal !== undefined) return refusal
       response.writeHead(200, JSON_LINES_HEADERS)
-      response.write(missingOutput(platform, owner, silent).map(jsonLine).join(''))
+      response.write(missingOutput(platform, owner, unreachableNodes).map(jsonLine).join(''))
       if (query.follow && request.method !== 'HEAD') {
         closeWhenUnauthorized(authenticator, exchange)
         await follow(response, platform, (signal) => logs.follow(owner, count, signal, sinceMs))
@@ -42,19 +42,23 @@ export function logRoutes(platform: Platform, authenticator: Authenticator): Rou
   ]
 }
 
-/** A line for each instance whose node cannot be asked, so that it does not seem to be quiet. */
-function missingOutput(platform: Platform, owner: string, silent: readonly string[]): LogLine[] {
+/** Returns a notice for each instance on an unreachable node, so that missing output is visible. */
+function missingOutput(
+  platform: Platform,
+  owner: string,
+  unreachableNodes: readonly string[],
+): LogLine[] {
   return platform
     .instances()
     .filter(({ id }) => id === owner || id.startsWith(`${owner}.`))
-    .filter(({ node, state }) => state === 'lost' || silent.includes(node))
+    .filter(({ node, state }) => state === 'lost' || unreachableNodes.includes(node))
     .map(({ id, node }) => {
       const text = `this instance's output is missing because ${node} is not responding`
       return { instance: id, timeMs: Date.now(), stream: 'aether', text }
     })
 }
 
-function refuseUnknown(platform: Platform, name: string, slice?: string): ApiRefusal | undefined {
+function checkExists(platform: Platform, name: string, slice?: string): ApiRefusal | undefined {
   const found = platform.statuses().find((it) => it.name === name)
   if (found === undefined) return platformRefusal(platform.deployments.unknown(name))
   const names = found.slices.map((it) => it.name)

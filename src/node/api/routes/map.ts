@@ -11,15 +11,18 @@ import { ok } from '../../../base/result.ts'
 import { type Route, rawRoute } from '../route.ts'
 import { type ValueStore, valueRoutes } from './values.ts'
 
-/** The replicated map over HTTP. A partition remembers the idempotency keys of 128 writes. */
+/** Exposes the replicated map over HTTP. Each partition keeps its last 128 idempotency keys. */
 export function mapRoutes(map: DistributedMap, newRequestId: () => RequestId): Route[] {
   const otherSpaces = Object.values(mapValue).map((endpoint) =>
-    rawRoute({ ...endpoint, path: '/map/{entry*}', isInternal: true }, () => NOT_OF_CLIENTS),
+    rawRoute({ ...endpoint, path: '/map/{entry*}', isInternal: true }, () => RESERVED_SPACE),
   )
-  return [...valueRoutes(mapValue, valuesOf(map.space(USER_SPACE)), newRequestId), ...otherSpaces]
+  return [
+    ...valueRoutes(mapValue, valueStoreOf(map.space(USER_SPACE)), newRequestId),
+    ...otherSpaces,
+  ]
 }
 
-const NOT_OF_CLIENTS = {
+const RESERVED_SPACE = {
   problem: {
     status: 403,
     title: 'Reserved entry',
@@ -29,11 +32,13 @@ const NOT_OF_CLIENTS = {
 
 type EntryKey = { readonly partitionKey: string; readonly sortKey: string }
 
-/** The only space that is reachable from outside, never those of services. */
+/** The only map space that clients can access. All other spaces are reserved for services. */
 const USER_SPACE = 'user'
 
-/** The map's keys are entries, and its values bytes. */
-function valuesOf(space: MapSpace): ValueStore<EntryKey, EntryKey, Version> {
+/**
+ * Adapts a map space to `ValueStore`. A key is a partition key and a sort key; values are bytes.
+ */
+function valueStoreOf(space: MapSpace): ValueStore<EntryKey, EntryKey, Version> {
   return {
     valueBytesMax: VALUE_BYTES_MAX,
     keyOf: ok,

@@ -18,10 +18,13 @@ import { conflict, unanswered } from '../api-refusal.ts'
 import { type Route, route } from '../route.ts'
 import { FILES } from './s3-keys.ts'
 
-/** The node only wakes its backup job before it responds. */
+/** Timeout for starting a backup. The target node only wakes its backup job before it responds. */
 const START_TIMEOUT_MS = 5_000
 
-/** What each node knows only of itself, collected from all by the node that is asked. */
+/**
+ * Returns the routes for per-node data, which the receiving node collects from all members.
+ * `silent` lists the members that did not respond.
+ */
 export function nodeReportRoutes(platform: Platform, control: ControlStore): Route[] {
   return [
     route(getRequestHistory, async () => {

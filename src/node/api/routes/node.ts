@@ -11,7 +11,7 @@ export type NodeRouteParts = {
   readonly version: string
   readonly members: Pick<ClusterAdmin, 'status'>
   readonly isReady: () => boolean
-  /** Ends this node and all that it runs, on behalf of a principal. */
+  /** Stops this node and everything that it runs. `by` is the name of the requesting principal. */
   readonly requestStop: (by: string) => void
   readonly findCentral: () => Promise<string | undefined>
 }
@@ -24,31 +24,35 @@ export function nodeRoutes(parts: NodeRouteParts): Route[] {
     route(getMavenCentral, async () => {
       const url = await findCentral()
       const { username, password } = URL.parse(url ?? '') ?? {}
-      // Credentials in the Maven settings of the node's user are not for the node's administrators.
+      // The URL comes from the Maven settings of the node's OS user. Never expose its credentials.
       return ok(username || password ? {} : { url })
     }),
 
     route(stopNode, async ({ principal, query, exchange }) => {
       const { self, members: all } = members.status()
       const address = all.find(({ id }) => id === self)?.address ?? ''
-      const isOneOfSeveral = all.length > 1
+      const hasPeers = all.length > 1
       if (query.node !== undefined && query.node !== self) {
         const detail = `The request reached ${self}, not ${query.node}. Nothing was stopped.`
         return err(
-          conflict('other-node', detail, `Pass the URL of ${query.node} with --server. ${AT_HOME}`),
+          conflict(
+            'other-node',
+            detail,
+            `Pass the URL of ${query.node} with --server. ${STOP_LOCALLY}`,
+          ),
         )
       }
-      if (query.node === undefined && isOneOfSeveral && !isDirect(exchange.request, address)) {
+      if (query.node === undefined && hasPeers && !isDirect(exchange.request, address)) {
         const detail = `Nothing was stopped, because no node was specified and this URL may lead to any node. The request reached ${self}.`
-        const next = `To stop ${self}: aether stop --node ${shellWord(self)}. ${AT_HOME}`
+        const next = `To stop ${self}: aether stop --node ${shellWord(self)}. ${STOP_LOCALLY}`
         return err(conflict('node-not-named', detail, next))
       }
       const process = await ownIdentity()
-      // A stopping node finishes the requests in flight, this one included.
+      // A stopping node finishes its in-flight requests, so this response is still sent.
       requestStop(principal.name)
-      return ok({ process, node: isOneOfSeveral ? self : undefined })
+      return ok({ process, node: hasPeers ? self : undefined })
     }),
   ]
 }
 
-const AT_HOME = 'To stop a node from its own machine, run aether stop --config <file>.'
+const STOP_LOCALLY = 'To stop a node from its own machine, run aether stop --config <file>.'

@@ -6,7 +6,7 @@ import type { Platform } from '../../../platform/platform.driver.ts'
 import { badRequest } from '../api-refusal.ts'
 import { type Route, rawRoute, route } from '../route.ts'
 
-/** About the routes of blueprints. */
+/** Returns the API routes that list, test and watch the HTTP routes of blueprints. */
 export function routeRoutes(platform: Platform): Route[] {
   return [
     ...longPolls(platform).map((it) => rawRoute(it.endpoint, ({ exchange }) => it.serve(exchange))),

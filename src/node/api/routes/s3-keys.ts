@@ -5,17 +5,17 @@ import { conflict } from '../api-refusal.ts'
 import { fromPlatform } from '../platform-refusal.ts'
 import { type Route, route } from '../route.ts'
 
-/** The service that speaks S3. */
+/** Name of the service that implements the S3 protocol. */
 export const FILES = 'files'
 
-/** Its released versions that accept one secret for each blueprint. */
-const WITH_ONE_SECRET = /^0\.[1-3]\./
+/** Released versions of that service that accept only one secret per blueprint. */
+const SINGLE_SECRET_VERSIONS = /^0\.[1-3]\./
 
 export function s3KeyRoutes({ clientKeys, state }: Platform): Route[] {
   return [
     route(rotateS3Key, async ({ params }) => {
       const { current, next } = state.records.services.get(FILES)?.record ?? {}
-      const old = [current, next].find((it) => WITH_ONE_SECRET.test(it?.version ?? ''))
+      const old = [current, next].find((it) => SINGLE_SECRET_VERSIONS.test(it?.version ?? ''))
       if (old === undefined) return fromPlatform(await clientKeys.rotate(FILES, params.name))
       const detail =
         `${FILES} ${old.version} is too old for key rotation. ` +

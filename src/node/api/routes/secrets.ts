@@ -5,7 +5,7 @@ import { fromPlatform } from '../platform-refusal.ts'
 import { readBytes } from '../request.ts'
 import { type Route, route } from '../route.ts'
 
-/** A certificate with its key. */
+/** Size limit of a secret, enough for a certificate with its private key. */
 const SECRET_BYTES_MAX = 32 * 1_024
 
 export function secretRoutes({ secrets }: Platform): Route[] {

@@ -25,7 +25,10 @@ export type SelfParts = {
   readonly routeMetrics: RouteMetrics
 }
 
-/** What an instance may ask and report about itself. */
+/**
+ * Returns the routes with which an instance reads its configuration and reports its metrics, routes
+ * and traffic.
+ */
 export function selfRoutes({ platform, sliceMetrics, routeMetrics }: SelfParts): Route[] {
   return [
     route(getSelf, ({ params, principal }) => {
@@ -53,12 +56,9 @@ export function selfRoutes({ platform, sliceMetrics, routeMetrics }: SelfParts):
       if (instance === undefined) return UNKNOWN_PORT
       const { blueprint, slice, build } = instance
       if (principal.instanceOf !== blueprint) return NO_BLUEPRINT
-      const given = await readJson(exchange, putRoutes)
-      if (!given.ok) return given
-      const registered = await platform.registered.register(
-        { blueprint, slice, build },
-        given.value,
-      )
+      const body = await readJson(exchange, putRoutes)
+      if (!body.ok) return body
+      const registered = await platform.registered.register({ blueprint, slice, build }, body.value)
       if (registered.ok) return ok(undefined)
       const { kind, detail } = registered.error
       return err(kind === 'invalid' ? badRequest(detail) : platformRefusal(registered.error))
@@ -86,11 +86,9 @@ function instanceAt(
   port: string,
   { instanceOf = '' }: Principal,
 ): InstanceReport | undefined {
-  return platform
-    .own()
-    .find(
-      (it) => `${it.port}` === port && [it.blueprint, serviceOwner(it.slice)].includes(instanceOf),
-    )
+  const belongsToCaller = ({ blueprint, slice }: InstanceReport) =>
+    [blueprint, serviceOwner(slice)].includes(instanceOf)
+  return platform.own().find((instance) => `${instance.port}` === port && belongsToCaller(instance))
 }
 
 async function readReport<T>(
@@ -98,9 +96,9 @@ async function readReport<T>(
   endpoint: Endpoint,
   schema: z.ZodType<T>,
 ): Promise<Result<T, ApiRefusal>> {
-  const given = await readJson(exchange, endpoint)
-  if (!given.ok) return given
-  const { success, data, error } = schema.safeParse(given.value)
+  const body = await readJson(exchange, endpoint)
+  if (!body.ok) return body
+  const { success, data, error } = schema.safeParse(body.value)
   return success ? ok(data) : err(badRequest(describeIssues(error)))
 }
 

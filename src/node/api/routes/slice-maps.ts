@@ -12,14 +12,14 @@ import { formatVersion, parseVersion } from './map.ts'
 import { type ValueStore, valueRoutes } from './values.ts'
 
 const MAP_NAME = /^[a-z0-9][a-z0-9-]{0,62}$/
-const NOT_A_NAME = badRequest(
+const INVALID_MAP_NAME = badRequest(
   'A map name must have at most 63 lowercase letters, digits and dashes.',
 )
 
-/** The durable maps of slices. Each instance reaches the maps of its own blueprint. */
+/** Returns the routes for durable maps. An instance can access only its own blueprint's maps. */
 export function sliceMapRoutes(maps: SliceMaps, newRequestId: () => RequestId): Route[] {
   const list = rawRoute(listSliceMap, async ({ params: { map }, query, principal, exchange }) => {
-    if (!MAP_NAME.test(map)) return NOT_A_NAME
+    if (!MAP_NAME.test(map)) return INVALID_MAP_NAME
     const { prefix = '', after, limit } = query
     const page = await maps.list(principal.instanceOf ?? '', `${map}/${prefix}`, {
       ...(after !== undefined && { after: `${map}/${after}` }),
@@ -28,25 +28,27 @@ export function sliceMapRoutes(maps: SliceMaps, newRequestId: () => RequestId): 
     if (!page.ok) return unavailable(page.error)
     const keyOf = (sortKey: string) => JSON.stringify(sortKey.slice(map.length + 1))
     const { entries, next } = page.value
-    // The values are JSON already.
+    // Build the response by concatenation, since the stored values are already JSON.
     const texts = entries.map(
       ({ sortKey, value, version }) =>
         `{"key":${keyOf(sortKey)},"version":"${formatVersion(version)}","value":${Buffer.from(value)}}`,
     )
-    const rest = next === undefined ? '' : `,"next":${keyOf(next)}`
-    sendJsonText(exchange.response, 200, `{"entries":[${texts.join()}]${rest}}`)
+    const nextField = next === undefined ? '' : `,"next":${keyOf(next)}`
+    sendJsonText(exchange.response, 200, `{"entries":[${texts.join()}]${nextField}}`)
     return undefined
   })
-  return [list, ...valueRoutes(sliceMapValue, valuesOf(maps), newRequestId)]
+  return [list, ...valueRoutes(sliceMapValue, valueStoreOf(maps), newRequestId)]
 }
 
 type EntryKey = { readonly owner: string; readonly sortKey: string }
 
-function valuesOf(maps: SliceMaps): ValueStore<{ map: string; key: string }, EntryKey, Version> {
+function valueStoreOf(
+  maps: SliceMaps,
+): ValueStore<{ map: string; key: string }, EntryKey, Version> {
   return {
     valueBytesMax: VALUE_BYTES_MAX,
     keyOf: ({ map, key }, { instanceOf: owner = '' }) =>
-      MAP_NAME.test(map) ? ok({ owner, sortKey: `${map}/${key}` }) : err(NOT_A_NAME),
+      MAP_NAME.test(map) ? ok({ owner, sortKey: `${map}/${key}` }) : err(INVALID_MAP_NAME),
     refusalOf: (value) =>
       parseJson(value.toString()) === undefined ? badRequest('A value must be JSON.') : undefined,
     formatVersion,

@@ -18,9 +18,10 @@ import { readBytes } from '../request.ts'
 import { type Route, rawRoute } from '../route.ts'
 
 /**
- * The routes of a store of versioned values; each request costs one operation of the store. GET is
- * linearizable: after a 404 the key has no acknowledged value on any node. A write that is repeated
- * with its `Idempotency-Key` does nothing and gets the first answer, while the store remembers it.
+ * Returns the GET, PUT and DELETE routes for a versioned key-value store. Each request is one store
+ * operation. GET is linearizable: after a 404 the key has no acknowledged value on any node. A
+ * write that is retried with the same `Idempotency-Key` has no effect and gets the original
+ * response, as long as the store retains that key.
  */
 export function valueRoutes<Path extends string, Key, V>(
   endpoints: ValueEndpoints<Path>,
@@ -51,7 +52,7 @@ export function valueRoutes<Path extends string, Key, V>(
   ]
 }
 
-/** If the query was ignored, `a?b` would change the value of `a`. */
+/** Error for a query string. If it were ignored, a write to `a?b` would change the key `a`. */
 const HAS_QUERY = badRequest('Query strings are not supported. Encode a ? in a key as %3F.')
 
 async function read<Key, V>(
@@ -75,7 +76,7 @@ async function read<Key, V>(
   return undefined
 }
 
-/** Without a value the key is deleted. */
+/** Writes the value, or deletes the key if there is no value. */
 async function write<Key, V>(
   { request, response }: Exchange,
   store: ValueStore<never, Key, V>,
@@ -99,20 +100,21 @@ async function write<Key, V>(
   return preconditionFailed(error.current === undefined ? undefined : etagOf(error.current))
 }
 
-/** The store behind the routes: its keys and versions in a URL and an ETag, and its operations. */
+/** Adapter for the store behind the routes: its operations, and its key and ETag formats. */
 export type ValueStore<Params, Key, V> = {
   readonly valueBytesMax: number
-  /** The key that a path names, or why clients cannot have such a key. */
+  /** Returns the key for the path parameters, or an error if clients cannot use that key. */
   readonly keyOf: (params: Params, principal: Principal) => Result<Key, ApiRefusal>
-  /** Why the store refuses such a value, if it does. */
+  /** Returns an error if the store does not accept the value. */
   readonly refusalOf?: (value: Buffer) => ApiRefusal | undefined
   /** Formats a version as digits and dots, for an ETag. */
   readonly formatVersion: (version: V) => string
-  /** Undefined when it is no version of this store. */
+  /** Parses a version. Returns undefined if the text is not a valid version for this store. */
   readonly parseVersion: (text: string) => V | undefined
   readonly read: (key: Key) => Promise<Result<VersionedValue<V> | undefined, Unavailable>>
   /**
-   * Without a value the key is deleted. `condition` is the version that the key must have, if any.
+   * Writes the value, or deletes the key if `value` is undefined. `condition` is the version that
+   * the key must have, if any.
    */
   readonly write: (
     key: Key,

@@ -6,28 +6,30 @@ import { FILE_SPACE, fileOfRecord, recordName } from '../../backup/record-name.t
 import { unanswered } from '../api-refusal.ts'
 import { type Route, route } from '../route.ts'
 
-const NEXT = 'Upgrade and start all nodes: see aether cluster status.'
+const UPGRADE_ALL_NODES = 'Upgrade and start all nodes: see aether cluster status.'
 
 export function verifyRoutes(verifier: Verifier): Route[] {
-  const answer = (nodes: Result<readonly MemberCheck[], Unavailable>) =>
-    nodes.ok ? ok({ nodes: nodes.value }) : err(unanswered(nodes.error, NEXT))
+  const respond = (nodes: Result<readonly MemberCheck[], Unavailable>) =>
+    nodes.ok ? ok({ nodes: nodes.value }) : err(unanswered(nodes.error, UPGRADE_ALL_NODES))
   return [
-    route(startVerification, async () => answer(await verifier.start())),
+    route(startVerification, async () => respond(await verifier.start())),
 
-    route(getVerification, async () => answer(await verifier.progress())),
+    route(getVerification, async () => respond(await verifier.progress())),
 
     route(getUnreadable, async ({ query }) => {
       const found = await verifier.unreadable([FILE_SPACE], query.recount === true)
-      return found.ok ? ok(named(found.value)) : err(unanswered(found.error, NEXT))
+      return found.ok
+        ? ok(describeUnreadable(found.value))
+        : err(unanswered(found.error, UPGRADE_ALL_NODES))
     }),
   ]
 }
 
-function named({ blobs, holders, records, isComplete }: Unreadable) {
+function describeUnreadable({ blobs, holders, records, isComplete }: Unreadable) {
   const files = new Set<string>()
   const unnamed = new Set(blobs)
   for (const holder of holders) {
-    // A small file's bytes may quote the digest of another file.
+    // Skip keys that are not file records: the body of a small file may contain a blob's digest.
     if (holder.sortKey.includes(':')) continue
     files.add(recordName(holder))
     unnamed.delete(holder.blob)

@@ -33,9 +33,10 @@ export function webhookRoutes(webhooks: Webhooks): Route[] {
     }),
 
     route(testWebhook, async ({ params: { name } }) => {
-      const error = await webhooks.ping(name)
-      if (!error.ok) return err(refusalOf(error.error))
-      return ok({ delivered: error.value === undefined, error: error.value })
+      const pinged = await webhooks.ping(name)
+      if (!pinged.ok) return err(refusalOf(pinged.error))
+      const error = pinged.value
+      return ok({ delivered: error === undefined, error })
     }),
   ]
 }
@@ -51,14 +52,18 @@ function refusalOf(refusal: WebhookRefusal): ApiRefusal {
       return conflict(refusal.kind, `The webhook '${refusal.name}' already exists.`, next)
     }
     case 'too-many':
-      return conflict(refusal.kind, `A server can have at most ${WEBHOOKS_MAX} webhooks.`, LIST)
+      return conflict(
+        refusal.kind,
+        `A server can have at most ${WEBHOOKS_MAX} webhooks.`,
+        SEE_WEBHOOKS,
+      )
     case 'not-found':
       return notFound(
         `There is no such webhook; existing webhooks: ${refusal.names.join(', ') || 'none'}.`,
       )
     default:
-      return unanswered(refusal, LIST)
+      return unanswered(refusal, SEE_WEBHOOKS)
   }
 }
 
-const LIST = 'See the webhooks: aether webhook list'
+const SEE_WEBHOOKS = 'See the webhooks: aether webhook list'

@@ -16,7 +16,7 @@ export function refusalOfAccount(refusal: AccountRefusal): ApiRefusal {
   const { kind } = refusal
   switch (refusal.kind) {
     case 'rejected':
-      // Not 401: its challenge would make a browser ask for a password in a dialog of its own.
+      // Not 401, whose challenge would make a browser show its own password dialog.
       return problem(403, 'Sign-in refused', kind, `The sign-in failed: ${refusal.reason}.`)
     case 'rate-limited': {
       const seconds = Math.ceil(refusal.waitMs / 1_000)

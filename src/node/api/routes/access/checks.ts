@@ -1,4 +1,4 @@
-/** What the routes for rights check before they change something. */
+/** Checks and warnings that the access control routes share. */
 import type { IncomingMessage } from 'node:http'
 import { storesBehind } from '../../../../api-types/group-members.ts'
 import { listRepositories } from '../../../../api-types/repositories.ts'
@@ -16,11 +16,14 @@ export type AccessRouteParts = {
   readonly access: AccessControl
   readonly repository: InlineService
   readonly platform: Platform
-  /** Returns undefined without the setting `public_url`. */
+  /** Returns the node's public URL, or undefined if `public_url` is not set. */
   readonly publicUrlFor: (request: IncomingMessage) => string | undefined
 }
 
-/** Older nodes would refuse what is created, so that builds fail now and then. */
+/**
+ * Returns a 503 unless all nodes support the feature. Older nodes would reject the new tokens or
+ * grants, which would make builds fail intermittently.
+ */
 export async function requireUpgrade(
   access: AccessControl,
   feature: Feature = 'access',
@@ -34,11 +37,14 @@ export function checkRole(scoped: ScopedRole): ApiRefusal | undefined {
   return refusalFor(faultOfRole(scoped))
 }
 
-export function refusalFor(fault: string | undefined): ApiRefusal | undefined {
-  return fault === undefined ? undefined : badRequest(fault)
+export function refusalFor(message: string | undefined): ApiRefusal | undefined {
+  return message === undefined ? undefined : badRequest(message)
 }
 
-/** Rights name repositories that exist and hold files. Any other name would allow nothing. */
+/**
+ * Checks that each name is an existing hosted or proxy repository. A permission on any other name
+ * would have no effect.
+ */
 export async function checkRepositories(
   parts: AccessRouteParts,
   names: readonly string[] = [],
@@ -53,7 +59,10 @@ export async function checkRepositories(
   return undefined
 }
 
-/** As `storesBehind`, for the repositories that there are now. */
+/**
+ * Returns the hosted and proxy repositories behind a name: the members of a group, or otherwise the
+ * repository itself.
+ */
 export async function membersOf(
   { repository }: AccessRouteParts,
   name: string,
@@ -70,7 +79,7 @@ export async function membersOf(
   )
 }
 
-/** Warns that users and grants restrict nobody while loopback needs no token. */
+/** Returns a warning if loopback requests need no token, since grants then restrict nobody. */
 export function openAccessWarning({ anonymous }: AccessControl): string | undefined {
   if (anonymous !== 'all') return undefined
   return (
@@ -79,7 +88,7 @@ export function openAccessWarning({ anonymous }: AccessControl): string | undefi
   )
 }
 
-/** Joins clauses, since a response has a single warning. */
+/** Joins warnings into one text, since a response has only one warning field. */
 export function joinWarnings(...clauses: readonly (string | undefined)[]): string | undefined {
   const [first, ...others] = clauses.filter((clause) => clause !== undefined)
   if (first === undefined) return undefined

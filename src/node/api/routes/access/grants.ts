@@ -47,17 +47,17 @@ export function grantRoutes(parts: AccessRouteParts): Route[] {
       const feature = isForArtifact(grant) ? 'artifact-grants' : 'access'
       const refusal = (await checkGrant(parts, grant)) ?? (await requireUpgrade(access, feature))
       if (refusal !== undefined) return err(refusal)
-      // An unknown token or trust rule is refused. People and their groups get grants before their
-      // first sign-in, and blueprints before they start, so those only get a warning.
-      const rights = await rightsOf(parts, grant.subject)
-      if (!rights.ok) return rights
+      // An unknown token or trust rule is an error. An unknown user, group or blueprint only causes
+      // a warning, because it can get grants before its first sign-in or start.
+      const subjectAccess = await rightsOf(parts, grant.subject)
+      if (!subjectAccess.ok) return subjectAccess
       const added = await access.grants.add(grant)
       if (!added.ok) {
         return err(added.error.kind === 'too-many' ? TOO_MANY : unanswered(added.error, SEE_GRANTS))
       }
       if (added.value) await audit(describeGrant(grant))
       const warning = joinWarnings(
-        whyNotInEffect(parts, grant) ?? rights.value.warning,
+        whyNotInEffect(parts, grant) ?? subjectAccess.value.warning,
         await warningOnTarget(parts.repository, grant),
         openAccessWarning(access),
       )
@@ -87,18 +87,18 @@ export function grantRoutes(parts: AccessRouteParts): Route[] {
       const { subject, action, repository, groupId } = normalGrant(query)
       const current = await access.grants.list()
       if (!current.ok) return err(unanswered(current.error, 'Try again.'))
-      const rights = await rightsOf(parts, subject)
-      if (!rights.ok) return rights
+      const subjectAccess = await rightsOf(parts, subject)
+      if (!subjectAccess.ok) return subjectAccess
       const members =
         repository === undefined ? ok([undefined]) : await membersOf(parts, repository)
       if (!members.ok) return members
-      const index = new PermissionIndex(rights.value.permissions)
+      const index = new PermissionIndex(subjectAccess.value.permissions)
       const decisions = members.value.map((member) => ({
         repository: member,
         by: index.find(action, targetOf({ repository: member, groupId })),
       }))
-      const [permissions, artifactPermissions] = splitByArtifact(rights.value.permissions)
-      return ok({ decisions, ...rights.value, permissions, artifactPermissions })
+      const [permissions, artifactPermissions] = splitByArtifact(subjectAccess.value.permissions)
+      return ok({ decisions, ...subjectAccess.value, permissions, artifactPermissions })
     }),
   ]
 }
@@ -111,7 +111,7 @@ const TOO_MANY = conflict(
   'Combine grants: use one user group instead of several users, and one parent groupId instead of several groupIds.',
 )
 
-/** The released versions of the repository before grants on one artifact. */
+/** Released versions of the repository service that do not support grants on a single artifact. */
 const WITHOUT_ARTIFACT_GRANTS = /^0\.[1-3]\./
 
 function whyNotInEffect({ platform }: AccessRouteParts, grant: Grant): string | undefined {
@@ -131,6 +131,6 @@ function normalGrant(grant: Grant): Grant {
 }
 
 async function checkGrant(parts: AccessRouteParts, grant: Grant): Promise<ApiRefusal | undefined> {
-  const named = grant.repository === undefined ? [] : [grant.repository]
-  return refusalFor(faultOfGrant(grant)) ?? checkRepositories(parts, named)
+  const repositories = grant.repository === undefined ? [] : [grant.repository]
+  return refusalFor(faultOfGrant(grant)) ?? checkRepositories(parts, repositories)
 }

@@ -10,7 +10,7 @@ import { userRoutes } from './users.ts'
 
 export type { AccessRouteParts }
 
-/** Everything that decides who may do what. */
+/** Returns the routes for tokens, grants, trust rules, sign-in and users. */
 export function accessRoutes(parts: AccessRouteParts): Route[] {
   return [
     ...tokenRoutes(parts),

@@ -20,7 +20,7 @@ import { NO_PROVIDER, refusalOfAccount } from './account-refusal.ts'
 import { type AccessRouteParts, joinWarnings, openAccessWarning, requireUpgrade } from './checks.ts'
 import { describeUser, unknownUser } from './users.ts'
 
-/** What only local users have: a password and groups that are set here. */
+/** Returns the routes that add local users and manage their passwords and groups. */
 export function localUserRoutes({ access, publicUrlFor }: AccessRouteParts): Route[] {
   const { localAccounts, users } = access
   const refusalFor = async (name: string, refusal: LocalRefusal) =>
@@ -35,7 +35,10 @@ export function localUserRoutes({ access, publicUrlFor }: AccessRouteParts): Rou
       if (!added.ok) return err(refusalOfAccount(added.error))
       const { groups } = added.value.user
       await audit(`user:${name} (groups: ${groups.join(', ')})`)
-      const warning = joinWarnings(await warningOnGroups(access, groups), openAccessWarning(access))
+      const warning = joinWarnings(
+        await ungrantedGroupsWarning(access, groups),
+        openAccessWarning(access),
+      )
       return ok({
         ...added.value,
         user: showUser(added.value.user),
@@ -50,7 +53,7 @@ export function localUserRoutes({ access, publicUrlFor }: AccessRouteParts): Rou
       if (!changed.ok) return err(await refusalFor(name, changed.error))
       const user = showUser(changed.value)
       await audit(`groups of user:${name} to [${user.groups.join(', ')}]`)
-      return ok({ user, warning: await warningOnGroups(access, user.groups) })
+      return ok({ user, warning: await ungrantedGroupsWarning(access, user.groups) })
     }),
 
     route(resetUser, async ({ params, exchange, audit }) => {
@@ -73,7 +76,10 @@ export function localUserRoutes({ access, publicUrlFor }: AccessRouteParts): Rou
   ]
 }
 
-/** People of a provider get grants before their first sign-in, and no local user inherits those. */
+/**
+ * Checks that no user or grant uses the name. Identity provider users can get grants before their
+ * first sign-in, and a new local user must not inherit those grants.
+ */
 async function requireFreeName(
   { users, grants }: AccessControl,
   name: string,
@@ -92,8 +98,11 @@ async function requireFreeName(
   )
 }
 
-/** A group exists only by its grants, so a misspelt one would otherwise go unnoticed. */
-async function warningOnGroups(
+/**
+ * Returns a warning for groups without grants. Groups are not declared anywhere, so a typo would
+ * otherwise go unnoticed.
+ */
+async function ungrantedGroupsWarning(
   { grants }: AccessControl,
   groups: readonly string[],
 ): Promise<string | undefined> {

@@ -16,7 +16,7 @@ import { type Route, route } from '../../route.ts'
 import { NO_PROVIDER, refusalOfAccount } from './account-refusal.ts'
 import { type AccessRouteParts, checkRepositories, checkRole } from './checks.ts'
 
-/** What people do for themselves. */
+/** Returns the routes with which users view their own account and manage their personal tokens. */
 export function ownRoutes(parts: AccessRouteParts): Route[] {
   const { accounts, users, lastUse } = parts.access
   return [
@@ -57,7 +57,7 @@ export function ownRoutes(parts: AccessRouteParts): Route[] {
       const created = await accounts.createToken(login.user, body)
       if (!created.ok) return err(refusalOfAccount(created.error))
       await audit(`personal token ${body.name} (${describeRole(body)})`)
-      return ok({ ...created.value, warning: await whyUseless(parts, principal, body) })
+      return ok({ ...created.value, warning: await noAccessWarning(parts, principal, body) })
     }),
 
     route(revokeOwnToken, async ({ principal: { login }, params: { name } }) => {
@@ -68,8 +68,11 @@ export function ownRoutes(parts: AccessRouteParts): Route[] {
   ]
 }
 
-/** A limit of a personal token that leaves none of its owner's rights. It names nothing hidden. */
-async function whyUseless(
+/**
+ * Returns a warning if a personal token is restricted to something that its owner cannot read. The
+ * text does not reveal whether a hidden repository exists.
+ */
+async function noAccessWarning(
   parts: AccessRouteParts,
   owner: Principal,
   { repositories = [], groupIds = [] }: ScopedRole,

@@ -20,7 +20,7 @@ import { type ApiRequest, type Route, rawRoute, route } from '../../route.ts'
 import { NO_PROVIDER, refusalOfAccount } from './account-refusal.ts'
 import { requireUpgrade } from './checks.ts'
 
-/** How `aether login` and pages in a browser sign people in. */
+/** Returns the sign-in routes for `aether login` and the console. */
 export function signInRoutes(access: AccessControl): Route[] {
   const { accounts, localAccounts, realm } = access
   return [
@@ -48,7 +48,7 @@ export function signInRoutes(access: AccessControl): Route[] {
     }),
 
     rawRoute(signInCallback, ({ query: { state }, exchange }) =>
-      accounts.method === 'oidc' ? passOn(exchange, state) : NO_PROVIDER,
+      accounts.method === 'oidc' ? forwardCallback(exchange, state) : NO_PROVIDER,
     ),
 
     route(finishSignIn, ({ body, ...request }) =>
@@ -74,8 +74,8 @@ async function signIn(
   ) => Promise<Result<SignedIn, AccountRefusal>>,
 ): Promise<Result<SignedIn, ApiRefusal>> {
   const address = clientAddressOf(exchange.request)
-  const mixed = await requireUpgrade(access)
-  if (mixed !== undefined) return err(mixed)
+  const upgradeRefusal = await requireUpgrade(access)
+  if (upgradeRefusal !== undefined) return err(upgradeRefusal)
   const signedIn = await attempt(access.accounts, address)
   if (!signedIn.ok) return err(refusalOfAccount(signedIn.error))
   const { user, name, groups } = signedIn.value
@@ -84,14 +84,14 @@ async function signIn(
 }
 
 /**
- * Sends the browser on to the console or to `aether login`, so that the provider needs to know only
- * one redirect URI. If `state` names neither, the person copies the answer. It is useless without
- * the code verifier, which never leaves the client before.
+ * Redirects the browser to the console or to `aether login`, so that the provider needs only one
+ * redirect URI. If `state` identifies neither, it shows the authorization response for the user to
+ * copy. That response is useless without the code verifier, which only the client has.
  */
-function passOn(exchange: Exchange, state: string): undefined {
+function forwardCallback(exchange: Exchange, state: string): undefined {
   const { request, response } = exchange
   const query = queryOf(exchange).toString()
-  const target = targetOf(state, query)
+  const target = redirectTargetOf(state, query)
   const text = target === undefined ? `${COPY_THIS}\n\n${query}\n` : ''
   response.writeHead(target === undefined ? 200 : 303, {
     ...(target !== undefined && { Location: target }),
@@ -105,7 +105,7 @@ function passOn(exchange: Exchange, state: string): undefined {
   return undefined
 }
 
-function targetOf(state: string, query: string): string | undefined {
+function redirectTargetOf(state: string, query: string): string | undefined {
   if (state.startsWith('console.')) return `../../../console/sign-in#${query}`
   const [, port] = /^([1-9]\d{0,4})\./.exec(state) ?? []
   return port === undefined ? undefined : `http://127.0.0.1:${port}/?${query}`

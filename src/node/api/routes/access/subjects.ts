@@ -1,4 +1,4 @@
-/** What the subject of a grant may do, and whether it matches anybody. */
+/** Computes the permissions of a grant subject, and warns if the subject matches nobody. */
 import type { ExplainedPermission } from '../../../../api-types/grants.ts'
 import { suggestNear } from '../../../../base/nearest.ts'
 import { err, ok, type Result } from '../../../../base/result.ts'
@@ -13,19 +13,22 @@ import type { AccessRouteParts } from './checks.ts'
 export type Rights = {
   readonly permissions: readonly ExplainedPermission[]
   readonly note?: string | undefined
-  /** A clause: the subject matches nobody, or more than it should. */
+  /** Sentence fragment that warns that the subject matches nobody, or more than it should. */
   readonly warning?: string | undefined
 }
 
-type Explained = Promise<Result<Rights, ApiRefusal>>
+type PermissionsResult = Promise<Result<Rights, ApiRefusal>>
 
 export function splitSubject(subject: string): { readonly kind: string; readonly name: string } {
   const [kind = '', ...name] = subject.split(':')
   return { kind, name: name.join(':') }
 }
 
-/** The permissions that a request of this subject would get. */
-export async function rightsOf({ access, platform }: AccessRouteParts, subject: string): Explained {
+/** Returns the permissions that a request from this subject would have. */
+export async function rightsOf(
+  { access, platform }: AccessRouteParts,
+  subject: string,
+): PermissionsResult {
   const { policy } = access
   const { kind, name } = splitSubject(subject)
   switch (kind) {
@@ -33,7 +36,7 @@ export async function rightsOf({ access, platform }: AccessRouteParts, subject: 
       const tokens = await access.tokens.list()
       if (!tokens.ok) return err(unanswered(tokens.error, 'Try again.'))
       const token = tokens.value.find((each) => each.name === name)
-      if (token === undefined) return err(unknown('token', name, tokens.value))
+      if (token === undefined) return err(unknownSubject('token', name, tokens.value))
       if (isExpired(token, Date.now())) {
         return ok({ permissions: [], note: 'It has expired.', warning: `${subject} has expired` })
       }
@@ -43,15 +46,15 @@ export async function rightsOf({ access, platform }: AccessRouteParts, subject: 
       const rules = await access.trust.list()
       if (!rules.ok) return err(unanswered(rules.error, 'Try again.'))
       const rule = rules.value.find((each) => each.name === name)
-      if (rule === undefined) return err(unknown('trust rule', name, rules.value))
+      if (rule === undefined) return err(unknownSubject('trust rule', name, rules.value))
       return ok({ permissions: policy.ofRole(subject, rule), warning: warningOn(rule) })
     }
     case 'user':
-      return rightsOfUser(access, name)
+      return permissionsOfUser(access, name)
     case 'group':
       return ok({
         permissions: policy.ofMembers([subject]),
-        warning: await whyNobody(access, subject),
+        warning: await noMatchWarning(access, subject),
       })
     case 'blueprint': {
       const known = [...platform.state.records.blueprints.keys()]
@@ -74,13 +77,13 @@ const ONLY_ON_LOOPBACK =
   'If a reverse proxy adds no forwarding headers, Aether treats its requests as local (loopback) requests. ' +
   'To require tokens: aether access require-tokens'
 
-async function rightsOfUser(access: AccessControl, name: string): Explained {
+async function permissionsOfUser(access: AccessControl, name: string): PermissionsResult {
   const { accounts, users, policy } = access
   const user = await users.get(userIdOf(name))
   if (!user.ok) return err(unanswered(user.error, 'Try again.'))
   if (user.value === undefined) {
     const note = `${name} has never signed in, so their groups are not known.`
-    const warning = await whyNobody(access, `user:${name}`)
+    const warning = await noMatchWarning(access, `user:${name}`)
     return ok({ permissions: policy.ofUser({ name, groups: [] }), note, warning })
   }
   if (user.value.disabledMs !== undefined) {
@@ -95,8 +98,8 @@ async function rightsOfUser(access: AccessControl, name: string): Explained {
 
 const NO_USERS = 'there is no identity provider, and no local user (aether user add)'
 
-/** Undefined if the user or the group matches a local user, or someone who has signed in. */
-async function whyNobody(
+/** Returns a warning if the user or group matches no local user and nobody who has signed in. */
+async function noMatchWarning(
   { accounts, users }: AccessControl,
   subject: string,
 ): Promise<string | undefined> {
@@ -111,11 +114,15 @@ async function whyNobody(
   )
   if (known.has(subject)) return undefined
   const near = suggestNear(subject, [...known], (each) => splitSubject(each).name)
-  const whom = accounts.method === 'none' ? 'among the local users' : 'who has signed in so far'
-  return `${subject} matches nobody ${whom}${near}`
+  const scope = accounts.method === 'none' ? 'among the local users' : 'who has signed in so far'
+  return `${subject} matches nobody ${scope}${near}`
 }
 
-function unknown(what: string, name: string, known: readonly { name: string }[]): ApiRefusal {
+function unknownSubject(
+  what: string,
+  name: string,
+  known: readonly { name: string }[],
+): ApiRefusal {
   const names = known.map((each) => each.name)
   const near = suggestNear(name, names)
   const hint = near === '' ? `; available: ${names.join(', ') || 'none'}.` : near

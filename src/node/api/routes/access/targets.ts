@@ -1,13 +1,16 @@
-/** Whether the groupId or the artifact of a grant names anything that is stored. */
+/** Checks whether the groupId or artifact of a grant matches anything that is stored. */
 import { browse } from '../../../../api-types/catalog.ts'
 import type { Grant } from '../../../../api-types/grants.ts'
 import { nearest } from '../../../../base/nearest.ts'
 import { type InlineService, readMethod } from '../../admin/read-method.ts'
 
-/** The largest page of `browse`. A directory with more entries gets no warning. */
+/** Maximum page size of `browse`. A directory with more entries produces no warning. */
 const ENTRIES_MAX = 1_000
 
-/** A clause, if the grant matches nothing. Undefined too when that cannot be told now. */
+/**
+ * Returns a warning if the grant matches nothing. Returns undefined if it matches, or if that
+ * cannot be determined now.
+ */
 export async function warningOnTarget(
   service: InlineService,
   { repository, groupId: target }: Grant,

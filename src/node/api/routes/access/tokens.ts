@@ -17,20 +17,20 @@ import { type ApiRefusal, conflict, notFound, unanswered } from '../../api-refus
 import { type Route, route } from '../../route.ts'
 import { type AccessRouteParts, checkRepositories, checkRole, requireUpgrade } from './checks.ts'
 
-/** The tokens of the cluster. A change is answered when it is in effect on this node. */
+/** Returns the routes for cluster tokens. They respond once a change is in effect on this node. */
 export function tokenRoutes(parts: AccessRouteParts): Route[] {
   const { access } = parts
   const { tokens, grants, lastUse } = access
-  // Older nodes reject a token with limits if it has a field that they do not know.
-  const withCreator = (token: Token, { name }: Principal): Token =>
-    isRestricted(token) && !access.isKnownByAll('offboarding')
-      ? token
-      : { ...token, createdBy: name }
+  // Older nodes reject a restricted token that has an unknown field, such as `createdBy`.
+  const withCreator = (token: Token, { name }: Principal): Token => {
+    if (isRestricted(token) && !access.isKnownByAll('offboarding')) return token
+    return { ...token, createdBy: name }
+  }
   return [
     route(listTokens, async () => {
       const [listed, lastUses] = await Promise.all([tokens.list(), lastUse.all()])
       if (!listed.ok) return err(unanswered(listed.error, 'Try again.'))
-      // An administrator has to find and revoke a token even while the map cannot be read.
+      // Last uses are optional: tokens must be listable and revocable while the map is unavailable.
       const times = lastUses.ok ? lastUses.value : undefined
       return ok({ tokens: listed.value.map((token) => showToken(token, times)) })
     }),
@@ -48,7 +48,7 @@ export function tokenRoutes(parts: AccessRouteParts): Route[] {
         await audit(`token ${name} (${describeRole(token)})`)
         return created
       }
-      return err(notCreated(name, created.error))
+      return err(creationRefusal(name, created.error))
     }),
 
     route(keepPassword, async ({ body: { lifetimeMs, password, ...fields }, principal, audit }) => {
@@ -74,7 +74,7 @@ export function tokenRoutes(parts: AccessRouteParts): Route[] {
         withCreator(token, principal),
         await hashPassword(password),
       )
-      if (!created.ok) return err(notCreated(name, created.error))
+      if (!created.ok) return err(creationRefusal(name, created.error))
       await audit(`token ${name} (${describeRole(token)}, the password of ${userName})`)
       const { token: _text, ...shown } = created.value
       return ok(shown)
@@ -105,7 +105,7 @@ export function tokenRoutes(parts: AccessRouteParts): Route[] {
   ]
 }
 
-function notCreated(name: string, error: NameTaken | NoAnswer): ApiRefusal {
+function creationRefusal(name: string, error: NameTaken | NoAnswer): ApiRefusal {
   if (error.kind !== 'name-taken') return unanswered(error, SEE_TOKENS)
   const next =
     'Choose another name, or revoke the existing token first: ' +

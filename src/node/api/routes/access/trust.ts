@@ -52,9 +52,9 @@ export function trustRoutes(parts: AccessRouteParts): Route[] {
         tokenOf(request.headers.authorization ?? '') ?? '',
       )
       if (!job.ok) return err({ problem: job.error })
-      if (job.value === undefined) return err(NOT_OF_ISSUER)
-      const mixed = await requireUpgrade(access, 'job-token-exchange')
-      if (mixed !== undefined) return err(mixed)
+      if (job.value === undefined) return err(NOT_AN_OIDC_TOKEN)
+      const upgradeRefusal = await requireUpgrade(access, 'job-token-exchange')
+      if (upgradeRefusal !== undefined) return err(upgradeRefusal)
       const issued = await access.exchangedTokens.issue(job.value.rules, Date.now())
       if (!issued.ok) return err(unanswered(issued.error, 'Try again.'))
       await audit(`one-hour token for a job of ${principal.name}`)
@@ -62,8 +62,8 @@ export function trustRoutes(parts: AccessRouteParts): Route[] {
     }),
 
     route(removeTrustRule, async ({ params: { name } }) => {
-      const ungranted = await access.grants.removeAllOf(`trust:${name}`)
-      const removed = ungranted.ok ? await access.trust.remove(name) : ungranted
+      const grantsRemoved = await access.grants.removeAllOf(`trust:${name}`)
+      const removed = grantsRemoved.ok ? await access.trust.remove(name) : grantsRemoved
       if (!removed.ok) return err(unanswered(removed.error, SEE_RULES))
       if (removed.value !== undefined) return ok(removed.value)
       return err({ problem: { ...notFound('There is no such rule.').problem, next: SEE_RULES } })
@@ -73,7 +73,7 @@ export function trustRoutes(parts: AccessRouteParts): Route[] {
 
 const SEE_RULES = 'See the rules: aether trust list'
 
-const NOT_OF_ISSUER = badRequest(
+const NOT_AN_OIDC_TOKEN = badRequest(
   'The token sent cannot be exchanged. Send the OIDC token that the CI job gets from its issuer, ' +
     'not a token that Aether issued.',
 )

@@ -18,7 +18,7 @@ import { type Route, route } from '../../route.ts'
 import { refusalOfAccount, SEE_USERS } from './account-refusal.ts'
 import { requireUpgrade } from './checks.ts'
 
-/** What administrators do with users, whether local or of an identity provider. */
+/** Returns the administration routes that apply to both local and identity provider users. */
 export function userRoutes(access: AccessControl): Route[] {
   const { accounts, users, grants, lastUse } = access
   return [
@@ -34,11 +34,11 @@ export function userRoutes(access: AccessControl): Route[] {
       const user = await findUser(users, params.name)
       if (!user.ok) return user
       const { name } = user.value
-      // The grants go first: whoever gets the free name must not find them.
-      const ungranted = await grants.removeAllOf(`user:${name}`)
-      const changed = ungranted.ok
+      // Remove the grants first, so that a new user with this name cannot inherit them.
+      const grantsRemoved = await grants.removeAllOf(`user:${name}`)
+      const changed = grantsRemoved.ok
         ? await users.change<never>(name, () => ok(undefined))
-        : ungranted
+        : grantsRemoved
       return changed.ok
         ? ok(describeUser(access, user.value))
         : err(unanswered(changed.error, SEE_USERS))
@@ -79,7 +79,10 @@ const OWN_ACCOUNT = conflict(
   'Ask another administrator.',
 )
 
-/** Shows a user to an administrator, with the cluster tokens that would outlive the account. */
+/**
+ * Returns the administrator's view of a user, including the cluster tokens that the user created,
+ * which would outlive the account.
+ */
 export function describeUser(
   { accounts, tokens }: AccessControl,
   user: UserRecord,
@@ -89,8 +92,11 @@ export function describeUser(
   return { ...showUser(accounts.current(user), lastUses), clusterTokens }
 }
 
-async function findUser(users: UserStore, given: string): Promise<Result<UserRecord, ApiRefusal>> {
-  const name = normalUserName(given)
+async function findUser(
+  users: UserStore,
+  rawName: string,
+): Promise<Result<UserRecord, ApiRefusal>> {
+  const name = normalUserName(rawName)
   const user = await users.get(userIdOf(name))
   if (!user.ok) return err(unanswered(user.error, SEE_USERS))
   return user.value === undefined ? err(await unknownUser(users, name)) : ok(user.value)
@@ -98,12 +104,12 @@ async function findUser(users: UserStore, given: string): Promise<Result<UserRec
 
 async function updateUser(
   access: AccessControl,
-  given: string,
+  rawName: string,
   update: (user: UserRecord) => UserRecord,
 ): Promise<Result<User, ApiRefusal>> {
   const refusal = await requireUpgrade(access, 'offboarding')
   if (refusal !== undefined) return err(refusal)
-  const name = normalUserName(given)
+  const name = normalUserName(rawName)
   const changed = await access.users.change<never>(name, (user) => ok(user && update(user)))
   if (!changed.ok) return err(unanswered(changed.error, SEE_USERS))
   const { after } = changed.value
