@@ -1,12 +1,12 @@
-/** Thrown by `assert`: the program itself is wrong. */
+/** Error thrown by `assert`. It indicates a bug in the program. */
 export class AssertionError extends Error {
   override readonly name = 'AssertionError'
 }
 
 /**
- * Throws when `condition` is false, in production too. While the node answers a client or another
- * node, only that answer fails, so no request can stop the node. Nearly everywhere else the node
- * stops.
+ * Throws if `condition` is false, also in production. While the node handles a request from a
+ * client or another node, only that request fails, so no request can stop the node. Almost
+ * everywhere else, the node stops.
  */
 export function assert(condition: unknown, message: string): asserts condition {
   if (!condition) throw new AssertionError(message)

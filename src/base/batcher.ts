@@ -1,49 +1,50 @@
-export type BatcherOptions<Item, Answer> = {
-  /** Answers each item, in their order. */
-  readonly run: (items: readonly Item[]) => Promise<readonly Answer[]>
+export type BatcherOptions<Item, Output> = {
+  /** Processes a batch, and returns one result per item, in order. */
+  readonly run: (items: readonly Item[]) => Promise<readonly Output[]>
   readonly itemsMax: number
-  /** Resolves when the items that belong with a first one have had time to come. */
+  /** Waits after a batch's first item, so that related items can join the batch. */
   readonly gather: () => Promise<unknown>
 }
 
 /**
- * Collects calls into batches. A full batch starts at once; any other when no batch is under way,
- * so that batches grow with the load. The callers bound how many items there are.
+ * Collects calls into batches. A full batch starts immediately. Any other batch starts when no
+ * batch is running, so batches grow with the load. Callers must limit the number of pending items.
  */
-export class Batcher<Item, Answer> {
-  readonly #options: BatcherOptions<Item, Answer>
-  #waiting: Batch<Item, Answer> | undefined
-  #running = 0
+export class Batcher<Item, Output> {
+  readonly #options: BatcherOptions<Item, Output>
+  #waiting: Batch<Item, Output> | undefined
+  #runningCount = 0
 
-  constructor(options: BatcherOptions<Item, Answer>) {
+  constructor(options: BatcherOptions<Item, Output>) {
     this.#options = options
   }
 
-  /** Rejects when `run` does for the item's batch. */
-  async add(item: Item): Promise<Answer> {
-    const batch = this.#waiting ?? { items: [], answers: Promise.withResolvers() }
+  /** Adds an item, and resolves with its result. Rejects if `run` rejects for the item's batch. */
+  async add(item: Item): Promise<Output> {
+    const batch = this.#waiting ?? { items: [], outputs: Promise.withResolvers() }
     this.#waiting = batch
     const count = batch.items.push(item)
     if (count === this.#options.itemsMax) void this.#start(batch)
     else if (count === 1) void this.#startWhenIdle(batch)
-    return (await batch.answers.promise)[count - 1] as Answer
+    const outputs = await batch.outputs.promise
+    return outputs[count - 1] as Output
   }
 
-  async #startWhenIdle(batch: Batch<Item, Answer>): Promise<void> {
+  async #startWhenIdle(batch: Batch<Item, Output>): Promise<void> {
     await this.#options.gather()
-    if (this.#running === 0 && this.#waiting === batch) await this.#start(batch)
+    if (this.#runningCount === 0 && this.#waiting === batch) await this.#start(batch)
   }
 
-  async #start({ items, answers }: Batch<Item, Answer>): Promise<void> {
+  async #start({ items, outputs }: Batch<Item, Output>): Promise<void> {
     this.#waiting = undefined
-    this.#running += 1
-    await this.#options.run(items).then(answers.resolve, answers.reject)
-    this.#running -= 1
+    this.#runningCount += 1
+    await this.#options.run(items).then(outputs.resolve, outputs.reject)
+    this.#runningCount -= 1
     if (this.#waiting !== undefined) void this.#startWhenIdle(this.#waiting)
   }
 }
 
-type Batch<Item, Answer> = {
+type Batch<Item, Output> = {
   readonly items: Item[]
-  readonly answers: PromiseWithResolvers<readonly Answer[]>
+  readonly outputs: PromiseWithResolvers<readonly Output[]>
 }

@@ -5,14 +5,14 @@ import { transientBytes } from './transient.ts'
 const encoder = new TextEncoder()
 
 /**
- * Encodes what `write` writes into a new array; `BinaryReader` reads it back. Numbers are
- * big-endian, so bytes sort as the numbers do.
+ * Returns a new array with the bytes that `write` writes. `BinaryReader` decodes them. Numbers are
+ * big-endian, so the encoded bytes sort like the numbers.
  */
 export function encodeBinary(write: (writer: BinaryWriter) => void): Uint8Array {
   return encode(write, (sizeBytes) => new Uint8Array(sizeBytes))
 }
 
-/** The same in `transientBytes`. */
+/** Encodes like `encodeBinary`, but allocates the result with `transientBytes`. */
 export function encodeTransient(write: (writer: BinaryWriter) => void): Uint8Array {
   return encode(write, transientBytes)
 }
@@ -21,18 +21,18 @@ function encode(
   write: (writer: BinaryWriter) => void,
   allocate: (sizeBytes: number) => Uint8Array,
 ): Uint8Array {
-  const start = shared.size
+  const start = sharedWriter.size
   try {
-    write(shared)
-    const bytes = allocate(shared.size - start)
-    shared.copyTo(bytes, start)
+    write(sharedWriter)
+    const bytes = allocate(sharedWriter.size - start)
+    sharedWriter.copyTo(bytes, start)
     return bytes
   } finally {
-    shared.size = start
+    sharedWriter.size = start
   }
 }
 
-/** What `encodeBinary` lends to its caller. */
+/** The writer that `encodeBinary` passes to its callback. It is only valid during that call. */
 export class BinaryWriter {
   size = 0
   #bytes = new Uint8Array(4_096)
@@ -49,14 +49,14 @@ export class BinaryWriter {
     return this.#number(value, 4)
   }
 
-  /** For counters that never wrap. */
+  /** Writes a 48-bit number, which is large enough for counters that must never wrap. */
   uint48(value: number): this {
     return this.#number(value, 6)
   }
 
   /**
-   * The UTF-8 bytes of `value` after their length in four bytes, so that two different lists never
-   * have the same encoding.
+   * Writes `value` as UTF-8 with a four-byte length prefix, so that different lists of strings
+   * never have the same encoding.
    */
   sizedText(value: string): this {
     const start = this.size
@@ -69,14 +69,14 @@ export class BinaryWriter {
     return this
   }
 
-  /** The UTF-8 bytes of `value` alone: only where their length is known otherwise. */
+  /** Writes `value` as UTF-8 without a length. Use it only where the length is known otherwise. */
   text(value: string): this {
     this.#reserve(value.length * UTF8_BYTES_PER_UNIT)
-    this.size += this.#shortText(value) || this.#anyText(value)
+    this.size += this.#writeShortAscii(value) || this.#writeUtf8(value)
     return this
   }
 
-  /** `value` behind its length in four bytes. */
+  /** Writes `value` with a four-byte length prefix. */
   sizedBytes(value: Uint8Array): this {
     return this.uint32(value.length).bytes(value)
   }
@@ -88,27 +88,28 @@ export class BinaryWriter {
     return this
   }
 
-  /** All that has been written from `start` on. */
+  /** Copies the bytes written since offset `start` into `target`. */
   copyTo(target: Uint8Array, start: number): void {
     target.set(this.#bytes.subarray(start, this.size))
   }
 
   /**
-   * 0 when there is more to it: most texts are names and numbers, for which the encoder and its
-   * view of the memory cost most.
+   * Writes a short ASCII string directly, and returns its length, or 0 for any other string. Most
+   * strings are short names and numbers, for which `TextEncoder` and its subarray dominate the
+   * cost.
    */
-  #shortText(value: string): number {
+  #writeShortAscii(value: string): number {
     const { length } = value
-    if (length > SHORT_UNITS) return 0
-    for (let place = 0; place < length; place++) {
-      const unit = value.charCodeAt(place)
+    if (length > SHORT_TEXT_LENGTH_MAX) return 0
+    for (let index = 0; index < length; index++) {
+      const unit = value.charCodeAt(index)
       if (unit > ASCII_MAX) return 0
-      this.#bytes[this.size + place] = unit
+      this.#bytes[this.size + index] = unit
     }
     return length
   }
 
-  #anyText(value: string): number {
+  #writeUtf8(value: string): number {
     return encoder.encodeInto(value, this.#bytes.subarray(this.size)).written
   }
 
@@ -117,8 +118,8 @@ export class BinaryWriter {
     assert(isInRange, 'the number does not fit in the given byte count')
     this.#reserve(size)
     let rest = value
-    for (let at = this.size + size - 1; at >= this.size; at--) {
-      this.#bytes[at] = rest
+    for (let position = this.size + size - 1; position >= this.size; position--) {
+      this.#bytes[position] = rest
       rest = Math.floor(rest / 256)
     }
     this.size += size
@@ -135,12 +136,12 @@ export class BinaryWriter {
 }
 
 /**
- * One buffer for all encodings, since allocating is what costs. A nested encoding is stacked on
- * top.
+ * The writer for all encodings, shared because allocation dominates the cost. A nested encoding is
+ * appended after the outer encoding's bytes.
  */
-const shared = new BinaryWriter()
+const sharedWriter = new BinaryWriter()
 
-/** Reads what `encodeBinary` wrote. Throws a RangeError when bytes are missing. */
+/** Decodes the output of `encodeBinary`. Throws a RangeError if the input is truncated. */
 export class BinaryReader {
   readonly #bytes: Uint8Array
   #offset = 0
@@ -169,17 +170,17 @@ export class BinaryReader {
     return text(this.#take(this.uint32()))
   }
 
-  /** A view, not a copy. */
+  /** Reads length-prefixed bytes. Returns a view, not a copy. */
   sizedBytes(): Uint8Array {
     return this.#take(this.uint32())
   }
 
-  /** Whether everything has been read. */
+  /** Whether all bytes have been read. */
   get isAtEnd(): boolean {
     return this.#offset === this.#bytes.length
   }
 
-  /** Everything not read yet: a view, not a copy. */
+  /** Reads all remaining bytes. Returns a view, not a copy. */
   rest(): Uint8Array {
     return this.#take(this.#bytes.length - this.#offset)
   }
@@ -191,13 +192,13 @@ export class BinaryReader {
 
   #number(size: number): number {
     let value = 0
-    for (let at = this.#skip(size); at < this.#offset; at++) {
-      value = value * 256 + (this.#bytes[at] as number)
+    for (let position = this.#skip(size); position < this.#offset; position++) {
+      value = value * 256 + (this.#bytes[position] as number)
     }
     return value
   }
 
-  /** Gives where the skipped bytes begin. */
+  /** Advances by `size` bytes, and returns the previous offset. */
   #skip(size: number): number {
     const start = this.#offset
     const missing = start + size - this.#bytes.length
@@ -207,9 +208,12 @@ export class BinaryReader {
   }
 }
 
-/** A request id, a key or a path; from here on the encoder is as fast. */
-const SHORT_UNITS = 64
+/**
+ * Length limit for the ASCII fast path. It covers request ids, keys and paths. For longer strings
+ * `TextEncoder` is as fast.
+ */
+const SHORT_TEXT_LENGTH_MAX = 64
 const ASCII_MAX = 0x7f
 
-/** At most: a unit of UTF-16 becomes up to three bytes, a pair of them four. */
+/** Maximum UTF-8 bytes per UTF-16 code unit. A surrogate pair takes four bytes for two units. */
 const UTF8_BYTES_PER_UNIT = 3

@@ -3,9 +3,9 @@ import { LRUCache } from 'lru-cache'
 export type BoundedMap<K extends {}, V extends {}> = LRUCache<K, V>
 
 /**
- * An LRU cache: a map that forgets its least recently used entries beyond `max` of them, or beyond
- * that sum of `sizeOf`. An entry that is larger than `max` by itself is not kept. It takes memory
- * only as it fills.
+ * Creates an LRU cache that holds at most `max` entries or, with `sizeOf`, entries with a total
+ * size of at most `max`. An entry larger than `max` is not stored. Memory is only allocated as the
+ * cache fills.
  */
 export function boundedMap<K extends {}, V extends {}>(
   max: number,

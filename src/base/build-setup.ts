@@ -1,9 +1,9 @@
 /**
- * The one source of what connects a build to Aether. The start page, the console and the commands
- * print it, and the manual is tested against it.
+ * The single source of the settings that connect a build to Aether. The start page, the console and
+ * the commands print them, and the manual is tested against them.
  *
- * Every tool finds the token in the same way: in its own settings, where `aether login` and
- * `aether setup --write` store it, and otherwise in the variable `AETHER_TOKEN`.
+ * Every tool looks for the token in the same order: first in its own settings, where `aether login`
+ * and `aether setup --write` store it, then in the variable `AETHER_TOKEN`.
  */
 import { gradleCacheSnippets, mavenCacheSnippets } from './build-settings/build-cache.ts'
 import { gradleSnippets } from './build-settings/gradle.ts'
@@ -13,7 +13,7 @@ import type { BuildAccess, BuildTool, SetupSnippet } from './build-settings/snip
 
 export { NO_PROXIES, type PublicProxies } from './build-settings/snippet.ts'
 
-/** All that a tool needs, the user's files first. */
+/** Returns all snippets for a build tool, starting with the user's own files. */
 export function setupSnippets(tool: BuildTool, access: BuildAccess): readonly SetupSnippet[] {
   const { buildCache } = access.proxies
   const cache = buildCache && { url: `${access.baseUrl}/repository/${buildCache}`, id: access.id }

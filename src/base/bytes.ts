@@ -1,58 +1,60 @@
 const encoder = new TextEncoder()
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
-/** The UTF-8 bytes of `text`. */
+/** Encodes `text` as UTF-8. */
 export function utf8(text: string): Uint8Array {
   return encoder.encode(text)
 }
 
 /**
- * The text of UTF-8 `bytes`, a byte order mark included; throws a TypeError when they are not valid
- * UTF-8.
+ * Decodes UTF-8 `bytes`, keeping a byte order mark. Throws a TypeError if they are not valid UTF-8.
  */
 export function text(bytes: Uint8Array): string {
   return decoder.decode(bytes)
 }
 
-/** A new array that holds `parts` one after the other. */
+/** Concatenates `parts` into a new array. */
 export function concat(parts: readonly Uint8Array[]): Uint8Array {
   let size = 0
   for (const part of parts) size += part.length
-  const whole = new Uint8Array(size)
+  const joined = new Uint8Array(size)
   let offset = 0
   for (const part of parts) {
-    whole.set(part, offset)
+    joined.set(part, offset)
     offset += part.length
   }
-  return whole
+  return joined
 }
 
-/** Lexicographic order of unsigned bytes: negative, zero or positive. */
+/**
+ * Compares two arrays lexicographically as unsigned bytes. Returns a negative number, zero or a
+ * positive number.
+ */
 export function compareBytes(a: Uint8Array, b: Uint8Array): number {
-  const shared = Math.min(a.length, b.length)
-  for (let i = 0; i < shared; i++) {
+  const commonLength = Math.min(a.length, b.length)
+  for (let i = 0; i < commonLength; i++) {
     const difference = (a[i] as number) - (b[i] as number)
     if (difference !== 0) return difference
   }
   return a.length - b.length
 }
 
-/** The bytes of an even number of hex digits. */
+/** Decodes an even number of hex digits. */
 export function bytesOfHex(digits: string): Uint8Array {
   return Uint8Array.fromHex(digits)
 }
 
-/** Lowercase hex. */
+/** Encodes `bytes` as lowercase hex. */
 export function hex(bytes: Uint8Array): string {
   return bytes.toHex()
 }
 
-/** For reading and writing numbers in `bytes`. */
+/** Returns a `DataView` over exactly these bytes. */
 export function viewOf(bytes: Uint8Array): DataView {
   return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 }
 
-/** Bytes in memory, for whoever takes a stream. */
+/** Wraps in-memory pieces as a stream. */
 export async function* streamOf(
   pieces: readonly Uint8Array[],
 ): AsyncGenerator<Uint8Array, undefined> {

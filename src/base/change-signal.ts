@@ -9,12 +9,12 @@ export class ChangeSignal {
     this.#clock = clock
   }
 
-  /** Cheap while nobody listens. */
+  /** Calls all listeners. Cheap if there are none. */
   notify(): void {
     for (const listener of this.#listeners) listener()
   }
 
-  /** Calls `listener` within each `notify`, until the returned function is called. */
+  /** Calls `listener` synchronously on each `notify`, until the returned function is called. */
   listen(listener: () => void): () => void {
     this.#listeners.add(listener)
     return () => void this.#listeners.delete(listener)
@@ -23,23 +23,26 @@ export class ChangeSignal {
   /** Resolves after the next change, or after `timeoutMs`. */
   next(timeoutMs: number): Promise<void> {
     return new Promise((resolve) => {
-      const end = () => {
+      const finish = () => {
         timer.cancel()
-        this.#listeners.delete(end)
+        this.#listeners.delete(finish)
         resolve()
       }
-      const timer = this.#clock.after(timeoutMs, end)
-      this.#listeners.add(end)
+      const timer = this.#clock.after(timeoutMs, finish)
+      this.#listeners.add(finish)
     })
   }
 
-  /** Checks `holds` now and after each change. Resolves with false after `timeoutMs` without it. */
-  async until(holds: () => boolean, timeoutMs: number): Promise<boolean> {
-    const endMs = this.#clock.nowMs() + timeoutMs
-    while (!holds()) {
-      const leftMs = endMs - this.#clock.nowMs()
-      if (leftMs <= 0) return false
-      await this.next(Math.ceil(leftMs))
+  /**
+   * Waits until `condition` is true, checking now and after each change. Returns false after
+   * `timeoutMs`.
+   */
+  async until(condition: () => boolean, timeoutMs: number): Promise<boolean> {
+    const deadlineMs = this.#clock.nowMs() + timeoutMs
+    while (!condition()) {
+      const remainingMs = deadlineMs - this.#clock.nowMs()
+      if (remainingMs <= 0) return false
+      await this.next(Math.ceil(remainingMs))
     }
     return true
   }

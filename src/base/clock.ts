@@ -1,16 +1,19 @@
-/** Where the wall clock enters: everything but the composition root receives one of these. */
+/**
+ * The wall clock. Only the composition root reads the system time, and passes a `Clock` to other
+ * code.
+ */
 export interface Clock {
-  /** Milliseconds since 1970-01-01T00:00:00Z. May jump either way. */
+  /** Returns the milliseconds since 1970-01-01T00:00:00Z. May jump in either direction. */
   nowMs(): number
 }
 
-/** The time source of leases and time-outs. Tests pass a virtual one. */
+/** The time source for leases and timeouts. Tests pass a virtual clock. */
 export interface MonotonicClock {
-  /** Milliseconds since an arbitrary moment. Never goes back. */
+  /** Returns the milliseconds since an arbitrary moment. Never decreases. */
   nowMs(): number
   /** Calls `callback` once, after `delayMs` or later. */
   after(delayMs: number, callback: () => void): Timer
-  /** Calls `callback` repeatedly; calls that were missed during a stall are not made up for. */
+  /** Calls `callback` repeatedly. Calls that were missed during a stall are skipped. */
   every(intervalMs: number, callback: () => void): Timer
 }
 

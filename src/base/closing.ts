@@ -1,10 +1,10 @@
 /**
- * Closes the parts in order, even when one of them fails, since an open part would keep its files
- * and ports. Then rejects with the first failure.
+ * Calls the close functions in order, and continues after a failure, since a component left open
+ * would keep its files and ports. Then rejects with the first failure, if any.
  */
-export async function closeInOrder(parts: readonly (() => Promise<unknown>)[]): Promise<void> {
+export async function closeInOrder(closers: readonly (() => Promise<unknown>)[]): Promise<void> {
   const failures: unknown[] = []
-  for (const close of parts) {
+  for (const close of closers) {
     try {
       await close()
     } catch (failure) {

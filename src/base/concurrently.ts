@@ -1,10 +1,11 @@
 /**
- * Does `work` for each item, `count` at a time; `worker` is below `count`. After a rejection
- * nothing more is begun, and the first error is passed on once the work under way has ended.
+ * Runs `work` for each item, with at most `concurrency` calls at a time. `worker` is an index below
+ * `concurrency`. After a rejection no new work starts, and the first error is thrown once the
+ * running calls have finished.
  */
 export async function concurrently<T>(
   items: Iterable<T>,
-  count: number,
+  concurrency: number,
   work: (item: T, worker: number) => Promise<void>,
 ): Promise<void> {
   const queue = items[Symbol.iterator]()
@@ -18,6 +19,6 @@ export async function concurrently<T>(
       errors.push(error)
     }
   }
-  await Promise.all(Array.from({ length: count }, (_, worker) => run(worker)))
+  await Promise.all(Array.from({ length: concurrency }, (_, worker) => run(worker)))
   if (errors.length > 0) throw errors[0]
 }

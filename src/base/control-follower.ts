@@ -3,12 +3,12 @@ import type { Result } from './result.ts'
 
 export type FollowerOptions = {
   readonly control: ControlStore
-  /** Resolves when the control state may answer, perhaps immediately. */
+  /** Resolves, possibly immediately, when the control state is likely to be available. */
   readonly waitUntilAvailable?: () => Promise<void>
   readonly sleep: (ms: number) => Promise<void>
 }
 
-/** After a missing answer: the cluster may be in the middle of a failover. */
+/** Delay after a failed request. The cluster may be in the middle of a failover. */
 const RETRY_MS = 100
 
 /** Keeps a local copy of some control keys current, so that no request waits for consensus. */
@@ -22,8 +22,8 @@ export class ControlFollower {
   }
 
   /**
-   * Calls `refresh` at once, and again after each change of a key that begins with `prefix`;
-   * resolves after the first time. Without a `change`, any of the keys may have changed.
+   * Calls `refresh` immediately, and again after each change to a key that begins with `prefix`.
+   * Resolves after the first call. If `refresh` gets no `change`, any of the keys may have changed.
    */
   async follow(prefix: string, refresh: Refresh): Promise<void> {
     this.#watch(prefix)
@@ -32,8 +32,8 @@ export class ControlFollower {
   }
 
   /**
-   * Repeats a request until it succeeds or meets a conflict, also after an unknown outcome.
-   * Undefined once this is closed.
+   * Retries a request until it succeeds or conflicts, even after an unknown outcome. Returns
+   * undefined once the follower is closed.
    */
   async answer<T, E extends { readonly kind: string }>(
     request: (control: ControlStore) => Promise<Result<T, E>>,
@@ -42,9 +42,9 @@ export class ControlFollower {
     while (!this.#isClosed) {
       await waitUntilAvailable?.()
       if (this.#isClosed) break
-      const answer = await request(control)
+      const result = await request(control)
       if (this.#isClosed) break
-      if (answer.ok || answer.error.kind === 'conflict') return answer
+      if (result.ok || result.error.kind === 'conflict') return result
       await sleep(RETRY_MS)
     }
     return undefined
@@ -55,14 +55,14 @@ export class ControlFollower {
     void this.#changes?.return?.()
   }
 
-  /** The watch starts before each read, so that no change is missed in between. */
+  /** Starts a watch. Call it before reading the keys, so that no change is missed in between. */
   #watch(prefix: string): void {
     this.#changes = this.#options.control.watch(prefix)[Symbol.asyncIterator]()
   }
 
   async #followChanges(prefix: string, refresh: Refresh): Promise<void> {
     while (!this.#isClosed) {
-      // A watch that has fallen behind the history rejects, and starts again from now.
+      // A watch that has fallen behind the history rejects. Restart it from the current revision.
       const change = await this.#changes?.next().catch(() => this.#watch(prefix))
       if (change?.done === true) return
       await refresh(change?.value)

@@ -1,7 +1,12 @@
-/** Writes CycloneDX 1.6, for the SBOMs of versions and of bundles. Pure. */
+/**
+ * Builds CycloneDX 1.6 documents for the SBOMs of artifact versions and bundles. Performs no I/O.
+ */
 import { sha256Hex } from './hash.ts'
 
-/** `spdx` is an SPDX expression. It is absent where the POM's words leave the licence open. */
+/**
+ * A licence from a POM. `spdx` is an SPDX expression, and is absent if the POM's wording is
+ * ambiguous.
+ */
 export type Licence = {
   readonly name?: string | undefined
   readonly url?: string | undefined
@@ -18,7 +23,10 @@ type Library = Checksums & {
   readonly licences: readonly Licence[]
 }
 
-/** `sections` are the components and whatever follows them. */
+/**
+ * Builds a document. `sections` holds the top-level fields after the metadata, such as
+ * `components`.
+ */
 export function cycloneDxDocument<Metadata extends object, Sections extends object>(
   timeMs: number,
   metadata: Metadata,
@@ -38,7 +46,10 @@ export function cycloneDxDocument<Metadata extends object, Sections extends obje
   }
 }
 
-/** Derives a UUID of version 8, so two documents differ in it when they differ at all. */
+/**
+ * Derives a version 8 UUID from the content, so that different documents get different serial
+ * numbers.
+ */
 export function cycloneDxSerialNumber(content: unknown): string {
   const digest = sha256Hex(JSON.stringify(content))
   return digest.replace(/(.{8})(.{4})(.{3})(.{3})(.{12}).*/, 'urn:uuid:$1-$2-8$3-8$4-$5')
@@ -66,13 +77,17 @@ export function cycloneDxHashes({ sha1, sha256 }: Checksums): object[] | undefin
   return sha1 || sha256 ? all.filter(({ content }) => content) : undefined
 }
 
-/** The schema takes a list of licences or one expression. Several in a POM are a choice. */
+/**
+ * Builds the `licenses` field, which is either a list of licences or one expression. Several
+ * licences in a POM are alternatives.
+ */
 function licenceChoice(licences: readonly Licence[]): object[] {
   const ids = [...new Set(licences.map(({ spdx }) => spdx))]
   const hasException = ids.some((id) => id?.includes(' '))
   if (hasException && !ids.includes(undefined)) return [{ expression: ids.join(' OR ') }]
   return licences.map(({ name, url, spdx }) => {
     const isId = spdx !== undefined && !spdx.includes(' ')
-    return { license: isId ? { id: spdx, url } : { name: spdx ?? name ?? url ?? 'unknown', url } }
+    if (isId) return { license: { id: spdx, url } }
+    return { license: { name: spdx ?? name ?? url ?? 'unknown', url } }
   })
 }

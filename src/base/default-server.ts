@@ -1,2 +1,2 @@
-/** The address of a node without settings, and the client's default. */
+/** The address of a node with default settings, and the client's default server. */
 export const DEFAULT_SERVER = 'http://127.0.0.1:8080'

@@ -3,7 +3,10 @@ import type { Clock, MonotonicClock } from './clock.ts'
 
 export type { DeletionClock } from 'aether/slice'
 
-/** The context's clock for deletions. Nodes up to 0.3.0 have none: there it is the wall clock. */
+/**
+ * Returns the context's deletion clock. Falls back to the wall clock on nodes up to 0.3.0, which
+ * have none.
+ */
 export function deletionClockOf(context: {
   readonly clock: Clock
   readonly deletionClock?: DeletionClock | undefined
@@ -12,20 +15,29 @@ export function deletionClockOf(context: {
   return context.deletionClock ?? { reachedMs: nowMs, stampMs: nowMs }
 }
 
-/** The times of a `DeletionClock` at the moment when this machine's clock showed `wallMs`. */
+/** The values of a `DeletionClock` at the moment when the local wall clock showed `wallMs`. */
 export type TimeReading = {
   readonly wallMs: number
   readonly reachedMs: number
   readonly stampMs: number
 }
 
-/** More than the error with which nodes read each other's clocks, and less than any retention. */
+/**
+ * Clock difference that is ignored. Larger than the error with which nodes read each other's
+ * clocks, and smaller than any retention period.
+ */
 export const CLOCK_TOLERANCE_MS = 2_000
 
-/** A clock that is further from the majority's is reported. A busy node can seem seconds behind. */
+/**
+ * Offset from the majority's time above which a clock is reported. A busy node can appear seconds
+ * behind.
+ */
 export const CLOCK_OFFSET_MAX_MS = 10_000
 
-/** Continues the latest reading by the monotonic clock, which does not follow a jump. */
+/**
+ * Extrapolates the latest reading with the monotonic clock, which is unaffected by wall clock
+ * jumps.
+ */
 export class ExtrapolatedClock implements DeletionClock {
   readonly #wall: Clock
   readonly #monotonic: Pick<MonotonicClock, 'nowMs'>
@@ -52,7 +64,7 @@ export class ExtrapolatedClock implements DeletionClock {
     const { reading, atMs } = this.#latest
     const elapsedMs = Math.floor(this.#monotonic.nowMs() - atMs)
     const hasJumped = Math.abs(wallMs - reading.wallMs - elapsedMs) > CLOCK_TOLERANCE_MS
-    // The wall clock may be right: the monotonic one stands still while a machine sleeps.
+    // The wall clock may be right, since the monotonic clock stops while a machine is suspended.
     if (hasJumped) return Math.max(wallMs, reading.stampMs + elapsedMs)
     return wallMs + reading.stampMs - reading.wallMs
   }

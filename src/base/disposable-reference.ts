@@ -1,8 +1,10 @@
-/** References to blobs that can be made again. Backups leave out a blob that has no other. */
+/** References to blobs that can be recreated. Backups omit a blob that has only such references. */
 import { sha256Hex } from './hash.ts'
 import type { BlobReference, RequestId } from './ids.ts'
 
-/** Half of a reference. Other references are random, and do not begin like this. */
+/**
+ * First half of a disposable reference. Other references are random, so they do not begin with it.
+ */
 const PREFIX = 'f'.repeat(16)
 
 export function disposableReference(unique: RequestId): BlobReference {

@@ -1,6 +1,7 @@
 /**
- * Writes files that are trusted when they are read again. A file that is renamed into place without
- * a sync can be empty after a power loss, so no other code renames what it has just written.
+ * Writes files durably, so that they can be trusted when they are read again. A file that is
+ * renamed into place without a sync can be empty after a power loss, so all write-and-rename code
+ * must use this module.
  */
 import { randomBytes } from 'node:crypto'
 import fs from 'node:fs'
@@ -8,27 +9,31 @@ import { open, rename, rm, writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
 
 export type FileAccess = {
-  /** Set exactly, whatever the umask. Without it the umask decides. */
+  /** Exact file mode, regardless of the umask. If absent, the umask applies. */
   readonly mode?: number | undefined
   readonly owner?: { readonly uid: number; readonly gid: number } | undefined
 }
 
-/** Ends the name of an unfinished file, which begins with its final name. A crash can leave one. */
+/**
+ * Suffix of a temporary file, whose name begins with the final name. A crash can leave such a file
+ * behind.
+ */
 export const UNFINISHED = '.part'
 
 /**
- * Creates or replaces a file. Readers, also after a power loss, find the old content or the new,
- * and the new once this resolves. Rejects with the error of the system or of `content`. Each piece
- * is written before the next is requested, so pieces may share their memory.
+ * Creates or replaces a file atomically. Readers find either the old or the new content, even after
+ * a power loss, and the new content once the call resolves. Rejects with the system error or the
+ * error of `content`. Each piece is written before the next is requested, so pieces may share a
+ * buffer.
  */
 export async function writeDurably(
   path: string,
   content: string | Uint8Array | AsyncIterable<Uint8Array>,
   { mode, owner }: FileAccess = {},
 ): Promise<void> {
-  const unfinished = unfinishedName(path)
+  const temporaryPath = temporaryPathFor(path)
   try {
-    const file = await open(unfinished, 'wx', mode)
+    const file = await open(temporaryPath, 'wx', mode)
     try {
       await writeFile(file, content)
       if (owner !== undefined) await file.chown(owner.uid, owner.gid)
@@ -37,42 +42,47 @@ export async function writeDurably(
     } finally {
       await file.close()
     }
-    await renameDurably(unfinished, path)
+    await renameDurably(temporaryPath, path)
   } catch (cause) {
-    await rm(unfinished, { force: true }).catch(() => {})
-    throw withFinalName(cause, unfinished, path)
+    await rm(temporaryPath, { force: true }).catch(() => {})
+    throw withFinalName(cause, temporaryPath, path)
   }
 }
 
-/** Like `writeDurably`, but blocks the thread during two syncs. A serving node must not call it. */
+/**
+ * Writes like `writeDurably`, but blocks the thread for two syncs. A serving node must not call it.
+ */
 export function writeDurablySync(
   path: string,
   content: string | Uint8Array,
   { mode, owner }: FileAccess = {},
 ): void {
-  const unfinished = unfinishedName(path)
+  const temporaryPath = temporaryPathFor(path)
   try {
-    withDescriptor(fs.openSync(unfinished, 'wx', mode), (file) => {
+    withDescriptor(fs.openSync(temporaryPath, 'wx', mode), (file) => {
       fs.writeFileSync(file, content)
       if (owner !== undefined) fs.fchownSync(file, owner.uid, owner.gid)
       if (mode !== undefined) whereSupported(() => fs.fchmodSync(file, mode))
       fs.fsyncSync(file)
     })
-    fs.renameSync(unfinished, path)
+    fs.renameSync(temporaryPath, path)
     whereSupported(() => withDescriptor(fs.openSync(dirname(path), 'r'), fs.fsyncSync))
   } catch (cause) {
-    if (fs.existsSync(unfinished)) fs.rmSync(unfinished)
-    throw withFinalName(cause, unfinished, path)
+    if (fs.existsSync(temporaryPath)) fs.rmSync(temporaryPath)
+    throw withFinalName(cause, temporaryPath, path)
   }
 }
 
-/** Gives its final name to a file or directory whose content the caller has synced. */
+/**
+ * Renames a file or directory, and makes the rename durable. The caller must have synced its
+ * content.
+ */
 export async function renameDurably(from: string, to: string): Promise<void> {
   await rename(from, to)
   await syncDirectory(dirname(to))
 }
 
-/** Makes the names in a directory durable, where the file system can. */
+/** Makes a directory's entries durable, if the file system supports that. */
 export async function syncDirectory(path: string): Promise<void> {
   try {
     const directory = await open(path, 'r')
@@ -82,8 +92,8 @@ export async function syncDirectory(path: string): Promise<void> {
   }
 }
 
-/** Unique, so that concurrent writers never rename each other's unfinished file. */
-function unfinishedName(path: string): string {
+/** Returns a unique temporary path, so that concurrent writers never rename each other's file. */
+function temporaryPathFor(path: string): string {
   return `${path}.${randomBytes(4).toString('hex')}${UNFINISHED}`
 }
 
@@ -103,14 +113,17 @@ function whereSupported(operation: () => void): void {
   }
 }
 
-/** Windows and SMB shares cannot sync a directory, and FAT has no modes. */
+/**
+ * Rethrows an error unless it means "not supported". Windows and SMB shares cannot sync a
+ * directory, and FAT has no file modes.
+ */
 function ignoreUnsupported(cause: unknown): void {
   const { code = '' } = cause as NodeJS.ErrnoException
   if (!['EINVAL', 'ENOTSUP', 'EISDIR', 'EPERM'].includes(code)) throw cause
 }
 
-/** Makes a system error name the file that the user knows. */
-function withFinalName(cause: unknown, unfinished: string, path: string): unknown {
-  if (!(cause instanceof Error && 'path' in cause && cause.path === unfinished)) return cause
-  return Object.assign(cause, { path, message: cause.message.replace(unfinished, path) })
+/** Replaces the temporary path in a system error with the final path, which the user recognizes. */
+function withFinalName(cause: unknown, temporaryPath: string, path: string): unknown {
+  if (!(cause instanceof Error && 'path' in cause && cause.path === temporaryPath)) return cause
+  return Object.assign(cause, { path, message: cause.message.replace(temporaryPath, path) })
 }

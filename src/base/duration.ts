@@ -4,7 +4,7 @@ const UNITS = [
   { name: 'min', size: 60 },
 ]
 
-/** `90 s`, `47 h`, `3 d`: in the largest unit of which there are at least two. */
+/** Formats a duration in the largest unit that fits at least twice: `90 s`, `47 h`, `3 d`. */
 export function roughDuration(durationMs: number): string {
   const seconds = Math.max(0, Math.round(durationMs / 1_000))
   const unit = UNITS.find(({ size }) => seconds >= 2 * size) ?? { name: 's', size: 1 }

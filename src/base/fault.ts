@@ -1,6 +1,6 @@
 /**
- * The environment is broken (a disk, a format, another process): the node stops and an operator
- * acts. `code` is stable; `next` is what the operator can do about it.
+ * An error in the environment, such as a disk, a data format or another process, that an operator
+ * must fix. `code` is stable, and `next` tells the operator what to do.
  */
 export class AetherError extends Error {
   override readonly name = 'AetherError'
@@ -14,12 +14,12 @@ export class AetherError extends Error {
   }
 }
 
-/** Whether stored data turned out to be damaged. What is beside it can go on being served. */
+/** Reports whether the error means that stored data is damaged. Other data can still be served. */
 export function isDamage(error: unknown): error is AetherError {
   return error instanceof AetherError && error.code === 'data-damaged'
 }
 
-/** A code exists only where some caller reacts to it. */
+/** Codes of `AetherError`. Add a code only if a caller handles it. */
 export type FaultCode =
   | 'backup-failed'
   | 'data-directory-in-use'

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import { open } from 'node:fs/promises'
 
-/** Hashing this much holds the thread for less than a millisecond. */
+/** Read size. Hashing this much blocks the thread for less than a millisecond. */
 const PIECE_BYTES = 256 * 1_024
 
 /** Returns the SHA-256 of a file, in hex. Rejects with the system's error. */

@@ -10,7 +10,9 @@ export type FormPart =
       readonly fileName: string | undefined
     }
 
-/** An unread file holds back everything after it, so only some pieces wait in memory. */
+/**
+ * Streams the parts of a form. An unread file blocks all later parts, which bounds the memory use.
+ */
 export function formParts(
   body: AsyncIterable<Uint8Array>,
   form: busboy.Busboy,
@@ -20,19 +22,19 @@ export function formParts(
     parts.write({ name, content, isTruncated: valueTruncated })
   })
   form.on('file', (name, content, { filename }) => {
-    // Readers get the error; without a reader it must not end the process.
+    // A reader receives the error itself. Without a reader, the error must not crash the process.
     content.on('error', () => {})
     parts.write({ name, content, fileName: filename })
   })
   form.on('finish', () => parts.end())
   form.on('error', (cause) => parts.destroy(cause as Error))
-  // As for a file: the form may fail after its reader has left.
+  // The form may fail after its reader has stopped, which must not crash the process either.
   parts.on('error', () => {})
   pipeline(copiesOf(body), form, () => {})
   return parts
 }
 
-/** Copies, since the form keeps pieces for longer than they are valid. */
+/** Copies each piece, because the parser retains pieces after their memory is reused. */
 async function* copiesOf(body: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer> {
   for await (const piece of body) yield Buffer.from(piece)
 }

@@ -2,39 +2,57 @@ import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'n
 import { runInNewContext } from 'node:vm'
 import { trimMalloc } from './malloc-trim.process.ts'
 
-/** No multiple of a second, so that the checks fall between periodic jobs sooner or later. */
+/**
+ * Interval of the idle check. Not a multiple of a second, so that some checks fall between periodic
+ * jobs.
+ */
 const CHECK_MS = 2_300
 
-/** A twentieth of the time: more than the periodic jobs of a cluster take. */
+/**
+ * CPU time below which an interval counts as idle: 5%, which is more than a cluster's periodic jobs
+ * use.
+ */
 const IDLE_CPU_MS_PER_CHECK = CHECK_MS / 20
 
-/** About 15 s. Shorter pauses, such as those within a build, leave the room for its next requests. */
+/**
+ * Idle checks before memory is released: about 15 s. During shorter pauses, such as within a build,
+ * the memory is kept for the next requests.
+ */
 const IDLE_CHECKS = 6
 
-/** Repeated, since V8 frees old buffers at a time of its own choice. */
+/**
+ * Idle checks between two `malloc` trims. The trim is repeated because V8 frees old buffers at
+ * unpredictable times.
+ */
 const TRIM_CHECKS = 4
 
 /**
- * V8 shrinks the young generation if less than 1 MB a second was allocated since the previous
- * collection. This is long enough for its average to forget what came before.
+ * Delay between two minor collections. V8 shrinks the young generation if less than 1 MB per second
+ * was allocated since the previous collection. This delay lets its moving average drop that low.
  */
 const QUIET_MS = 500
 
-/** The young generation has about half of this once it has shrunk. */
+/**
+ * Size up to which the young generation counts as shrunk. Its actual size is then about half of
+ * this.
+ */
 const YOUNG_BYTES_AT_REST = 4 * 1_024 ** 2
 
-/** About that of a node that has served nothing. Less growth is not worth a full collection. */
+/**
+ * Approximate heap size of a node that has served nothing, and the growth that justifies a full
+ * collection.
+ */
 const HEAP_BYTES_AT_START = 30 * 1_024 ** 2
 const HEAP_GROWTH_BYTES_MAX = 16 * 1_024 ** 2
 
 /**
- * Has the process give back the memory that V8 took for new objects during a start or a burst of
- * work, often 60 MB. V8 resizes that space only when it collects it, which is minutes away in an
- * idle process. Such a collection takes about a millisecond, however large the heap is. What
- * `malloc` has kept of a peak follows.
+ * Makes an idle process release the young generation memory that V8 took during startup or a burst
+ * of work, often 60 MB. V8 resizes that space only when it collects it, which can be minutes away
+ * in an idle process. Such a collection takes about a millisecond, regardless of the heap size.
+ * Free memory that `malloc` has kept is released too.
  *
- * With `isHeapSmall` the whole heap is collected too once it has grown, which stops the process
- * for about a millisecond for each megabyte that stays. Its growth is then limited during work too.
+ * With `isHeapSmall`, the whole heap is also collected once it has grown, which pauses the process
+ * for about a millisecond per live megabyte. Heap growth under load is then limited too.
  */
 export function releaseMemoryWhenIdle({ isHeapSmall } = { isHeapSmall: false }): void {
   let heapBytesAtRest = HEAP_BYTES_AT_START
@@ -43,7 +61,8 @@ export function releaseMemoryWhenIdle({ isHeapSmall } = { isHeapSmall: false }):
   setInterval(() => {
     const { user, system } = process.threadCpuUsage()
     const cpuMs = (user + system) / 1_000
-    idleChecks = cpuMs - cpuMsBefore < IDLE_CPU_MS_PER_CHECK ? idleChecks + 1 : 0
+    const isIdle = cpuMs - cpuMsBefore < IDLE_CPU_MS_PER_CHECK
+    idleChecks = isIdle ? idleChecks + 1 : 0
     cpuMsBefore = cpuMs
     if (isHeapSmall) limitHeapGrowth()
     if (idleChecks < IDLE_CHECKS) return
@@ -59,32 +78,35 @@ export function releaseMemoryWhenIdle({ isHeapSmall } = { isHeapSmall: false }):
 }
 
 /**
- * By default V8 collects the whole heap after every 64 MiB of new buffers: several times a second
- * while large files or many TLS records pass. With this, buffers count as part of the heap and may
- * grow in proportion to it.
+ * Makes V8 count buffers as part of the heap, so that they may grow in proportion to it. By default
+ * V8 runs a full collection after every 64 MiB of new buffers, which is several times a second
+ * during large or TLS transfers.
  */
 export function countBuffersAsHeap(): void {
   setFlagsFromString('--external-memory-accounted-in-global-limit')
 }
 
-/** Up to this size V8 alone decides how far the heap grows, so that collections stay rare. */
+/** Heap size up to which growth is not limited, so that collections stay rare. */
 const UNLIMITED_HEAP_BYTES = 64 * 1_024 ** 2
 
-/** A larger heap is collected when it has grown by about this, but by at least the percentage. */
+/**
+ * Growth after which a larger heap is collected: about this many bytes, but at least
+ * `GROWTH_PERCENT_MIN`.
+ */
 const BUSY_GROWTH_BYTES = 96 * 1_024 ** 2
 const GROWTH_PERCENT_MIN = 40
 
-/** 0 leaves it to V8. */
+/** Current value of `--heap-growing-percent`. 0 selects V8's default. */
 let growthPercent = 0
 
 /**
- * On a machine with much memory V8 lets garbage gather until the heap has four times its live size.
- * A job on a large repository would take a gigabyte that way.
+ * Limits how far the heap grows between collections. On a machine with much memory, V8 lets the
+ * heap reach four times its live size, so a job on a large repository would use a gigabyte.
  */
 function limitHeapGrowth(): void {
   const sizeBytes = heapBytes()
-  const limited = Math.max(GROWTH_PERCENT_MIN, Math.round((100 * BUSY_GROWTH_BYTES) / sizeBytes))
-  const percent = sizeBytes > UNLIMITED_HEAP_BYTES ? limited : 0
+  const limit = Math.max(GROWTH_PERCENT_MIN, Math.round((100 * BUSY_GROWTH_BYTES) / sizeBytes))
+  const percent = sizeBytes > UNLIMITED_HEAP_BYTES ? limit : 0
   if (percent !== growthPercent) setFlagsFromString(`--heap-growing-percent=${percent}`)
   growthPercent = percent
 }
@@ -98,14 +120,18 @@ function youngBytes(): number {
   return space?.physical_space_size ?? 0
 }
 
-/** Little beside the heap of a node, and enough that the collections take no noticeable time. */
+/**
+ * Discarded bytes that trigger a collection. Small compared to a node's heap, but large enough that
+ * the collections take no noticeable time.
+ */
 const DISCARDED_BYTES_MAX = 4 * 1_024 ** 2
 
 let discardedBytes = 0
 
 /**
- * For work that passes a large file through new buffers. V8 lets about 100 MB of those gather
- * before it frees them.
+ * Records a discarded buffer, and runs a minor collection when enough have accumulated. Call it
+ * when a large file passes through new buffers, since V8 would accumulate about 100 MB before
+ * freeing them.
  */
 export function discardedBuffer(sizeBytes: number): void {
   discardedBytes += sizeBytes
@@ -117,8 +143,8 @@ export function discardedBuffer(sizeBytes: number): void {
 let collector = globalThis.gc
 
 /**
- * Collects the young generation (`minor`) or the whole heap (`major`), and returns after it.
- * `last-resort` also compacts the heap, and returns its empty pages to the system.
+ * Synchronously collects the young generation (`minor`) or the whole heap (`major`). `last-resort`
+ * also compacts the heap, and returns its empty pages to the system.
  */
 export function runCollector(
   type: 'minor' | 'major',
@@ -127,7 +153,7 @@ export function runCollector(
   if (collector === undefined) {
     setFlagsFromString('--expose-gc')
     collector = runInNewContext('gc') as NodeJS.GCFunction
-    // V8 takes cached code only with the flags under which it was compiled.
+    // Reset the flag: V8 accepts cached code only under the flags with which it was compiled.
     setFlagsFromString('--no-expose-gc')
   }
   collector({ type, flavor })

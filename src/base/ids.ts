@@ -1,19 +1,22 @@
-/** A string or number that only its own constructor makes, so that two kinds are never mixed up. */
+/** A nominal type for a string or number, so that different kinds of ids cannot be mixed up. */
 export type Brand<T, Name extends string> = T & { readonly __brand: Name }
 
-/** The index of a partition: 0 to 1,023 of strong spaces, from there to 2,047 of eventual ones. */
+/**
+ * Partition index: 0 to 1,023 for strongly consistent spaces, and 1,024 to 2,047 for eventually
+ * consistent spaces.
+ */
 export type PartitionId = Brand<number, 'PartitionId'>
 
-/** A configured, stable name of a node. */
+/** A node's configured, stable name. */
 export type NodeId = Brand<string, 'NodeId'>
 
 /**
- * Chosen by the caller that starts a write, and kept for its retries: a second write with the same
- * id changes nothing and gets the first one's answer. Unique among all clients of the cluster.
+ * Idempotency key of a write, unique among all clients of the cluster. The caller reuses it for
+ * retries: a second write with the same id changes nothing, and returns the first write's result.
  */
 export type RequestId = Brand<string, 'RequestId'>
 
-/** Names one use of a blob; never given twice. */
+/** Identifies one use of a blob. A reference is never reused. */
 export type BlobReference = Brand<string, 'BlobReference'>
 
 /** A SHA-256 digest as 64 lowercase hex digits. */

@@ -1,16 +1,19 @@
-/** The library for slices in Java, which comes with the program and has its version. */
+/** The library for Java slices, which ships with the program and has the same version. */
 export const JAVA_LIBRARY = {
   groupId: 'dev.aether',
   artifactId: 'aether-slice',
-  /** In a Maven repository. */
+  /** Path of the artifact in a Maven repository. */
   directory: 'dev/aether/aether-slice',
   javaLeast: 17,
 } as const
 
-/** Where a node deploys it, and under which name. */
+/** The repository to which a node deploys the library, and the publisher name that it records. */
 export const LIBRARY_DEPLOY = { repository: 'releases', publisher: 'aether' } as const
 
-/** The names of its files, in the order of a deploy: a version is complete with its POM. */
+/**
+ * Returns the library's file names in deploy order. The POM is last, because it completes a
+ * version.
+ */
 export function libraryFileNames(version: string) {
   const name = `${JAVA_LIBRARY.artifactId}-${version}`
   return {
@@ -21,12 +24,14 @@ export function libraryFileNames(version: string) {
   }
 }
 
-/** The library of this program. */
+/** The Java library that is bundled with this program. */
 export type JavaLibrary = {
   readonly version: string
-  /** One of `libraryFileNames`; undefined when the program was built without a JDK. */
+  /**
+   * Reads one of the `libraryFileNames`. Returns undefined if the program was built without a JDK.
+   */
   read(name: string): Promise<Uint8Array | undefined>
 }
 
-/** For those who miss the library. */
+/** Message for users who need the library in a build that does not include it. */
 export const BUILT_WITHOUT_JDK = `Aether was built without a JDK, so the Aether library for Java is missing. Install JDK ${JAVA_LIBRARY.javaLeast} or newer. Then either run npm run compile in the Aether source directory, or install Aether again.`

@@ -1,7 +1,7 @@
 /**
- * Background jobs: work that a process does by itself, at an interval or after an event. A job
- * never overlaps itself, backs off after a failure, is awaited at the stop, and shows in `/metrics`
- * and the console. Heartbeats and the ticks of protocols are no jobs.
+ * Background jobs: work that a process runs at an interval or after an event. A job never overlaps
+ * itself, backs off after a failure, is awaited at shutdown, and appears in `/metrics` and the
+ * console. Heartbeats and protocol ticks are not jobs.
  */
 import type { JobStatus } from 'aether/slice'
 import { type BackOff, backOffMs } from './back-off.ts'
@@ -10,26 +10,29 @@ import type { Result } from './result.ts'
 import { errorMessage } from './text.ts'
 
 export type JobOptions = {
-  /** In kebab-case, and unique on a node: `trash-expiry`. It is the label of the metrics. */
+  /**
+   * Job name in kebab-case, such as `trash-expiry`. It is the metrics label, and must be unique on
+   * a node.
+   */
   readonly name: string
-  /** About how often it runs. Without it the job runs only when it is woken. */
+  /** Approximate interval between runs. If absent, the job only runs when it is woken. */
   readonly intervalMs?: number | undefined
   /**
-   * Fails by rejecting or by resolving with a refusal, and is then repeated. It must end soon after
-   * the signal aborts; a failure does not count then.
+   * Runs the job once. A rejection or an error result is a failure, and is retried. The function
+   * must return soon after the signal aborts, and a failure is then ignored.
    */
   readonly run: (signal: AbortSignal) => Promise<JobResult> | Promise<void> | void
-  /** The warning in the log after a failure, beside the reason. Absent if `run` logs it. */
+  /** Warning to log with the reason after a failure. Omit it if `run` logs its own failures. */
   readonly failure?: string
   /**
-   * The pause after a failure. If absent, it doubles from a second to a minute. With `none` a
-   * failure changes no time of a run, for a job whose other work must not wait for the part that
-   * fails; the same reason is then logged once.
+   * Delay after a failure. By default it doubles from a second to a minute. With `none`, failures
+   * do not change the schedule, and a repeated reason is logged only once. Use `none` if the rest
+   * of a job's work must not wait for a failing part.
    */
   readonly backOff?: BackOff | 'none' | undefined
 }
 
-/** Undefined counts as a success. */
+/** Result of a run. Undefined counts as success. */
 export type JobResult =
   | Result<unknown, { readonly reason: string } | { readonly detail: string }>
   | undefined
@@ -38,17 +41,20 @@ export type { JobStatus }
 
 export type JobsOptions = {
   readonly clock: MonotonicClock
-  /** Only for the times in a status. */
+  /** Clock for the timestamps in a job status. It does not affect scheduling. */
   readonly wallClock: Clock
   readonly warn: (fields: { job: string; reason: string }, message: string) => void
 }
 
-/** A status is sent to other processes. The log has the whole reason. */
+/**
+ * Length limit of the error in a status, which is sent to other processes. The log has the full
+ * reason.
+ */
 const ERROR_LENGTH_MAX = 300
 
-const BACK_OFF: BackOff = { firstMs: 1_000, maxMs: 60_000 }
+const DEFAULT_BACK_OFF: BackOff = { firstMs: 1_000, maxMs: 60_000 }
 
-/** The jobs of a node or of a service. */
+/** The jobs of a node or service. */
 export class Jobs {
   readonly #options: JobsOptions
   readonly #jobs = new Set<Job>()
@@ -57,7 +63,7 @@ export class Jobs {
     this.#options = options
   }
 
-  /** The job does nothing until it is started. */
+  /** Adds a job, which does not run until it is started. */
   add(options: JobOptions): Job {
     return new Job(options, this.#options, this.#jobs)
   }
@@ -67,12 +73,12 @@ export class Jobs {
     return this.add(options).start(delayMs)
   }
 
-  /** Of the jobs that are started and not closed. */
+  /** Returns the status of each job that is started and not closed. */
   statuses(): JobStatus[] {
     return [...this.#jobs].map((job) => job.status)
   }
 
-  /** Closes all jobs that are started. */
+  /** Closes all started jobs. */
   async close(): Promise<void> {
     await Promise.all([...this.#jobs].map((job) => job.close()))
   }
@@ -101,7 +107,10 @@ class Job {
     return this.#status
   }
 
-  /** The first run is after `delayMs`: by default after the interval, or when it is woken. */
+  /**
+   * Schedules the first run after `delayMs`. The default is the interval. A job without an interval
+   * waits to be woken.
+   */
   start(delayMs = this.#options.intervalMs ?? Infinity): this {
     if (!this.#closing.signal.aborted) this.#started.add(this)
     this.wake(delayMs)
@@ -109,15 +118,15 @@ class Job {
   }
 
   /**
-   * Has the job run after `delayMs` at the latest, or after the run under way. Cheap: many calls
-   * share one run. It does not shorten the pause after a failure.
+   * Schedules a run within `delayMs`, or after the current run. Repeated calls are cheap and share
+   * one run. Does not shorten the back-off after a failure.
    */
   wake(delayMs = 0): void {
-    const isPausing = this.#status.consecutiveFailures > 0 && this.#options.backOff !== 'none'
-    if (!isPausing || this.#running) this.#schedule(delayMs)
+    const isBackingOff = this.#status.consecutiveFailures > 0 && this.#options.backOff !== 'none'
+    if (!isBackingOff || this.#running) this.#schedule(delayMs)
   }
 
-  /** Resolves when the run under way has ended. No other follows. */
+  /** Stops the job, and resolves when the current run has finished. */
   async close(): Promise<void> {
     this.#closing.abort()
     this.#timer?.cancel()
@@ -128,19 +137,20 @@ class Job {
   #schedule(delayMs: number): void {
     const { clock } = this.#host
     const dueMs = clock.nowMs() + delayMs
-    if (dueMs >= this.#dueMs || !this.#started.has(this) || this.#closing.signal.aborted) return
+    const isActive = this.#started.has(this) && !this.#closing.signal.aborted
+    if (!isActive || dueMs >= this.#dueMs) return
     this.#dueMs = dueMs
     if (this.#running) return
     this.#timer?.cancel()
     this.#timer = clock.after(Math.max(0, Math.ceil(delayMs)), () => {
       this.#dueMs = Infinity
-      // The run begins after this assignment, so that it can wake its own job.
+      // Defer the run until `#running` is set, so that it can wake its own job.
       this.#running = Promise.resolve().then(() => this.#run())
     })
   }
 
   async #run(): Promise<void> {
-    const { name, intervalMs, failure, backOff = BACK_OFF } = this.#options
+    const { name, intervalMs, failure, backOff = DEFAULT_BACK_OFF } = this.#options
     const { clock, wallClock, warn } = this.#host
     const reason = await this.#attempt()
     if (this.#closing.signal.aborted) return
@@ -151,21 +161,22 @@ class Job {
     )
     this.#running = undefined
     this.#dueMs = Infinity
-    const before = this.#status
+    const previous = this.#status
     if (reason === undefined) {
-      this.#status = { ...before, lastRunMs, lastSuccessMs: lastRunMs, consecutiveFailures: 0 }
+      this.#status = { ...previous, lastRunMs, lastSuccessMs: lastRunMs, consecutiveFailures: 0 }
       return this.#schedule(nextInMs)
     }
     const lastError = reason.slice(0, ERROR_LENGTH_MAX)
-    const failures = before.failures + 1
-    const consecutiveFailures = before.consecutiveFailures + 1
-    this.#status = { ...before, lastRunMs, failures, consecutiveFailures, lastError }
-    const isLogged = backOff === 'none' && consecutiveFailures > 1 && lastError === before.lastError
-    if (failure !== undefined && !isLogged) warn({ job: name, reason }, failure)
+    const failures = previous.failures + 1
+    const consecutiveFailures = previous.consecutiveFailures + 1
+    this.#status = { ...previous, lastRunMs, failures, consecutiveFailures, lastError }
+    const isRepeated = consecutiveFailures > 1 && lastError === previous.lastError
+    const isAlreadyLogged = backOff === 'none' && isRepeated
+    if (failure !== undefined && !isAlreadyLogged) warn({ job: name, reason }, failure)
     this.#schedule(backOff === 'none' ? nextInMs : backOffMs(backOff, consecutiveFailures))
   }
 
-  /** Resolves with the reason of a failure. */
+  /** Runs the job once. Returns the reason for a failure, or undefined on success. */
   async #attempt(): Promise<string | undefined> {
     try {
       const result = await this.#options.run(this.#closing.signal)
@@ -178,8 +189,9 @@ class Job {
 }
 
 /**
- * Runs fall on multiples of the interval, so that the jobs of a process share their wake-ups. A
- * multiple that is less than a tenth of it away is skipped, since timers may fire a little early.
+ * Returns the delay until the next multiple of the interval, so that the jobs of a process share
+ * their wake-ups. A multiple that is less than a tenth of the interval away is skipped, since
+ * timers may fire slightly early.
  */
 function untilNextRunMs(intervalMs: number | undefined, nowMs: number): number {
   if (intervalMs === undefined) return Infinity

@@ -1,6 +1,6 @@
 import { text, utf8 } from './bytes.ts'
 
-/** Undefined for what is no JSON. Bytes are UTF-8. */
+/** Parses a JSON string or UTF-8 bytes. Returns undefined for invalid input. */
 export function parseJson(source: string | Uint8Array): unknown {
   try {
     return JSON.parse(typeof source === 'string' ? source : text(source))
@@ -9,7 +9,10 @@ export function parseJson(source: string | Uint8Array): unknown {
   }
 }
 
-/** Undefined also for `null`, a string, a number and a boolean. */
+/**
+ * Parses a JSON object. Returns undefined for invalid input, `null`, a string, a number or a
+ * boolean.
+ */
 export function parseJsonObject(source: string): Readonly<Record<string, unknown>> | undefined {
   const value = parseJson(source)
   return typeof value === 'object' && value !== null ? { ...value } : undefined
@@ -19,7 +22,10 @@ export function encodeJson(value: unknown): Uint8Array {
   return utf8(JSON.stringify(value))
 }
 
-/** For what Aether has written itself: it throws for what is no JSON, and checks no type. */
+/**
+ * Decodes JSON that Aether itself has written. Throws on invalid JSON, and does not validate the
+ * type.
+ */
 export function decodeJson<T>(bytes: Uint8Array): T {
   return JSON.parse(text(bytes)) as T
 }

@@ -1,8 +1,9 @@
 let trim: (() => unknown) | undefined
 
 /**
- * Has glibc return the free pages in its heaps to the system. By itself it returns only what lies
- * above the last allocation. Does nothing with another C library, or where Node forbids the call.
+ * Makes glibc return the free pages in its heaps to the system. Otherwise it only returns the
+ * memory above the last allocation. Does nothing with another C library, or if Node forbids the
+ * call.
  */
 export function trimMalloc(): void {
   trim ??= loadTrim()
@@ -11,7 +12,7 @@ export function trimMalloc(): void {
 
 function loadTrim(): () => unknown {
   const { emitWarning } = process
-  // Node would write a line about the experimental module into the log.
+  // Suppress Node's warning about the experimental module, which would appear in the log.
   process.emitWarning = () => {}
   try {
     const { functions } = process.getBuiltinModule('node:ffi').dlopen(null, {

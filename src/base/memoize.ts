@@ -1,8 +1,9 @@
 import { boundedMap } from './bounded-map.ts'
 
 /**
- * Caches the `max` latest results of the pure function `compute`. Callers must not use long keys.
- * A call that is annotated as pure lets the console's bundle drop an unused cache and its library.
+ * Caches the `max` most recently used results of the pure function `compute`. Callers must not use
+ * long keys. Annotate a call as pure, so that the console's bundler can drop an unused cache and
+ * its library.
  */
 export function memoize<T extends object>(
   max: number,
@@ -10,8 +11,8 @@ export function memoize<T extends object>(
 ): (key: string) => T {
   const results = boundedMap<string, T>(max)
   return (key) => {
-    const known = results.get(key)
-    if (known !== undefined) return known
+    const cached = results.get(key)
+    if (cached !== undefined) return cached
     const result = compute(key)
     results.set(key, result)
     return result

@@ -1,4 +1,4 @@
-/** Runs asynchronous work one at a time, in the order of the calls. */
+/** Runs asynchronous tasks one at a time, in call order. */
 export class Mutex {
   #last: Promise<unknown> = Promise.resolve()
 

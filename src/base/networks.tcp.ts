@@ -1,15 +1,15 @@
 import { BlockList, isIPv6 } from 'node:net'
 
-/** A set of addresses. */
+/** A set of IP addresses and subnets. */
 export class Networks {
   readonly #list: BlockList | undefined
 
-  /** Takes addresses, and networks such as `10.0.0.0/8`. */
-  constructor(named: readonly string[]) {
-    if (named.length === 0) return
+  /** Creates the set from addresses and CIDR ranges such as `10.0.0.0/8`. */
+  constructor(entries: readonly string[]) {
+    if (entries.length === 0) return
     this.#list = new BlockList()
-    for (const each of named) {
-      const [address = '', bits] = each.split('/')
+    for (const entry of entries) {
+      const [address = '', bits] = entry.split('/')
       if (bits === undefined) this.#list.addAddress(address, familyOf(address))
       else this.#list.addSubnet(address, Number(bits), familyOf(address))
     }

@@ -1,6 +1,6 @@
 /**
- * What the record itself has under a name that somebody else has chosen, and not what every object
- * has, such as `constructor`.
+ * Returns the record's own property `name`, ignoring inherited properties such as `constructor`.
+ * Use it for names that come from outside.
  */
 export function ownValue<T>(record: Readonly<Record<string, T>>, name: string): T | undefined {
   return Object.hasOwn(record, name) ? record[name] : undefined

@@ -1,28 +1,34 @@
 export type EventLoop = {
-  /** A monotonic time. */
+  /** Returns the monotonic time. */
   nowMs(): number
   /** Resolves after pending I/O events have been handled. */
   nextTurn(): Promise<void>
-  /** Waits, and returns the share of that time for which the thread was working. */
+  /** Waits for `ms`, and returns the fraction of that time for which the thread was busy. */
   utilizationDuring(ms: number): Promise<number>
 }
 
-/** Background work runs this long before it checks whether the node has other work. */
+/** Time that background work runs before it checks whether the node has other work. */
 const WORK_MS = 40
 
 /** The longest pause, which leaves background work a tenth of the time on a busy node. */
 const PAUSE_MS_MAX = 9 * WORK_MS
 
-/** Short probes cost an idle node little. Long probes also detect deploys that wait for the disk. */
+/**
+ * Range of the probe duration. Short probes cost an idle node little, and long probes also detect
+ * deploys that wait for the disk.
+ */
 const PROBE_MS_MIN = 2
 const PROBE_MS_MAX = 64
 
-/** An idle node stays below this utilization, and a node that serves a build exceeds it. */
+/**
+ * Utilization above which a node is busy. An idle node stays below it, and serving a build exceeds
+ * it.
+ */
 const BUSY_UTILIZATION = 0.15
 
 /**
- * Makes background work yield to requests, with which it shares one thread. All background tasks
- * use one instance and pause together, or each would mistake the others for requests.
+ * Makes background work yield to requests, which run on the same thread. All background tasks share
+ * one instance and pause together, or they would mistake each other for requests.
  */
 export class Pace {
   readonly #loop: EventLoop
@@ -47,11 +53,11 @@ export class Pace {
 
   async #waitUntilIdle(): Promise<void> {
     const loop = this.#loop
-    const endMs = loop.nowMs() + PAUSE_MS_MAX
+    const deadlineMs = loop.nowMs() + PAUSE_MS_MAX
     do {
       const isBusy = (await loop.utilizationDuring(this.#probeMs)) > BUSY_UTILIZATION
       this.#probeMs = isBusy ? Math.min(2 * this.#probeMs, PROBE_MS_MAX) : PROBE_MS_MIN
-    } while (this.isBusy && loop.nowMs() + this.#probeMs <= endMs)
+    } while (this.isBusy && loop.nowMs() + this.#probeMs <= deadlineMs)
     this.#resumedMs = loop.nowMs()
     this.#paused = undefined
   }

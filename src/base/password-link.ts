@@ -1,12 +1,15 @@
 /**
- * The link at which a local user sets their password. Name and code are in its fragment, which
- * browsers send to no server, so that no log has them.
+ * The link with which a local user sets their password. The user name and code are in the URL
+ * fragment, which browsers do not send, so they never appear in a server log.
  */
 
-/** Guesses are limited, and the hash is slow. There is no rule on kinds of characters. */
+/**
+ * Minimum password length. It suffices because guesses are limited and the hash is slow. There is
+ * no rule about character classes.
+ */
 export const PASSWORD_LENGTH_MIN = 8
 
-/** Below the console. */
+/** Path of the page, relative to the console. */
 export const PASSWORD_PAGE = '/set-password'
 
 const PATH = `/console${PASSWORD_PAGE}`
@@ -18,11 +21,14 @@ export type PasswordLink = {
 }
 
 export function passwordLink({ serverUrl, username, code }: PasswordLink): string {
-  // Without an & it can be pasted into a shell unquoted.
+  // The link contains no `&`, so it can be pasted into a shell unquoted.
   return `${serverUrl}${PATH}#${code}/${encodeURIComponent(username)}`
 }
 
-/** Undefined for any other text, such as a link that a mail program has cut off. */
+/**
+ * Parses a password link. Returns undefined for other text, such as a link that a mail client has
+ * truncated.
+ */
 export function parsePasswordLink(link: string): PasswordLink | undefined {
   const [, serverUrl, code, name] = LINK.exec(link.trim()) ?? []
   if (serverUrl === undefined || code === undefined || name === undefined) return undefined

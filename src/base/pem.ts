@@ -1,4 +1,7 @@
-/** The certificates of a PEM text, without keys and comments beside them; undefined for none. */
+/**
+ * Extracts the certificates from PEM text, dropping keys and comments. Returns undefined if there
+ * are none.
+ */
 export function certificatesIn(pem: string): string | undefined {
   const certificates = pem.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g)
   return certificates === null ? undefined : `${certificates.join('\n')}\n`

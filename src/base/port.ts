@@ -1,6 +1,6 @@
 /**
  * The ports between the cluster and the services, and their limits. The types are public, since
- * users write services too: lib/slice/ports.d.ts defines and describes them.
+ * users also write services. They are defined and documented in lib/slice/ports.d.ts.
  */
 export type {
   Blob,
@@ -40,26 +40,29 @@ export type {
   Written,
 } from 'aether/slice'
 
-/** Keys are at most this many bytes in UTF-8 each (the bound of a repository path is 1,024). */
+/** Maximum size of a key in UTF-8. For comparison, a repository path is limited to 1,024. */
 export const KEY_BYTES_MAX = 2_048
 
 /**
- * A value is at most this large; bigger things are blobs. An inline artifact body (64 KiB) and its
- * record fit.
+ * Maximum size of a value. Larger data is stored as a blob. An inline artifact body (64 KiB) fits
+ * together with its record.
  */
 export const VALUE_BYTES_MAX = 256 * 1_024
 
-/** One write holds at most this many operations, so that a record is bounded. */
+/** Maximum number of operations in one write, which bounds the size of its record. */
 export const OPERATIONS_MAX = 64
 
-/** The keys and values of one write together: it travels to other nodes as one message. */
+/**
+ * Maximum total size of a write's keys and values, since a write is sent to other nodes as one
+ * message.
+ */
 export const WRITE_BYTES_MAX = 4 * 1_024 * 1_024
 
-/** A page of a scan holds at most this many entries. */
+/** Maximum number of entries in one page of a scan. */
 export const SCAN_LIMIT_MAX = 1_000
 
 /**
- * The values of a page are at most this large together, or it has one entry: it has to fit into one
- * message.
+ * Maximum total size of a page's values, since a page must fit in one message. A page with a single
+ * entry is exempt.
  */
 export const SCAN_BYTES_MAX = 4 * 1_024 * 1_024

@@ -1,16 +1,17 @@
 /**
- * `512MB`, `1.5 GB`, `2Gi`, or a number of bytes; undefined for any other text. A KB has 1,024
- * bytes, as usual for memory.
+ * Parses a size such as `512MB`, `1.5 GB`, `2Gi` or a number of bytes. Returns undefined for any
+ * other text. A KB has 1,024 bytes, as is usual for memory.
  */
 export function parseBytes(text: string | number): number | undefined {
   if (typeof text === 'number') return Number.isSafeInteger(text) && text > 0 ? text : undefined
   const [, digits = '', unit = ''] = /^(\d+(?:\.\d+)?)\s*([kmgt]?)i?b?$/i.exec(text.trim()) ?? []
-  const factor = 1_024 ** ' kmgt'.indexOf(unit.toLowerCase() || ' ')
-  const bytes = Math.round(Number(digits) * factor)
-  return digits !== '' && bytes > 0 && Number.isSafeInteger(bytes) ? bytes : undefined
+  if (digits === '') return undefined
+  const power = ['', 'k', 'm', 'g', 't'].indexOf(unit.toLowerCase())
+  const bytes = Math.round(Number(digits) * 1_024 ** power)
+  return bytes > 0 && Number.isSafeInteger(bytes) ? bytes : undefined
 }
 
-/** `1.5 GB` and the like, in the same units. */
+/** Formats a size such as `1.5 GB`. A KB has 1,024 bytes. */
 export function showBytes(bytes: number): string {
   const power = bytes < 1 ? 0 : Math.min(4, Math.floor(Math.log(bytes) / Math.log(1_024)))
   const size = bytes / 1_024 ** power
@@ -19,8 +20,8 @@ export function showBytes(bytes: number): string {
 }
 
 /**
- * `30s`, `500ms`, `2m`, `1h`, `7d`, `4w`, `1y`, or a number of seconds, in milliseconds; undefined for any
- * other text.
+ * Parses a duration such as `30s`, `500ms`, `2m`, `1h`, `7d`, `4w`, `1y` or a number of seconds.
+ * Returns milliseconds, or undefined for any other text.
  */
 export function parseDuration(text: string | number): number | undefined {
   if (typeof text === 'number') return text > 0 ? Math.round(text * 1_000) : undefined
@@ -32,7 +33,7 @@ export function parseDuration(text: string | number): number | undefined {
 }
 
 /**
- * Rewrites `30 days` as `30d`, which `parseDuration` of every release reads. A month has 30 days.
+ * Rewrites `30 days` as `30d`, which `parseDuration` accepts in every release. A month has 30 days.
  * Returns any other text unchanged.
  */
 export function abbreviateDuration(text: string): string {

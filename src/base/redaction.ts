@@ -1,8 +1,8 @@
-/** Takes secrets out of settings and texts that are meant for other people. */
+/** Removes secrets from settings and text that are shared with other people. */
 
 const HIDDEN = '[hidden]'
 
-/** Hides tokens, the secrets of webhooks, and the credentials and queries of URLs. */
+/** Hides tokens, webhook secrets, and the credentials and query strings of URLs. */
 function redactText(text: string): string {
   return text
     .replace(/\b(?:aether_(?=[\w.-]*[A-Z-]|[\w.]*[0-9a-f]{24})[\w.-]{43,}|whsec_[\w+/=]+)/g, HIDDEN)
@@ -11,19 +11,21 @@ function redactText(text: string): string {
 }
 
 /**
- * A copy of JSON or TOML data without the values whose names suggest a secret, and with its texts
- * redacted. With `hidesTexts` no text is left: for data whose names other people have chosen.
+ * Returns a copy of JSON or TOML data in which strings are redacted, and values whose key suggests
+ * a secret are hidden. `hidesAllStrings` hides every string, for data with user-defined keys.
  */
-export function redact(value: unknown, hidesTexts = false, name = ''): unknown {
-  if (Array.isArray(value)) return value.map((each) => redact(each, hidesTexts))
+export function redact(value: unknown, hidesAllStrings = false, name = ''): unknown {
+  if (Array.isArray(value)) return value.map((item) => redact(item, hidesAllStrings))
   if (typeof value === 'object' && value !== null) {
     const entries = Object.entries(value)
-    return Object.fromEntries(entries.map(([key, each]) => [key, redact(each, hidesTexts, key)]))
+    return Object.fromEntries(
+      entries.map(([key, item]) => [key, redact(item, hidesAllStrings, key)]),
+    )
   }
   if (value === undefined || typeof value === 'boolean') return value
   if (SECRET_NAME.test(name)) return HIDDEN
   if (typeof value !== 'string') return value
-  return hidesTexts ? HIDDEN : redactText(value)
+  return hidesAllStrings ? HIDDEN : redactText(value)
 }
 
 const SECRET_NAME =

@@ -1,4 +1,7 @@
-/** An expected outcome: a value or a refusal. Bugs throw instead, broken environments reject. */
+/**
+ * A value or an expected error. Bugs throw instead, and a broken environment rejects with an
+ * `AetherError`.
+ */
 export type Result<T, E> = Ok<T> | Err<E>
 
 type Ok<T> = { readonly ok: true; readonly value: T }

@@ -1,6 +1,6 @@
 /**
  * Keeps the modules of a running program loadable after another version has replaced it on disk.
- * The build writes all modules of a folder into one more file, which the process holds open.
+ * The build packs all modules of a folder into an extra file, which the process holds open.
  */
 import { existsSync, fstatSync, openSync, readSync } from 'node:fs'
 import { registerHooks } from 'node:module'
@@ -11,15 +11,20 @@ export const RETAINED_MODULES = 'modules.json.gz'
 /** The source of each module, by its file name. */
 type Sources = Readonly<Record<string, string>>
 
-/** The build names a module after its content, so a file of the same name is the same module. */
+/**
+ * Matches an import from the same folder. The build names modules by their content, so equal names
+ * mean equal modules.
+ */
 const SIBLING = /^\.\/[^/]+\.js$/
 
-/** Returns the content of `RETAINED_MODULES`. */
+/** Returns the content for the `RETAINED_MODULES` file. */
 export function packModules(sources: Sources): Uint8Array {
   return gzipSync(JSON.stringify(sources), { level: 1 })
 }
 
-/** Retains the modules beside `moduleUrl`. Does nothing when the program runs from its source. */
+/**
+ * Retains the modules in the folder of `moduleUrl`. Does nothing if the program runs from source.
+ */
 export function retainModules(moduleUrl: string): void {
   const folder = new URL('.', moduleUrl).href
   const pack = new URL(RETAINED_MODULES, folder)

@@ -1,19 +1,19 @@
 /**
- * Each conflict means that another writer has succeeded, so this many may change one entry at the
- * same moment.
+ * Default attempt limit. Each conflict means that another writer has succeeded, so this many
+ * writers can change one entry concurrently.
  */
 const ATTEMPTS_MAX = 64
 
-/** The `contended` result for callers that refuse with `Unavailable`. */
+/** The `contended` result for callers that fail with `Unavailable`. */
 export const CONTENDED = {
   ok: false,
   error: { kind: 'unavailable', reason: 'too many concurrent changes' },
 } as const
 
 /**
- * The loop of a compare-and-swap. `attempt` reads, writes on the condition that nothing has
- * changed, and resolves with `'conflict'` to be called again; its argument counts the conflicts so
- * far. Resolves with its first other result, or with `contended` after too many conflicts.
+ * Runs a compare-and-swap loop. `attempt` reads, writes on the condition that nothing has changed,
+ * and returns `'conflict'` to be retried. Its argument is the number of conflicts so far. Returns
+ * the first other result, or `contended` after too many conflicts.
  */
 export async function retryOnConflict<T, Contended>(
   contended: Contended,

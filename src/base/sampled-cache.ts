@@ -1,10 +1,10 @@
 export type SampledCacheOptions<Value> = {
-  /** The greatest sum of all sizes. One entry that is larger still stays, alone. */
+  /** Maximum total size. A single larger entry is kept, but evicts all others. */
   readonly sizeMax: number
   readonly onRemoved: (value: Value) => void
 }
 
-/** `cost` is the work to compute the value again, in any unit. */
+/** Size and cost of an entry. `cost` is the work to recompute the value, in any unit. */
 export type Weight = { readonly size: number; readonly cost: number }
 
 type Slot<Value> = {
@@ -15,20 +15,24 @@ type Slot<Value> = {
   index: number
 }
 
-/** More candidates would find better victims, and bring back the weakness of an LRU cache. */
+/**
+ * Entries sampled per eviction. More would find better victims, but approach the weakness of an LRU
+ * cache.
+ */
 const CANDIDATES = 3
 
 /**
  * A cache whose hit rate declines gradually when it is too small. An LRU cache has no hits at all
- * once a cycle of keys exceeds it, and builds request their modules in a cycle. This cache compares
- * a few pseudo-random entries, and evicts the entry that saves the least work for its size and age.
+ * once a cycle of keys exceeds its size, and builds request their modules in a cycle. This cache
+ * samples a few pseudo-random entries, and evicts the entry that saves the least work for its size
+ * and age.
  */
 export class SampledCache<Value> {
   readonly #options: SampledCacheOptions<Value>
   readonly #byKey = new Map<string, Slot<Value>>()
   readonly #slots: Slot<Value>[] = []
   #size = 0
-  #uses = 0
+  #accessCount = 0
   #random = 1
 
   constructor(options: SampledCacheOptions<Value>) {
@@ -37,8 +41,10 @@ export class SampledCache<Value> {
 
   get(key: string): Value | undefined {
     const slot = this.#byKey.get(key)
-    if (slot !== undefined) slot.usedAt = ++this.#uses
-    return slot?.value
+    if (slot === undefined) return undefined
+    this.#accessCount++
+    slot.usedAt = this.#accessCount
+    return slot.value
   }
 
   /** Adds the value, or updates its weight if it is cached already. */
@@ -49,12 +55,13 @@ export class SampledCache<Value> {
       slot.weight = weight
     } else {
       this.delete(key)
-      slot = { key, value, weight, usedAt: ++this.#uses, index: this.#slots.length }
+      this.#accessCount++
+      slot = { key, value, weight, usedAt: this.#accessCount, index: this.#slots.length }
       this.#byKey.set(key, slot)
       this.#slots.push(slot)
     }
     this.#size += weight.size
-    while (this.#size > this.#options.sizeMax && this.#slots.length > 1) this.#evictBeside(slot)
+    while (this.#size > this.#options.sizeMax && this.#slots.length > 1) this.#evictExcept(slot)
   }
 
   delete(key: string): void {
@@ -70,7 +77,7 @@ export class SampledCache<Value> {
     this.#options.onRemoved(slot.value)
   }
 
-  #evictBeside(kept: Slot<Value>): void {
+  #evictExcept(kept: Slot<Value>): void {
     let victim: Slot<Value> | undefined
     for (let count = 0; count < CANDIDATES; count++) {
       const candidate = this.#slots[this.#nextRandom() % this.#slots.length]
@@ -81,10 +88,13 @@ export class SampledCache<Value> {
   }
 
   #worth({ weight, usedAt }: Slot<Value>): number {
-    return weight.cost / weight.size / (1 + this.#uses - usedAt)
+    return weight.cost / weight.size / (1 + this.#accessCount - usedAt)
   }
 
-  /** Uses the MINSTD generator, so that a simulation is repeatable. */
+  /**
+   * Returns the next pseudo-random number. It uses the MINSTD generator, so that simulations are
+   * repeatable.
+   */
   #nextRandom(): number {
     this.#random = (this.#random * 48_271) % 2_147_483_647
     return this.#random

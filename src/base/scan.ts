@@ -1,19 +1,19 @@
-/** Paging through a scan of the map. */
+/** Pagination of map scans. */
 import type { Page, ScanOptions } from './port.ts'
 import { ok, type Result } from './result.ts'
 
 type Entries = Page['entries']
 
-/** A `MapSpace`, or a wrapper with refusals of its own. */
-type Scanned<E> = {
+/** A `MapSpace`, or a wrapper with its own error type. */
+type Scannable<E> = {
   scan(partitionKey: string, prefix: string, options: ScanOptions): Promise<Result<Page, E>>
 }
 
 /**
- * The entries whose sort key begins with `prefix`, a page at a time. A failure is the last page.
+ * Yields the entries whose sort key begins with `prefix`, page by page. An error is yielded last.
  */
 export async function* scanPages<E>(
-  space: Scanned<E>,
+  space: Scannable<E>,
   partitionKey: string,
   prefix = '',
   options: ScanOptions = {},
@@ -28,7 +28,10 @@ export async function* scanPages<E>(
   yield page
 }
 
-/** All pages of `scanPages` together, for entries that are known to fit into memory. */
+/**
+ * Returns all pages of `scanPages` as one list. Use it only for entries that are known to fit in
+ * memory.
+ */
 export async function scanAll<E>(
   ...scan: Parameters<typeof scanPages<E>>
 ): Promise<Result<Entries, E>> {

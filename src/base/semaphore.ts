@@ -1,42 +1,46 @@
-/** Limits how many tasks run at once; the others wait in order. */
+/** Limits how many tasks run concurrently. Further tasks wait in FIFO order. */
 export class Semaphore {
-  readonly #turnsMax: number
+  readonly #permits: number
   readonly #waitingMax: number
   readonly #waiting: (() => void)[] = []
-  #taken = 0
+  #runningCount = 0
 
-  /** At most `turnsMax` tasks run and `waitingMax` wait. */
-  constructor(turnsMax: number, waitingMax: number) {
-    this.#turnsMax = turnsMax
+  /** Creates a semaphore that lets at most `permits` tasks run, and `waitingMax` tasks wait. */
+  constructor(permits: number, waitingMax: number) {
+    this.#permits = permits
     this.#waitingMax = waitingMax
   }
 
   /**
-   * Does the work when its turn comes. Undefined when too many wait already, or when `givenUp`
-   * resolves before the turn comes.
+   * Runs `work` once a permit is free. Returns undefined without running it if the queue is full,
+   * or if `cancelled` resolves first.
    */
-  async take<T>(work: () => Promise<T>, givenUp?: Promise<unknown>): Promise<T | undefined> {
-    if (this.#taken < this.#turnsMax) this.#taken++
-    else if (this.#waiting.length >= this.#waitingMax) return undefined
-    else if (!(await this.#turn(givenUp))) return undefined
+  async take<T>(work: () => Promise<T>, cancelled?: Promise<unknown>): Promise<T | undefined> {
+    if (this.#runningCount < this.#permits) {
+      this.#runningCount++
+    } else {
+      if (this.#waiting.length >= this.#waitingMax) return undefined
+      const isGranted = await this.#waitForPermit(cancelled)
+      if (!isGranted) return undefined
+    }
     try {
       return await work()
     } finally {
       const next = this.#waiting.shift()
-      if (next === undefined) this.#taken--
+      if (next === undefined) this.#runningCount--
       else next()
     }
   }
 
-  /** False when it was given up. */
-  #turn(givenUp: Promise<unknown> | undefined): Promise<boolean> {
+  /** Waits for a permit. Returns false if `cancelled` resolves first. */
+  #waitForPermit(cancelled: Promise<unknown> | undefined): Promise<boolean> {
     const { promise, resolve } = Promise.withResolvers<boolean>()
-    const turn = () => resolve(true)
-    this.#waiting.push(turn)
-    void givenUp?.then(() => {
-      const place = this.#waiting.indexOf(turn)
-      if (place < 0) return
-      this.#waiting.splice(place, 1)
+    const grant = () => resolve(true)
+    this.#waiting.push(grant)
+    void cancelled?.then(() => {
+      const index = this.#waiting.indexOf(grant)
+      if (index < 0) return
+      this.#waiting.splice(index, 1)
       resolve(false)
     })
     return promise

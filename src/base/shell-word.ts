@@ -1,9 +1,11 @@
-/** Characters that no shell gives a meaning. A leading `=` has one in zsh. */
+/**
+ * Matches a word without characters that are special in any shell. A leading `=` is special in zsh.
+ */
 const PLAIN_WORD = /^(?!=)[\w@%+=:,./-]+$/
 
 /**
- * `value` as one word of a command that we print, quoted if a shell would change it. People paste
- * these commands, and an unquoted `app/${revision}` then names all of `app`.
+ * Returns `value` as one word of a printed command, quoted if a shell would change it. People paste
+ * these commands, and an unquoted `app/${revision}` would then refer to all of `app`.
  */
 export function shellWord(value: string | number): string {
   const text = String(value)

@@ -1,20 +1,20 @@
 /**
- * Joins concurrent calls for the same result. A call that comes while a result is being computed
- * shares the next one, so its result includes everything that existed when it was made.
+ * Coalesces concurrent calls with the same key. Calls that arrive during a computation share the
+ * next computation, so a result always reflects everything that happened before its call.
  */
 export class SingleFlight<Value> {
   readonly #runs = new Map<string, Run<Value>>()
 
-  of(key: string, make: () => Promise<Value>): Promise<Value> {
+  of(key: string, compute: () => Promise<Value>): Promise<Value> {
     const run = this.#runs.get(key)
-    if (run === undefined) return this.#start(key, make)
-    const next = () => this.#start(key, make)
+    if (run === undefined) return this.#start(key, compute)
+    const next = () => this.#start(key, compute)
     run.following ??= run.running.then(next, next)
     return run.following
   }
 
-  #start(key: string, make: () => Promise<Value>): Promise<Value> {
-    const running = make()
+  #start(key: string, compute: () => Promise<Value>): Promise<Value> {
+    const running = compute()
     const run: Run<Value> = { running }
     this.#runs.set(key, run)
     const finish = () => {

@@ -1,15 +1,19 @@
 /**
- * How requests name a stage. The build of `aether stage run` sends a marker in its user agent or
- * after its token. A marker is no secret and grants nothing: it only tells the server where to route.
+ * Ways in which a request identifies a stage. The build that `aether stage run` starts sends a
+ * marker in its user agent or after its token. A marker is not secret and grants no permissions:
+ * the server only uses it for routing.
  */
 
-/** Below `/repository/`, a stage has this and its id for a name. */
+/** Prefix of a stage's name under `/repository/`. The stage id follows it. */
 export const STAGE_PREFIX = 'stage-'
 
-/** Of a stage's id, in hex. */
+/** Length of a stage id, in hex digits. */
 export const STAGE_ID_LENGTH = 12
 
-/** `<URL of a stage>-in/<repository>` is that repository with the stage on top. */
+/**
+ * Suffix of a stage view: `<stage URL>-in/<repository>` serves the repository with the stage
+ * overlaid.
+ */
 export const STAGE_VIEW_SUFFIX = '-in'
 
 const MARKER = new RegExp(`aether-stage-([0-9a-f]{${STAGE_ID_LENGTH}})`)

@@ -18,7 +18,7 @@ export function sleep(delayMs: number): Promise<void> {
   return new Promise((resolve) => systemClock.after(delayMs, resolve))
 }
 
-/** Background jobs on the clocks of this process. */
+/** Creates a set of background jobs that uses the system clocks. */
 export function systemJobs(warn: JobsOptions['warn']): Jobs {
   return new Jobs({ clock: systemClock, wallClock: { nowMs: () => Date.now() }, warn })
 }

@@ -1,16 +1,16 @@
 /**
- * The 32-bit hash FNV-1a (draft-eastlake-fnv) of `text`, which takes each UTF-16 unit as if it were
- * one byte; continues from `start`. For texts that are not worth a `Map`, since V8 internalizes
- * each text that is looked up in one. Not safe against attackers: they can choose a text for any
- * digest.
+ * Returns the 32-bit FNV-1a hash (draft-eastlake-fnv) of `text`, continuing from `start`. Each
+ * UTF-16 code unit is treated as one byte. Use it where a `Map` costs too much, since V8
+ * internalizes every string that is looked up in a `Map`. The hash is not secure: an attacker can
+ * construct a text for any digest.
  */
-export function digestText(text: string, start = OFFSET): number {
+export function digestText(text: string, start = FNV_OFFSET_BASIS): number {
   let digest = start
-  for (let at = 0; at < text.length; at++) {
-    digest = Math.imul(digest ^ text.charCodeAt(at), PRIME)
+  for (let index = 0; index < text.length; index++) {
+    digest = Math.imul(digest ^ text.charCodeAt(index), FNV_PRIME)
   }
   return digest >>> 0
 }
 
-const OFFSET = 0x811c9dc5
-const PRIME = 0x01000193
+const FNV_OFFSET_BASIS = 0x811c9dc5
+const FNV_PRIME = 0x01000193

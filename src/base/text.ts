@@ -1,30 +1,33 @@
-/** `1 file`, `12,345 files`. */
-export function showCount(count: number, one: string, many = `${one}s`): string {
-  return `${count.toLocaleString('en')} ${count === 1 ? one : many}`
+/** Formats a count with its noun: `1 file`, `12,345 files`. */
+export function showCount(count: number, singular: string, plural = `${singular}s`): string {
+  return `${count.toLocaleString('en')} ${count === 1 ? singular : plural}`
 }
 
-/** The message of whatever was thrown. */
+/** Returns the message of a thrown value. */
 export function errorMessage(cause: unknown): string {
   return cause instanceof Error ? cause.message : String(cause)
 }
 
-/** The same with its stack trace, for the log of a bug. */
+/** Returns the message and stack trace of a thrown value, for logging a bug. */
 export function errorStack(cause: unknown): string {
   return (cause instanceof Error && cause.stack) || String(cause)
 }
 
-/** `a, b,` as `['a', 'b']`. */
+/**
+ * Splits a comma-separated list, trimming items and dropping empty items: `a, b,` gives `['a',
+ * 'b']`.
+ */
 export function splitList(text: string): string[] {
   return text.split(',').flatMap((item) => item.trim() || [])
 }
 
-/** By UTF-16 code units, which is the same in every locale. */
+/** Compares strings by UTF-16 code units, which gives the same order in every locale. */
 export function compareText(a: string, b: string): number {
   if (a === b) return 0
   return a < b ? -1 : 1
 }
 
-/** `maxBytes` as `max_bytes`. */
+/** Converts camel case to snake case: `maxBytes` gives `max_bytes`. */
 export function snakeCase(name: string): string {
   return name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`)
 }

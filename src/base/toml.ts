@@ -5,12 +5,12 @@ import { decodeUserText } from './user-text.ts'
 export type TomlRefusal = { readonly line: number; readonly detail: string }
 
 /**
- * A TOML file as people save it: in UTF-8 or UTF-16, with any line ends, and with what a word
- * processor makes of quotes and spaces.
+ * A leniently parsed TOML file. It may be in UTF-8 or UTF-16, have any line endings, and contain
+ * the typographic quotes and spaces of a word processor.
  */
 export class TomlFile {
   readonly table: Readonly<Record<string, unknown>>
-  /** What was read, as plain TOML. */
+  /** The file's text, normalized to standard TOML. */
   readonly text: string
 
   private constructor(text: string) {
@@ -20,9 +20,9 @@ export class TomlFile {
 
   static read(bytes: Uint8Array): Result<TomlFile, TomlRefusal> {
     const text = decodeUserText(bytes).replace(/\r\n?/g, '\n')
-    const garbled = withoutComments(text).indexOf('\ufffd')
-    if (garbled >= 0) {
-      const line = text.slice(0, garbled).split('\n').length
+    const garbledIndex = withoutComments(text).indexOf('\ufffd')
+    if (garbledIndex >= 0) {
+      const line = text.slice(0, garbledIndex).split('\n').length
       return err({
         line,
         detail: 'the file encoding is neither UTF-8 nor UTF-16: save the file as UTF-8',
@@ -30,32 +30,35 @@ export class TomlFile {
     }
     const file = TomlFile.#parse(text)
     // Only a file that fails to parse is repaired: valid TOML is never reinterpreted.
-    const plain = file.ok ? text : withPlainSigns(text)
-    return plain === text ? file : TomlFile.#parse(plain)
+    const normalized = file.ok ? text : normalizeSyntax(text)
+    return normalized === text ? file : TomlFile.#parse(normalized)
   }
 
   /**
-   * The line, from 1 on, on which what `path` leads to begins; that of the table around it when
-   * there is no such thing.
+   * Returns the 1-based line on which the value at `path` begins. If there is no such value,
+   * returns the line of the closest enclosing table.
    */
   lineOf(path: readonly PropertyKey[]): number {
-    let arrays = ''
+    let arrayHeaders = ''
     let header = ''
     let found = { depth: 0, line: 1 }
     for (const { line, text } of statementsOf(this.text)) {
       const isArray = text.trimStart().startsWith('[[')
       const isHeader = text.trimStart().startsWith('[')
-      // The number of a table in its array is known from those before it.
-      if (isArray) arrays += text
+      // Earlier array headers are kept, because they determine a table's index in its array.
+      if (isArray) arrayHeaders += text
       if (isHeader) header = isArray ? '' : text
-      const depth = depthOf(parse(arrays + header + (isHeader ? '' : text)), path)
+      const pair = isHeader ? '' : text
+      const depth = depthOf(parse(arrayHeaders + header + pair), path)
       if (depth > found.depth) found = { depth, line }
       if (depth === path.length) break
     }
     return found.line
   }
 
-  /** Returns the text without the top-level keys and sections for which `isDropped` holds. */
+  /**
+   * Returns the text without the top-level keys and sections for which `isDropped` returns true.
+   */
   textWithout(isDropped: (key: string) => boolean): string {
     const dropped = new Set<number>()
     let section: string | undefined
@@ -67,7 +70,7 @@ export class TomlFile {
     }
     return this.text
       .split('\n')
-      .filter((_, at) => !dropped.has(at))
+      .filter((_, index) => !dropped.has(index))
       .join('\n')
   }
 
@@ -76,9 +79,9 @@ export class TomlFile {
       return ok(new TomlFile(text))
     } catch (cause) {
       if (!(cause instanceof TomlError)) throw cause
-      const [what = '', ...rest] = cause.message.trimEnd().split('\n')
-      const hint = HINTS.find(([end]) => what.endsWith(end))?.[1] ?? ''
-      return err({ line: cause.line, detail: [what + hint, ...rest].join('\n') })
+      const [summary = '', ...rest] = cause.message.trimEnd().split('\n')
+      const hint = HINTS.find(([suffix]) => summary.endsWith(suffix))?.[1] ?? ''
+      return err({ line: cause.line, detail: [summary + hint, ...rest].join('\n') })
     }
   }
 }
@@ -88,7 +91,7 @@ export function formatToml(table: Readonly<Record<string, unknown>>): string {
   return stringify(table).trim()
 }
 
-/** What is mostly behind an error of the parser. */
+/** Hints for the usual cause of a parser error, by the ending of its message. */
 const HINTS = [
   ['invalid value', ': put text in quotes'],
   [
@@ -99,24 +102,32 @@ const HINTS = [
 
 const COMMENT = '#[^\\n]*'
 const STRING = `"""[^]*?"""|'''[^]*?'''|"(?:\\\\.|[^"\\\\\\n])*"|'[^'\\n]*'`
-const DOUBLE = '"“”„‟'
-const SINGLE = "'‘’‚‛"
+const DOUBLE_QUOTES = '"“”„‟'
+const SINGLE_QUOTES = "'‘’‚‛"
 
-const COMMENTS = new RegExp(`${STRING}|${COMMENT}`, 'g')
+const STRING_OR_COMMENT = new RegExp(`${STRING}|${COMMENT}`, 'g')
 
-/** In the same places. A comment may be in any code page: it means nothing. */
+/**
+ * Replaces comments with spaces, so that offsets are preserved. A comment may be in any code page,
+ * since its content is ignored.
+ */
 function withoutComments(text: string): string {
-  return text.replace(COMMENTS, (part) => (part.startsWith('#') ? ' '.repeat(part.length) : part))
+  return text.replace(STRING_OR_COMMENT, (part) =>
+    part.startsWith('#') ? ' '.repeat(part.length) : part,
+  )
 }
 
-/** Strings in other quotes than TOML's, white space that it does not know, and `True`. */
-const FOREIGN_SIGNS = new RegExp(
-  `${STRING}|${COMMENT}|[${DOUBLE}]([^${DOUBLE}\\n]*)[${DOUBLE}]|[${SINGLE}]([^${SINGLE}\\n]*)[${SINGLE}]|[^\\S\\n\\t ]|\\u200b|\\b(?:True|False|TRUE|FALSE)\\b`,
+/**
+ * Matches typographic quotes, nonstandard whitespace and capitalized booleans. It also matches
+ * valid strings and comments, so that their content is skipped.
+ */
+const NONSTANDARD_SYNTAX = new RegExp(
+  `${STRING}|${COMMENT}|[${DOUBLE_QUOTES}]([^${DOUBLE_QUOTES}\\n]*)[${DOUBLE_QUOTES}]|[${SINGLE_QUOTES}]([^${SINGLE_QUOTES}\\n]*)[${SINGLE_QUOTES}]|[^\\S\\n\\t ]|\\u200b|\\b(?:True|False|TRUE|FALSE)\\b`,
   'g',
 )
 
-function withPlainSigns(text: string): string {
-  return text.replace(FOREIGN_SIGNS, (part, inDouble?: string, inSingle?: string) => {
+function normalizeSyntax(text: string): string {
+  return text.replace(NONSTANDARD_SYNTAX, (part, inDouble?: string, inSingle?: string) => {
     if (inDouble !== undefined) return `"${inDouble}"`
     if (inSingle !== undefined) return `'${inSingle}'`
     if (/^[a-z]/i.test(part)) return part.toLowerCase()
@@ -127,20 +138,21 @@ function withPlainSigns(text: string): string {
 type Statement = { readonly line: number; readonly text: string }
 
 /**
- * The headers and the pairs of a text that is in order, each with all of its lines: it ends where
- * the parser can read it.
+ * Yields the headers and key-value pairs of valid TOML. A statement may span lines, and ends at the
+ * first line with which it parses.
  */
 function* statementsOf(text: string): Generator<Statement> {
-  let begun: Statement | undefined
-  for (const [at, line] of text.split('\n').entries()) {
-    begun = { line: begun?.line ?? at + 1, text: `${begun?.text ?? ''}${line}\n` }
-    if (!isWhole(begun.text)) continue
-    if (Object.keys(parse(begun.text)).length > 0) yield begun
-    begun = undefined
+  let pending: Statement | undefined
+  for (const [index, line] of text.split('\n').entries()) {
+    const firstLine = pending?.line ?? index + 1
+    pending = { line: firstLine, text: `${pending?.text ?? ''}${line}\n` }
+    if (!isValidToml(pending.text)) continue
+    if (Object.keys(parse(pending.text)).length > 0) yield pending
+    pending = undefined
   }
 }
 
-function isWhole(text: string): boolean {
+function isValidToml(text: string): boolean {
   try {
     parse(text)
     return true
@@ -149,7 +161,7 @@ function isWhole(text: string): boolean {
   }
 }
 
-/** How much of `path` leads to something. */
+/** Returns how many leading parts of `path` exist in `table`. */
 function depthOf(table: TomlTable, path: readonly PropertyKey[]): number {
   let value: unknown = table
   for (const [depth, part] of path.entries()) {

@@ -1,35 +1,42 @@
 /**
- * An array of zeros for short-lived bytes, such as those on their way to the disk or to another
- * node. Most are parts of a larger buffer, which costs far less than a buffer each; keeping one for
- * long keeps the whole buffer. Small ones too: V8 keeps arrays of up to 64 bytes in its heap, and
- * allocates a buffer for each as soon as native code or a `DataView` uses it.
+ * Allocates a zeroed array for short-lived bytes, such as bytes on their way to the disk or to
+ * another node. Most arrays are slices of a shared slab, which is far cheaper than one buffer each,
+ * but retaining a slice retains the whole slab. Tiny arrays benefit too: V8 keeps arrays of up to
+ * 64 bytes on its heap, and allocates a buffer for each as soon as native code or a `DataView` uses
+ * it.
  */
 export function transientBytes(sizeBytes: number): Uint8Array {
   if (sizeBytes > LARGE_BYTES) return new Uint8Array(sizeBytes)
-  if (used + sizeBytes > MEMORY_BYTES) {
-    memory = new ArrayBuffer(MEMORY_BYTES)
-    used = 0
+  if (usedBytes + sizeBytes > SLAB_BYTES) {
+    slab = new ArrayBuffer(SLAB_BYTES)
+    usedBytes = 0
   }
-  const bytes = new Uint8Array(memory, used, sizeBytes)
-  used += sizeBytes
+  const bytes = new Uint8Array(slab, usedBytes, sizeBytes)
+  usedBytes += sizeBytes
   return bytes
 }
 
 /**
- * Frees the memory of `bytes`, which nobody may use any more, unless they share it with others.
- * What is left to the collector counts as memory outside its heap, and every 64 MB of that set off
- * a full collection.
+ * Frees an array's buffer immediately, unless the array is only a part of it. The array must not be
+ * used afterwards. Buffers left to the garbage collector count as external memory, and every 64 MB
+ * of that triggers a full collection.
  */
 export function giveBack({ buffer, byteLength }: Uint8Array): void {
   if (buffer instanceof ArrayBuffer && buffer.byteLength === byteLength) buffer.transfer(0)
 }
 
-/** From here on the bytes themselves cost more than their memory. */
+/**
+ * Size above which an array gets its own buffer, since handling its bytes costs more than the
+ * allocation.
+ */
 const LARGE_BYTES = 4 * 1_024
 
-/** Room for some dozens of rows and messages; small enough that retaining one does no harm. */
-const MEMORY_BYTES = 32 * 1_024
+/**
+ * Slab size. Enough for a few dozen rows and messages, and small enough that retaining a slab is
+ * harmless.
+ */
+const SLAB_BYTES = 32 * 1_024
 
-let memory = new ArrayBuffer(MEMORY_BYTES)
-/** Never handed out again. */
-let used = 0
+let slab = new ArrayBuffer(SLAB_BYTES)
+/** Bytes of the current slab that have been allocated. They are never reused. */
+let usedBytes = 0

@@ -1,24 +1,25 @@
-/** Finds text in settings that a shell would expand, and that is taken here as it is written. */
+/** Finds values in settings that a shell would expand, but that Aether uses literally. */
 import { snakeCase } from './text.ts'
 
 export type Unexpanded = {
   readonly path: readonly PropertyKey[]
-  /** Without the value, which may be a secret. */
+  /** The warning text. It omits the value, which may be a secret. */
   readonly sentence: string
 }
 
 const VARIABLE = /\$\{(?:env\.)?[a-z_]\w*(?=[:}])|(?<![^\s/])\$[A-Z][A-Z0-9_]+(?![^\s/])/i
 
-/** Searches a table of TOML, with all tables and lists in it. */
+/** Searches a TOML value recursively, including all nested tables and arrays. */
 export function findUnexpanded(value: unknown, path: readonly PropertyKey[] = []): Unexpanded[] {
   if (typeof value === 'object' && value !== null) {
-    return Object.entries(value).flatMap(([key, each]) => findUnexpanded(each, [...path, key]))
+    return Object.entries(value).flatMap(([key, item]) => findUnexpanded(item, [...path, key]))
   }
   if (typeof value !== 'string') return []
-  const name = snakeCase(String(path.findLast((key) => !/^\d+$/.test(String(key)))))
-  const taken = `${name} is used literally`
-  if (VARIABLE.test(value)) return [{ path, sentence: `${taken}: variables are not expanded` }]
+  const lastNamedKey = path.findLast((key) => !/^\d+$/.test(String(key)))
+  const name = snakeCase(String(lastNamedKey))
+  const prefix = `${name} is used literally`
+  if (VARIABLE.test(value)) return [{ path, sentence: `${prefix}: variables are not expanded` }]
   if (value.startsWith('~/'))
-    return [{ path, sentence: `${taken}: ~ is not expanded to the home directory` }]
+    return [{ path, sentence: `${prefix}: ~ is not expanded to the home directory` }]
   return []
 }

@@ -1,7 +1,10 @@
 import type { BinaryReader, BinaryWriter } from './binary.ts'
 import type { Version } from './port.ts'
 
-/** The order of versions: by epoch, then by seq. Negative, zero or positive. */
+/**
+ * Compares versions by epoch, then by sequence number. Returns a negative number, zero or a
+ * positive number.
+ */
 export function compareWriteVersions(a: Version, b: Version): number {
   return a.epoch - b.epoch || a.seq - b.seq
 }
@@ -17,12 +20,12 @@ export function isSameVersion(a: Version, b: Version): boolean {
 /** The version of a partition that was never written. */
 export const VERSION_NONE: Version = { epoch: 0, seq: 0 }
 
-/** In 10 bytes: epoch and seq. */
+/** Encodes a version in 10 bytes: the epoch, then the sequence number. */
 export function writeVersion(writer: BinaryWriter, { epoch, seq }: Version): BinaryWriter {
   return writer.uint32(epoch).uint48(seq)
 }
 
-/** What `writeVersion` wrote. */
+/** Decodes a version that `writeVersion` has encoded. */
 export function readVersion(reader: BinaryReader): Version {
   return { epoch: reader.uint32(), seq: reader.uint48() }
 }

@@ -1,4 +1,4 @@
-/** Finds single entries of a zip file that can be read at any place. */
+/** Locates individual entries in a zip file with random access. */
 import type { ByteRange } from './port.ts'
 import { err, ok, type Result } from './result.ts'
 import {
@@ -10,7 +10,7 @@ import {
   type ZipEntry,
 } from './zip-directory.ts'
 
-/** A rejection of `read` is passed on. */
+/** A zip file with random access. Errors from `read` propagate to the caller. */
 export type ZipSource = { readonly sizeBytes: number; read(range: ByteRange): Promise<Uint8Array> }
 
 export type ZipFault = 'no-zip' | 'too-many' | 'damaged'
@@ -18,25 +18,31 @@ export type ZipFault = 'no-zip' | 'too-many' | 'damaged'
 type DirectoryOptions = {
   readonly bytesMax: number
   readonly entriesMax?: number
-  /** A first read that covers the directory saves the second. */
+  /**
+   * Size of the first read, from the end of the file. If it covers the directory, no second read is
+   * needed.
+   */
   readonly firstReadBytes?: number
-  /** Lets other work of the process run. */
+  /** Yields to the process's other work. */
   readonly pause?: () => Promise<void>
 }
 
-/** So many records are parsed within a few milliseconds. */
+/** Number of records parsed between two pauses, which takes a few milliseconds. */
 const ENTRIES_PER_TURN = 4_000
 
-/** All files with their names. A damaged directory is a fault, and never a shorter list. */
+/**
+ * Returns the name and entry of every file. A damaged directory gives an error, never a partial
+ * list.
+ */
 export async function readDirectory(
   zip: ZipSource,
   { bytesMax, entriesMax = Infinity, firstReadBytes = 0, pause }: DirectoryOptions,
 ): Promise<Result<[string, ZipEntry][], ZipFault>> {
   const tailStart = Math.max(0, zip.sizeBytes - Math.max(firstReadBytes, TAIL_BYTES))
   const tail = await zip.read({ start: tailStart, end: zip.sizeBytes })
-  const place = locateDirectory(tail, zip.sizeBytes)
-  if (place === undefined) return err('no-zip')
-  const { start, end, prefix } = place
+  const location = locateDirectory(tail, zip.sizeBytes)
+  if (location === undefined) return err('no-zip')
+  const { start, end, prefix } = location
   if (end - start > bytesMax) return err('too-many')
   let rest =
     start >= tailStart
@@ -48,13 +54,17 @@ export async function readDirectory(
     if (record === undefined) return err('damaged')
     rest = rest.subarray(record.length)
     if (record.name.endsWith('/')) continue
-    if (files.push([record.name, record.entry]) > entriesMax) return err('too-many')
+    files.push([record.name, record.entry])
+    if (files.length > entriesMax) return err('too-many')
     if (files.length % ENTRIES_PER_TURN === 0) await pause?.()
   }
   return ok(files)
 }
 
-/** Where an entry's bytes are, as they are stored. Undefined when it is damaged or encrypted. */
+/**
+ * Returns the byte range of an entry's stored data, or undefined if the entry is damaged, encrypted
+ * or compressed with an unsupported method.
+ */
 export async function locateData(
   zip: ZipSource,
   { offset, storedBytes, method }: ZipEntry,

@@ -1,15 +1,18 @@
-/** What connects a build to a build cache. Builds read from it, and write to it only in CI. */
+/**
+ * Settings snippets that connect a build to a build cache. All builds read from the cache, but only
+ * CI builds write to it.
+ */
 import { DIALECTS, type GradleTool, locationLines } from './gradle.ts'
 import { serverLines, TOKEN_FROM_VARIABLE } from './maven.ts'
 import { block, DEFAULT_ID, element, type SetupSnippet } from './snippet.ts'
 
-/** The release of Apache's extension that the tests run. */
+/** Version of Apache's Maven build cache extension that the tests use. */
 const EXTENSION_VERSION = '1.2.3'
 
-/** `id` is that of the server in the user's settings. */
+/** A build cache. `id` is the server id in the user's settings. */
 type Cache = { readonly url: string; readonly id: string }
 
-/** For Gradle and Maven, and for someone who has no other settings yet. */
+/** Returns the snippets for both Gradle and Maven, for a user who has no other settings yet. */
 export function buildCacheSnippets(url: string): readonly SetupSnippet[] {
   const cache = { url, id: DEFAULT_ID }
   return [
@@ -71,10 +74,10 @@ export function mavenCacheSnippets({ url, id }: Cache): readonly SetupSnippet[] 
 }
 
 /**
- * After a hit the extension skips every plugin, also those whose result is not in the cache: the
- * ones that publish, and the one that writes the POM to be published.
+ * Plugins that must run even after a cache hit, when the extension would skip every plugin. Their
+ * effects are not cached: they publish, or write the POM to be published.
  */
-const ALWAYS_RUN = [
+const ALWAYS_RUN_PLUGINS = [
   'maven-install-plugin',
   'maven-deploy-plugin',
   'nexus-staging-maven-plugin',
@@ -82,11 +85,13 @@ const ALWAYS_RUN = [
   'flatten-maven-plugin',
 ]
 
-/** By default the version is no part of an entry's key, and a release gets its snapshot's jar. */
+/**
+ * Adds the project version to the cache key. Without it, a release would get its snapshot's jar.
+ */
 const VERSION_IN_KEY = '<projectVersioning calculateProjectVersionChecksum="true"/>'
 
 function cacheConfigLines(): readonly string[] {
-  const alwaysRun = ALWAYS_RUN.map((plugin) => `<plugin artifactId="${plugin}"/>`)
+  const alwaysRun = ALWAYS_RUN_PLUGINS.map((plugin) => `<plugin artifactId="${plugin}"/>`)
   return element('cache', [
     ...element('configuration', [VERSION_IN_KEY]),
     ...element('executionControl', [
@@ -96,7 +101,10 @@ function cacheConfigLines(): readonly string[] {
   ])
 }
 
-/** The extension ignores the command line, except for the parameters that it is told to compare. */
+/**
+ * Lists the plugin parameters that must match for a cache hit. The extension ignores all other
+ * command line parameters.
+ */
 function comparedParameterLines(): readonly string[] {
   // A build with a lenient parameter may use the entry of a strict build, but not the reverse.
   const lenient = (name: string) => `<reconcile propertyName="${name}" skipValue="true"/>`

@@ -1,26 +1,32 @@
-/** Gradle's init scripts, which are in Groovy whatever the language of the build. */
+/**
+ * Generates Gradle init scripts. They are written in Groovy, regardless of the build's language.
+ */
 import { urlLiteral } from './snippet.ts'
 
 export type InitScriptOptions = {
-  /** Its token is `<id>Password` in the user's `gradle.properties`, or else `AETHER_TOKEN`. */
+  /**
+   * Server id. The token is `<id>Password` in the user's `gradle.properties`, or else
+   * `AETHER_TOKEN`.
+   */
   readonly id: string
   readonly baseUrl: string
-  /** The servers besides Maven Central whose files `public` has. */
+  /** URLs of the upstreams that `public` proxies, other than Maven Central. */
   readonly urls: readonly string[]
-  /** Also replaces all other repositories on other machines, but for the plugin portal. */
+  /** Whether to also redirect all other remote repositories, except the plugin portal. */
   readonly isForAll: boolean
 }
 
-/** The first line of the script, by which `aether setup` knows its own file. */
+/** First line of the script, by which `aether setup` recognizes its own file. */
 export const INIT_SCRIPT_TITLE = '// Gets Maven Central from Aether, so that its blocks hold.'
 
-/** Gradle knows the address of Maven Central, and writes it with a slash at the end. */
+/** Groovy expression for Gradle's Maven Central URL, without its trailing slash. */
 const CENTRAL_URL = "ArtifactRepositoryContainer.MAVEN_CENTRAL_URL - ~'/$'"
 
 /**
- * Defines `redirect(repository)`, which points a repository at `address` with `token`; the script
- * defines these before. `credentials {}` could replace neither a header nor a password that comes
- * from properties, and these belong to the repository's former server.
+ * Groovy code that defines `redirect(repository)`, which points a repository at `address` with
+ * `token`. The script must define both variables first. `credentials {}` is not used because it
+ * cannot replace a header or a password from properties, which belong to the repository's original
+ * server.
  */
 const REDIRECT = `def login = [
   getUsername: { 'token' }, getPassword: { token }, setUsername: {}, setPassword: {}
@@ -33,14 +39,19 @@ def redirect = { repository ->
 }`
 
 /**
- * An init script that points the repositories of all builds at `public`, if that has their files.
- * They keep their order and their filters.
+ * Returns an init script that points the repositories of all builds at `public`, if `public`
+ * proxies them. The repositories keep their order and their filters.
  */
-export function gradleInitScript({ id, baseUrl, urls, isForAll }: InitScriptOptions): string {
+export function gradleInitScript({
+  id,
+  baseUrl,
+  urls,
+  isForAll: redirectsAll,
+}: InitScriptOptions): string {
   return `${INIT_SCRIPT_TITLE}
 def address = new URI(${urlLiteral(`${baseUrl}/repository/public`)})
 def proxied = [${[CENTRAL_URL, ...urls.map(urlLiteral)].join(', ')}]
-def all = ${isForAll} // true: every remote repository but the plugin portal
+def all = ${redirectsAll} // true: every remote repository but the plugin portal
 def stored = new Properties()
 def file = new File(gradle.gradleUserHomeDir, 'gradle.properties')
 if (file.exists()) file.withInputStream { stored.load(it) }
@@ -72,8 +83,8 @@ allprojects { project ->
 }
 
 /**
- * The beginning of a script for one build. It defines `redirectWithToken(repository)`, after which
- * Gradle sends the token unasked: a node on loopback would never ask for it.
+ * Returns the start of a script for a single build. It defines `redirectWithToken(repository)`,
+ * which makes Gradle send the token preemptively, since a node on loopback never sends a challenge.
  */
 export function redirectWithToken(url: string, token: string): string {
   return `def address = ${urlLiteral(url)}

@@ -1,4 +1,4 @@
-/** Gradle's init scripts for `aether stage run` and `aether stage test`. */
+/** Generates the Gradle init scripts for `aether stage run` and `aether stage test`. */
 import { stageView } from '../stage-marker.ts'
 import { redirectWithToken } from './gradle-init-script.ts'
 import { urlLiteral } from './snippet.ts'
@@ -6,19 +6,30 @@ import { urlLiteral } from './snippet.ts'
 export type StageAccess = { readonly url: string; readonly token: string | undefined }
 
 export type StageTarget = StageAccess & {
-  /** The destination, unless the first upload chooses it. */
+  /** The destination repository. Undefined if the first upload chooses it. */
   readonly repository: string | undefined
-  /** `--repository` was given, and replaces the only repository that a project names. */
+  /**
+   * Whether `--repository` was given. It then overrides a project's repository, if there is only
+   * one.
+   */
   readonly isExplicit: boolean
-  /** A URL on another host counts as this server's if it ends in one of these names. */
+  /**
+   * Repository names. A URL on another host that ends in one of them is treated as this server's.
+   */
   readonly destinations: readonly string[]
 }
 
-/** Captures the name in a repository's URL here, in Nexus or in Artifactory. Java reads it too. */
+/**
+ * Captures the repository name in an Aether, Nexus or Artifactory URL. The pattern must also be
+ * valid in Java.
+ */
 export const REPOSITORY_PATH =
   /\/(?:repository|repositories|groups|repo_groups|artifactory)\/+([\w.-]+)(?:;.*|\/content)?\/*$/
 
-/** Defines `isOurs(url)`, `nameOf(url)`, `viewOf(name)` and `point(repository, url)`. */
+/**
+ * Returns Groovy code that defines `isOurs(url)`, `nameOf(url)`, `viewOf(name)` and
+ * `point(repository, url)`.
+ */
 function stageFunctions({ url, token }: StageAccess): string {
   return `${redirectWithToken(url, token ?? '')}
 def serverOf = { URI url ->
@@ -39,8 +50,9 @@ def point = { repository, url ->
 }
 
 /**
- * Makes a build publish releases through the stage: those for this server, or else those for a
- * project's only remote repository. Plugins may add repositories until all projects are evaluated.
+ * Returns a script that redirects a build's release uploads to the stage: the uploads to this
+ * server, or else the uploads to a project's only remote repository. It acts after all projects are
+ * evaluated, since plugins may add repositories until then.
  */
 export function gradleStageScript(target: StageTarget): string {
   const { repository, isExplicit, destinations } = target
@@ -97,7 +109,10 @@ gradle.taskGraph.whenReady { graph ->
   }
 }`
 
-/** Makes a build look for libraries and plugins first in the stage, on top of `repository`. */
+/**
+ * Returns a script that makes a build resolve libraries and plugins first from the stage, overlaid
+ * on `repository`.
+ */
 export function gradleStageTestScript(access: StageAccess, repository: string): string {
   return `${stageFunctions(access)}
 gradle.startParameter.buildCacheEnabled = false

@@ -1,25 +1,25 @@
-/** The settings of Gradle and its wrapper, in Groovy and in Kotlin. */
+/** Settings snippets for Gradle and its wrapper, in Groovy and in Kotlin. */
 import { gradleInitScript } from './gradle-init-script.ts'
 import { ALL_EXTERNAL, type BuildAccess, block, type SetupSnippet, urlLiteral } from './snippet.ts'
 
 export type GradleTool = 'gradle' | 'gradle-kotlin'
 
-/** The object of the script that has the properties. */
+/** The script object from which properties are read. */
 type Owner = 'project' | 'settings'
 
 type Dialect = {
   readonly extension: string
   readonly constant: string
   readonly remoteCache: string
-  /** The name of a boolean property. */
+  /** Returns the name of a boolean property in this dialect. */
   readonly flag: (name: string) => string
   readonly uri: (text: string) => string
   readonly either: (condition: string, yes: string, no: string) => string
-  /** The property with the token, or else the variable. */
+  /** Returns an expression that reads the token from `property`, or else from `AETHER_TOKEN`. */
   readonly token: (owner: Owner, property: string) => string
 }
 
-const VARIABLE = 'System.getenv("AETHER_TOKEN")'
+const TOKEN_FROM_ENVIRONMENT = 'System.getenv("AETHER_TOKEN")'
 
 export const DIALECTS: Readonly<Record<GradleTool, Dialect>> = {
   gradle: {
@@ -29,8 +29,9 @@ export const DIALECTS: Readonly<Record<GradleTool, Dialect>> = {
     flag: (name) => name.charAt(0).toLowerCase() + name.slice(1),
     uri: (text) => text,
     either: (condition, yes, no) => `${condition} ? ${yes} : ${no}`,
-    // Before 7.4 Gradle refuses `providers` while it configures a build.
-    token: (owner, name) => `${owner}.hasProperty("${name}") ? ${owner}.${name} : ${VARIABLE}`,
+    // Gradle before 7.4 rejects `providers` at configuration time.
+    token: (owner, name) =>
+      `${owner}.hasProperty("${name}") ? ${owner}.${name} : ${TOKEN_FROM_ENVIRONMENT}`,
   },
   'gradle-kotlin': {
     extension: '.gradle.kts',
@@ -39,7 +40,7 @@ export const DIALECTS: Readonly<Record<GradleTool, Dialect>> = {
     flag: (name) => `is${name}`,
     uri: (text) => `uri(${text})`,
     either: (condition, yes, no) => `if (${condition}) ${yes} else ${no}`,
-    token: (_, name) => `providers.gradleProperty("${name}").orNull ?: ${VARIABLE}`,
+    token: (_, name) => `providers.gradleProperty("${name}").orNull ?: ${TOKEN_FROM_ENVIRONMENT}`,
   },
 }
 
@@ -55,26 +56,27 @@ export function gradleSnippets(tool: GradleTool, access: BuildAccess): readonly 
   ]
 }
 
-/** The names are those that `credentials(PasswordCredentials)` reads for a repository `id`. */
+/** Returns the properties that `credentials(PasswordCredentials)` reads for the repository `id`. */
 export function gradleLogin(id: string, token: string): Readonly<Record<string, string>> {
   return { [`${id}Username`]: 'token', [`${id}Password`]: token }
 }
 
 type Location = {
   readonly url: string
-  /** An expression that is added to the URL. */
+  /** A script expression that is appended to the URL. */
   readonly rest?: string
   readonly id: string
   readonly needsToken: boolean
   readonly owner: Owner
 }
 
-/** What a repository and a build cache have in common. */
+/** Returns the URL and credential lines, which are the same for a repository and a build cache. */
 export function locationLines(dialect: Dialect, location: Location): readonly string[] {
   const { url, rest, id, needsToken, owner } = location
   const login = ['username = "token"', `password = ${dialect.token(owner, `${id}Password`)}`]
+  const urlExpression = rest === undefined ? urlLiteral(url) : `${urlLiteral(url)} + ${rest}`
   return [
-    `url = ${dialect.uri(rest === undefined ? urlLiteral(url) : `${urlLiteral(url)} + ${rest}`)}`,
+    `url = ${dialect.uri(urlExpression)}`,
     ...(url.startsWith('https:') ? [] : [`${dialect.flag('AllowInsecureProtocol')} = true`]),
     ...(needsToken ? block('credentials', login) : []),
   ]
@@ -85,7 +87,10 @@ function publicLines(dialect: Dialect, { id, baseUrl, mayRead }: BuildAccess, ow
   return block('maven', locationLines(dialect, { url, id, needsToken: !mayRead, owner }))
 }
 
-/** Gradle has one list of repositories for both kinds of versions, and publishes to all of them. */
+/**
+ * Returns the build script snippet. It picks the target by version, because Gradle publishes both
+ * snapshots and releases to every listed repository.
+ */
 function buildScript(dialect: Dialect, access: BuildAccess): SetupSnippet {
   const { id, baseUrl, mayDeploy } = access
   const isSnapshot = 'version.toString().endsWith("SNAPSHOT")'
@@ -122,7 +127,10 @@ function initScript({ id, baseUrl, mirrorOf, proxies }: BuildAccess): SetupSnipp
   return { file: `~/.gradle/init.d/${id}.gradle`, purpose, text, kind: 'user' }
 }
 
-/** The wrapper sends its password to the server of any project, so it is in no file. */
+/**
+ * Returns the wrapper snippets. The password is not stored in a file, because the wrapper would
+ * send it to any project's distribution server.
+ */
 function wrapperSettings({ baseUrl, mayRead }: BuildAccess): readonly SetupSnippet[] {
   const address = {
     file: 'gradle/wrapper/gradle-wrapper.properties',

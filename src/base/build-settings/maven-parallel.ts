@@ -1,18 +1,25 @@
 /** The profile that makes Maven download POMs concurrently. */
 import { element } from './snippet.ts'
 
-/** Independent of `--id`, because the properties apply to all repositories. */
+/** Profile id. It is independent of `--id`, because the properties apply to all repositories. */
 export const PARALLEL_PROFILE = 'aether-parallel'
 
-/** In 3.9.0 to 3.9.3, a range with a relocation overflows the collector's stack (MRESOLVER-376). */
+/**
+ * Minimum Maven version. In 3.9.0 to 3.9.3, a version range with a relocation overflows the
+ * collector's stack (MRESOLVER-376).
+ */
 export const PARALLEL_REQUIREMENT = 'Maven 3.9.4 or newer'
 
-/** Below the connection limits of Maven's HTTP transports and of a proxy repository. */
+/**
+ * Download threads. Fewer than the connection limits of Maven's HTTP transports and of a proxy
+ * repository.
+ */
 const THREADS = '16'
 
 /**
- * Maven Resolver 1.9 and 2.x both read these names; `aether` is that library's former name. Maven
- * passes them on only from profiles in `<activeProfiles>` or `-P` (MNG-7590).
+ * The profile's properties, which Maven Resolver 1.9 and 2.x both read. The prefix `aether` is that
+ * library's former name. Maven only passes them on from profiles in `<activeProfiles>` or `-P`
+ * (MNG-7590).
  */
 export const PARALLEL_PROPERTIES: Readonly<Record<string, string>> = {
   'aether.dependencyCollector.impl': 'bf',

@@ -1,12 +1,12 @@
-/** The settings of Maven and its wrapper. */
+/** Settings snippets for Maven and its wrapper. */
 import { shellWord } from '../shell-word.ts'
 import { PARALLEL_PROFILE, parallelProfileLines } from './maven-parallel.ts'
 import { ALL_EXTERNAL, type BuildAccess, element, type SetupSnippet } from './snippet.ts'
 
-/** The server in a `settings.xml`. */
+/** This server, as a `settings.xml` refers to it. */
 export type MavenServer = { readonly id: string; readonly baseUrl: string }
 
-/** Maven replaces the variable itself. */
+/** Reference to the token's environment variable, which Maven expands. */
 export const TOKEN_FROM_VARIABLE = `\${env.AETHER_TOKEN}`
 
 export function mavenSnippets(access: BuildAccess): readonly SetupSnippet[] {
@@ -14,13 +14,16 @@ export function mavenSnippets(access: BuildAccess): readonly SetupSnippet[] {
   return [settingsXml(access), pomXml(access), ...wrapper]
 }
 
-/** Any user name works. `password` is written as it is. */
+/** Returns a `<server>` element. The user name is arbitrary, and `password` is not escaped. */
 export function serverLines(id: string, password: string): readonly string[] {
   const login = ['<username>token</username>', `<password>${password}</password>`]
   return element('server', [`<id>${id}</id>`, ...login])
 }
 
-/** Maven looks for plugins only in plugin repositories. */
+/**
+ * Returns a `<profile>` that lists the server twice, because Maven looks for plugins only in plugin
+ * repositories.
+ */
 export function profileLines(server: MavenServer): readonly string[] {
   const source = [
     `<id>${server.id}</id>`,
@@ -40,8 +43,9 @@ export function activeProfileLine(id: string): string {
 }
 
 /**
- * The `<mirrorOf>` for the `wanted` repositories; undefined when no mirror is needed. Since 3.8.1
- * Maven refuses plain HTTP to other machines, unless a mirror of that repository allows it.
+ * Returns the `<mirrorOf>` value for the `wanted` repositories, or undefined if no mirror is
+ * needed. Since 3.8.1, Maven blocks plain HTTP to remote hosts unless a mirror of that repository
+ * allows it.
  */
 export function mirrorOfFor(server: MavenServer, wanted: string | undefined): string | undefined {
   if (SECURE_FOR_MAVEN.test(server.baseUrl)) return wanted
@@ -64,8 +68,8 @@ export function mirrorLines(
 }
 
 /**
- * Makes `mvn deploy` use another URL. The deploy plugin of Maven 3.8 needs the layout, and newer
- * ones accept it with a warning.
+ * Returns the flag that makes `mvn deploy` use another URL. It includes the layout, which the
+ * deploy plugin of Maven 3.8 requires and newer versions accept with a warning.
  */
 export function deployFlag(
   { id, url }: { readonly id: string; readonly url: string },
@@ -74,7 +78,10 @@ export function deployFlag(
   return `-D${property}=${id}::default::${url}`
 }
 
-/** For Maven every other name means another machine, even `127.0.0.2` and `[::1]`. */
+/**
+ * Matches the URLs that Maven does not block. Any other host counts as remote, even `127.0.0.2` and
+ * `[::1]`.
+ */
 const SECURE_FOR_MAVEN = /^(?:https:|http:\/\/(?:localhost|127\.0\.0\.1)(?:[:/]|$))/i
 
 function urlLine({ baseUrl }: MavenServer, repository = 'public'): string {
@@ -95,12 +102,12 @@ function settingsXml(access: BuildAccess): SetupSnippet {
   const { id, mayDeploy, token = TOKEN_FROM_VARIABLE, proxies, isParallel } = access
   const wanted = access.mirrorOf ?? (proxies.hasCentral ? 'central' : undefined)
   const mirrorOf = mirrorOfFor(access, wanted)
-  const offer = wanted === 'central' ? [MIRROR_OFFER] : []
+  const hint = wanted === 'central' ? [MIRROR_HINT] : []
   const parallelProfile = isParallel ? parallelProfileLines() : []
   const activeIds = isParallel ? [id, PARALLEL_PROFILE] : [id]
   const lines = element('settings', [
     ...(mayDeploy ? [] : element('servers', serverLines(id, token))),
-    ...(mirrorOf ? element('mirrors', [...offer, ...mirrorLines(access, mirrorOf)]) : []),
+    ...(mirrorOf ? element('mirrors', [...hint, ...mirrorLines(access, mirrorOf)]) : []),
     ...element('profiles', [...parallelProfile, ...profileLines(access)]),
     ...element('activeProfiles', activeIds.map(activeProfileLine)),
   ])
@@ -108,9 +115,12 @@ function settingsXml(access: BuildAccess): SetupSnippet {
   return { file: '~/.m2/settings.xml', purpose, text: lines.join('\n'), kind: 'user' }
 }
 
-const MIRROR_OFFER = `<!-- Remove older mirrors. To use only this server, set mirrorOf to ${ALL_EXTERNAL}. -->`
+const MIRROR_HINT = `<!-- Remove older mirrors. To use only this server, set mirrorOf to ${ALL_EXTERNAL}. -->`
 
-/** The wrapper sends its password to whatever server it asks, so the variables belong together. */
+/**
+ * Returns the wrapper's variables. They must be set together, because the wrapper sends its
+ * password to whichever server it downloads from.
+ */
 function wrapperVariables({ baseUrl, mayRead }: BuildAccess): SetupSnippet {
   const lines = [
     `export MVNW_REPOURL=${shellWord(`${baseUrl}/repository/public`)}`,

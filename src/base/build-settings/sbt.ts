@@ -1,4 +1,4 @@
-/** The settings of sbt. Its launcher, its plugins and its builds all read the same two files. */
+/** Settings snippets for sbt. Its launcher, plugins and builds all read the same two files. */
 import { shellWord } from '../shell-word.ts'
 import { type BuildAccess, block, type SetupSnippet, urlLiteral } from './snippet.ts'
 
@@ -12,13 +12,16 @@ export function sbtSnippets(access: BuildAccess): readonly SetupSnippet[] {
   return [repositoriesFile(access), ...login, buildSbt(access)]
 }
 
-/** The line of the server in `~/.sbt/repositories`. */
+/** Returns the server's line for `~/.sbt/repositories`. */
 export function sbtRepositoryLine({ id, baseUrl }: Server, repository = 'public'): string {
   const insecure = baseUrl.startsWith('https:') ? '' : ', allowInsecureProtocol'
   return `${id}: ${baseUrl}/repository/${repository}${insecure}`
 }
 
-/** sbt matches the realm, and the host without its port. */
+/**
+ * Returns the entries of a credentials file. sbt matches on the realm and on the host without its
+ * port.
+ */
 export function sbtLogin(server: Server, token: string): Readonly<Record<string, string>> {
   const { realm = 'aether', baseUrl } = server
   return { realm, host: new URL(baseUrl).hostname, user: 'token', password: token }
@@ -32,7 +35,10 @@ function repositoriesFile(access: BuildAccess): SetupSnippet {
   return { file: '~/.sbt/repositories', purpose, text, kind: 'user' }
 }
 
-/** The launcher reads no variable with a password, only a file. */
+/**
+ * Returns the credentials file snippet. The launcher reads passwords only from a file, not from a
+ * variable.
+ */
 function credentialsFile(access: BuildAccess): SetupSnippet {
   const { id, token } = access
   const lines = Object.entries(sbtLogin(access, token ?? '')).map((entry) => entry.join('='))
@@ -51,7 +57,10 @@ function credentialsVariable({ id }: Server): SetupSnippet {
   return { file: 'Shell profile', purpose, text, kind: 'essential' }
 }
 
-/** The name must differ from that of the repository from which sbt resolves. */
+/**
+ * Returns the `build.sbt` snippet. The publish repository's name must differ from the resolver's
+ * name.
+ */
 function buildSbt({ id, baseUrl }: Server): SetupSnippet {
   const insecure = baseUrl.startsWith('https:') ? '' : '.withAllowInsecureProtocol(true)'
   const lines = block('ThisBuild / publishTo :=', [

@@ -1,19 +1,21 @@
-/** What the settings of all build tools are made from, and their form. */
+/** Types and formatting functions shared by the settings snippets of all build tools. */
 
 export const BUILD_TOOLS = ['maven', 'gradle', 'gradle-kotlin', 'sbt'] as const
 export type BuildTool = (typeof BUILD_TOOLS)[number]
 
-/** The name of the server in the settings of builds, unless the user chooses another. */
+/** Default server id in build settings. */
 export const DEFAULT_ID = 'aether'
 
-/** Maven's name for all repositories on other machines. */
+/** Maven's `mirrorOf` pattern for all remote repositories. */
 export const ALL_EXTERNAL = 'external:*'
 
-/** The proxy repositories in `public` that a user may read, and that serve all their server has. */
+/**
+ * The proxy repositories in `public` that the user may read, and that serve their whole upstream.
+ */
 export type PublicProxies = {
-  /** Whether one of them is that of Maven Central. */
+  /** Whether one of the repositories proxies Maven Central. */
   readonly hasCentral: boolean
-  /** The addresses of their servers. */
+  /** The upstream URLs. */
   readonly urls: readonly string[]
   /** The name of the build cache, if the user may read exactly one. */
   readonly buildCache?: string | undefined
@@ -23,16 +25,18 @@ export const NO_PROXIES: PublicProxies = { hasCentral: false, urls: [] }
 
 export type BuildAccess = {
   readonly id: string
-  /** Where builds reach the node. */
+  /** The URL at which builds reach the node. */
   readonly baseUrl: string
-  /** What builds may do without a token. For the rest the snippets have credentials. */
+  /** Anonymous permissions. The snippets include credentials for whatever needs a token. */
   readonly mayRead: boolean
   readonly mayDeploy: boolean
-  /** The token itself, for the user's own files. It never goes into those of a project. */
+  /** The token, for the user's own files. It is never written to a project's files. */
   readonly token?: string | undefined
-  /** The realm of the server's challenge, which sbt matches. */
+  /** The realm of the server's authentication challenge, which sbt matches. */
   readonly realm?: string | undefined
-  /** What builds get from here instead of elsewhere, if the user has chosen that. */
+  /**
+   * The repositories that the user has chosen to redirect to this server, as a `mirrorOf` pattern.
+   */
   readonly mirrorOf?: string | undefined
   /** Whether Maven's settings enable parallel downloads. */
   readonly isParallel?: boolean | undefined
@@ -43,11 +47,14 @@ export type SetupSnippet = {
   readonly file: string
   readonly purpose: string
   readonly text: string
-  /** `essential` ones of a project, and the user's, are enough to resolve and publish. */
+  /**
+   * Role of the snippet. The `user` and `essential` snippets together suffice to resolve and
+   * publish.
+   */
   readonly kind: 'user' | 'essential' | 'optional'
 }
 
-/** A snippet as the terminal shows it. */
+/** Formats a snippet for the terminal. */
 export function showSnippet({ file, purpose, text }: SetupSnippet, indent = '  '): string {
   return `${file}, ${purpose}:\n${text.replace(/^/gm, indent)}`
 }
@@ -56,7 +63,7 @@ export function indented(lines: readonly string[]): readonly string[] {
   return lines.map((line) => `  ${line}`)
 }
 
-/** A block of Groovy, Kotlin or Scala. */
+/** Returns the lines of a Groovy, Kotlin or Scala block. */
 export function block(head: string, lines: readonly string[]): readonly string[] {
   return [`${head} {`, ...indented(lines), '}']
 }
@@ -66,8 +73,8 @@ export function element(name: string, lines: readonly string[]): readonly string
 }
 
 /**
- * A URL as a string of Groovy, Kotlin or Scala. It is in ASCII, and has nothing that these languages
- * give a meaning.
+ * Returns a URL as a string literal for Groovy, Kotlin or Scala. Non-ASCII characters, and
+ * characters that are special in these languages, are percent-encoded.
  */
 export function urlLiteral(url: string): string {
   const encoded = url
