@@ -1,60 +1,62 @@
 /**
- * The engine's snapshots, which hold no snapshot of LevelDB. Before a key in a snapshot's range
- * first changes, its value is copied: the before-image. A scan reads the current entries, and puts
- * the before-images in their place.
+ * Implements the engine's snapshots without holding a LevelDB snapshot. Before a key in a
+ * snapshot's range first changes, its value is copied. This copy is the before-image. A scan reads
+ * the current entries, and replaces the changed entries with their before-images.
  */
 import { bytesOfHex, compareBytes, concat, hex } from '../base/bytes.ts'
 import type { EngineBounds, EngineEntry, EngineOperation } from './engine.ts'
 import type { LevelStore } from './level-store.ts'
 
 /**
- * The memory for the before-images of all snapshots: about 150,000 changed keys. Beyond it, the
- * snapshot with the most before-images expires.
+ * Memory limit for the before-images of all snapshots: about 150,000 changed keys. When it is
+ * exceeded, the snapshot that uses the most memory expires.
  */
 export const BEFORE_IMAGE_BYTES_MAX = 64 * 1_024 * 1_024
 
-/** What a before-image takes besides its key and value. */
+/** Memory overhead of a before-image, in addition to its key and value. */
 const IMAGE_OVERHEAD_BYTES = 200
 
 /** The before-images of one snapshot. */
 export type ImageSet = {
   readonly bounds: EngineBounds
-  /** Sealed values by their key in hex, which sorts like the key. Undefined for a key that did not exist. */
+  /**
+   * Sealed values by hex-encoded key, which sorts like the key. Undefined if the key did not exist.
+   */
   readonly images: Map<string, Uint8Array | undefined>
   sizeBytes: number
 }
 
 export class BeforeImages {
   readonly #store: LevelStore
-  readonly #open = new Set<ImageSet>()
-  #writing: readonly EngineOperation[] = []
+  readonly #openSets = new Set<ImageSet>()
+  #operationsInFlight: readonly EngineOperation[] = []
   #sizeBytes = 0
 
   constructor(store: LevelStore) {
     this.#store = store
   }
 
-  /** Begins to preserve the current state of a range. */
+  /** Starts to preserve the current state of a range. */
   open(bounds: EngineBounds): ImageSet {
     const set: ImageSet = { bounds, images: new Map(), sizeBytes: 0 }
-    this.#open.add(set)
-    this.#preserve(set, this.#writing)
+    this.#openSets.add(set)
+    this.#preserve(set, this.#operationsInFlight)
     return set
   }
 
   close(set: ImageSet): void {
-    if (this.#open.delete(set)) this.#sizeBytes -= set.sizeBytes
+    if (this.#openSets.delete(set)) this.#sizeBytes -= set.sizeBytes
     set.images.clear()
   }
 
-  /** Writes to the store durably. All writes must take this way, one at a time. */
+  /** Writes to the store durably. All writes must go through this method, one at a time. */
   async write(operations: readonly EngineOperation[]): Promise<void> {
-    for (const set of this.#open) this.#preserve(set, operations)
-    this.#writing = operations
+    for (const set of this.#openSets) this.#preserve(set, operations)
+    this.#operationsInFlight = operations
     try {
       await this.#store.write(operations, { sync: true })
     } finally {
-      this.#writing = []
+      this.#operationsInFlight = []
     }
   }
 
@@ -64,9 +66,10 @@ export class BeforeImages {
     { gte, lt, limit }: EngineBounds & { readonly limit: number },
   ): Promise<EngineEntry[] | undefined> {
     let entries: EngineEntry[] = []
-    for (let from = gte; entries.length < limit && compareBytes(from, lt) < 0; ) {
+    let from = gte
+    while (entries.length < limit && compareBytes(from, lt) < 0) {
       const current = await this.#store.scan({ gte: from, lt, limit })
-      if (!this.#open.has(set)) return undefined
+      if (!this.#openSets.has(set)) return undefined
       const last = current[limit - 1]
       const end = last === undefined ? lt : concat([last.key, Uint8Array.of(0)])
       entries = entries.concat(withImages(current, set, { gte: from, lt: end }))
@@ -77,7 +80,7 @@ export class BeforeImages {
 
   #preserve(set: ImageSet, operations: readonly EngineOperation[]): void {
     for (const { key } of operations) {
-      if (!this.#open.has(set)) return
+      if (!this.#openSets.has(set)) return
       if (!contains(set.bounds, key)) continue
       try {
         this.#copy(set, key)
@@ -85,26 +88,26 @@ export class BeforeImages {
         // An unreadable value must not fail the write that replaces it.
         this.close(set)
       }
-      while (this.#sizeBytes > BEFORE_IMAGE_BYTES_MAX) this.close(this.#largest())
+      while (this.#sizeBytes > BEFORE_IMAGE_BYTES_MAX) this.close(this.#largestSet())
     }
   }
 
   #copy(set: ImageSet, key: Uint8Array): void {
-    const name = hex(key)
-    if (set.images.has(name)) return
+    const hexKey = hex(key)
+    if (set.images.has(hexKey)) return
     const sealed = this.#store.get(key)
-    const sizeBytes = IMAGE_OVERHEAD_BYTES + name.length + (sealed?.length ?? 0)
-    set.images.set(name, sealed)
+    const sizeBytes = IMAGE_OVERHEAD_BYTES + hexKey.length + (sealed?.length ?? 0)
+    set.images.set(hexKey, sealed)
     set.sizeBytes += sizeBytes
     this.#sizeBytes += sizeBytes
   }
 
-  #largest(): ImageSet {
-    return [...this.#open].reduce((a, b) => (a.sizeBytes >= b.sizeBytes ? a : b))
+  #largestSet(): ImageSet {
+    return [...this.#openSets].reduce((a, b) => (a.sizeBytes >= b.sizeBytes ? a : b))
   }
 }
 
-/** Replaces `current`, which are all entries within `bounds`, by their before-images. */
+/** Applies the before-images to `current`, which must hold all current entries within `bounds`. */
 function withImages(
   current: EngineEntry[],
   { images }: ImageSet,
@@ -112,10 +115,11 @@ function withImages(
 ): EngineEntry[] {
   if (images.size === 0) return current
   const entries = current.filter(({ key }) => !images.has(hex(key)))
-  const [first, end] = [hex(bounds.gte), hex(bounds.lt)]
-  for (const [name, value] of images) {
-    if (value === undefined || name < first || name >= end) continue
-    entries.push({ key: bytesOfHex(name), value })
+  const first = hex(bounds.gte)
+  const end = hex(bounds.lt)
+  for (const [hexKey, value] of images) {
+    if (value === undefined || hexKey < first || hexKey >= end) continue
+    entries.push({ key: bytesOfHex(hexKey), value })
   }
   return entries.sort((a, b) => compareBytes(a.key, b.key))
 }

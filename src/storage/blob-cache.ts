@@ -3,30 +3,30 @@ import type { Digest } from '../base/ids.ts'
 import { ReadCounts } from './read-counts.ts'
 
 /**
- * Larger blobs are streamed, because each would evict too many small blobs. In a large cache the
- * limit is a share of the capacity.
+ * Size limit of a cached blob. Larger blobs are streamed, because each would evict too many small
+ * blobs. In a large cache the limit is a share of the capacity instead.
  */
 export const CACHED_BLOB_BYTES_MAX = 4 * 1_024 * 1_024
 const CACHED_BLOB_SHARE_MAX = 1 / 64
 
-/** Charged to each entry beside its bytes, for its key and its place in the index. */
-const ENTRY_BYTES = 256
+/** Overhead charged to each entry for its key and its index slot. */
+const ENTRY_OVERHEAD_BYTES = 256
 
 type Entry = { readonly bytes: Uint8Array; pinCount: number }
 
 /**
- * Whole small blobs in memory, outside the V8 heap (the storage of typed arrays is), under a hard
- * cap that includes reservations. The least recently used blob is evicted, but only for one that is
- * read far more often (TinyLFU; Einziger et al., 2017). Builds read more than fits, each in the
- * same order, and an admission costs more than a download from the disk.
+ * An off-heap cache of small blobs, with a hard memory limit that includes reservations. The least
+ * recently used blob is evicted, but only for a blob that is read far more often (TinyLFU; Einziger
+ * et al., 2017). Plain LRU would thrash: builds read more than fits, always in the same order, and
+ * admitting a blob costs more than serving it from disk.
  *
- * Memory is not reused by the cache itself: bytes that were handed out stay valid after an
- * eviction. Pin bytes that are used for longer; otherwise what slow clients hold comes on top of
- * the cap.
+ * The cache never reuses memory, so returned bytes stay valid after an eviction. Pin a blob whose
+ * bytes are used for a long time. Otherwise the memory held by slow clients is not counted against
+ * the limit.
  */
 export class BlobCache {
   readonly #capacityBytes: number
-  /** The least recently used first. */
+  /** Entries in LRU order, least recently used first. */
   readonly #entries = new Map<Digest, Entry>()
   readonly #reads: ReadCounts
   #usedBytes = 0
@@ -38,7 +38,7 @@ export class BlobCache {
     this.#capacityBytes = capacityBytes
   }
 
-  /** Bytes of entries and reservations, never above the capacity. */
+  /** Bytes used by entries and reservations. Never exceeds the capacity. */
   get usedBytes(): number {
     return this.#usedBytes
   }
@@ -53,35 +53,39 @@ export class BlobCache {
   }
 
   /**
-   * Keeps the blob until the returned function is called, once. Only for a blob that `get` has just
-   * returned.
+   * Protects a blob from eviction until the returned function is called, exactly once. `get` must
+   * have just returned the blob.
    */
   pin(digest: Digest): () => void {
     const entry = this.#entries.get(digest)
     assert(entry !== undefined, 'cannot pin a blob that is not in the cache')
-    const charge = entry.bytes.length + ENTRY_BYTES
-    if (entry.pinCount++ === 0) this.#pinnedBytes += charge
+    const charge = entry.bytes.length + ENTRY_OVERHEAD_BYTES
+    if (entry.pinCount === 0) this.#pinnedBytes += charge
+    entry.pinCount++
     return () => {
-      if (--entry.pinCount === 0) this.#pinnedBytes -= charge
+      entry.pinCount--
+      if (entry.pinCount === 0) this.#pinnedBytes -= charge
     }
   }
 
-  /** Whether to reserve memory for a blob that is being read, and admit it. Counts the read. */
+  /** Counts a read of an uncached blob, and reports whether the blob is worth caching. */
   wantsRead(digest: Digest, sizeBytes: number): boolean {
     if (!this.#fits(sizeBytes)) return false
-    const isFull = this.#usedBytes + sizeBytes + ENTRY_BYTES > this.#capacityBytes
+    const isFull = this.#usedBytes + sizeBytes + ENTRY_OVERHEAD_BYTES > this.#capacityBytes
     const victim = isFull ? this.#victim() : undefined
     const victimReads = victim === undefined ? 0 : this.#reads.of(victim[0])
     return this.#reads.add(digest) >= 2 * (victimReads + 1)
   }
 
   /**
-   * Memory for a blob of this size that is about to be read, or undefined when it is too large or
-   * too much is reserved. The caller either admits it or gives it up.
+   * Reserves memory for a blob that is about to be read. Returns undefined if the blob is too
+   * large, or too much memory is reserved or pinned. The caller must call `admit` or
+   * `cancelReservation`.
    */
   reserve(sizeBytes: number): Uint8Array | undefined {
-    const charge = sizeBytes + ENTRY_BYTES
-    // Half of the cache at most: reads that may still fail must not evict everything.
+    const charge = sizeBytes + ENTRY_OVERHEAD_BYTES
+    // Reservations get at most half of the cache: reads that may still fail must not evict
+    // everything.
     if (!this.#fits(sizeBytes) || this.#reservedBytes + charge > this.#capacityBytes / 2) {
       return undefined
     }
@@ -93,28 +97,28 @@ export class BlobCache {
   }
 
   /**
-   * Makes reserved and now filled memory an entry. From here on its bytes never change. Another
-   * read may have been first, so use what `get` returns.
+   * Turns a filled reservation into an entry. Its bytes must not change afterwards. A concurrent
+   * read may have admitted the blob first, so continue with the bytes that `get` returns.
    */
   admit(digest: Digest, reserved: Uint8Array): void {
-    const charge = reserved.length + ENTRY_BYTES
+    const charge = reserved.length + ENTRY_OVERHEAD_BYTES
     this.#reservedBytes -= charge
     if (this.#entries.has(digest)) this.#usedBytes -= charge
     else this.#entries.set(digest, { bytes: reserved, pinCount: 0 })
   }
 
   giveUp(reserved: Uint8Array): void {
-    const charge = reserved.length + ENTRY_BYTES
+    const charge = reserved.length + ENTRY_OVERHEAD_BYTES
     this.#reservedBytes -= charge
     this.#usedBytes -= charge
   }
 
   #fits(sizeBytes: number): boolean {
     const bytesMax = Math.max(CACHED_BLOB_BYTES_MAX, this.#capacityBytes * CACHED_BLOB_SHARE_MAX)
-    return sizeBytes <= bytesMax && sizeBytes + ENTRY_BYTES <= this.#capacityBytes / 2
+    return sizeBytes <= bytesMax && sizeBytes + ENTRY_OVERHEAD_BYTES <= this.#capacityBytes / 2
   }
 
-  /** The least recently used entry that is not pinned. */
+  /** Returns the least recently used entry that is not pinned. */
   #victim(): [Digest, Entry] | undefined {
     for (const [digest, entry] of this.#entries) {
       if (entry.pinCount === 0) return [digest, entry]
@@ -127,6 +131,6 @@ export class BlobCache {
     assert(victim !== undefined, 'the blob cache needs to free memory, but has no entry to evict')
     const [digest, { bytes }] = victim
     this.#entries.delete(digest)
-    this.#usedBytes -= bytes.length + ENTRY_BYTES
+    this.#usedBytes -= bytes.length + ENTRY_OVERHEAD_BYTES
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Copies of chunks whose home is an object store, as files named by their digests. Nothing is
- * synced and no failure is passed on: readers check what they get, and fetch it again.
+ * Local cache of chunks that are stored in an object store, as files named by digest. Nothing is
+ * synced and errors are ignored: readers verify the bytes, and fetch a bad chunk again.
  */
 import { type Digest, isDigest } from '../base/ids.ts'
 import { CHUNK_BYTES } from './chunk-store.ts'
@@ -15,17 +15,17 @@ export type ChunkCacheOptions = {
   readonly bytesMax: number
 }
 
-/** Half of what the chunk store keeps open; both stay far below the usual limit of 1,024. */
+/** Open file limit: half that of the chunk store. Together they stay far below the usual 1,024. */
 const HANDLES_MAX = 128
 
-/** The cache leaves this much room for uploads, which stay on the disk until they are offloaded. */
+/** Disk space that the cache leaves for uploads, which stay on disk until they are offloaded. */
 const UPLOAD_ROOM_BYTES = 64 * CHUNK_BYTES
 
-/** Bounded in size: the least recently read chunks go first. */
+/** A size-limited chunk cache that evicts the least recently read chunks first. */
 export class ChunkCache {
   readonly #options: ChunkCacheOptions
   readonly #handles: FileHandles
-  /** The sizes of the chunks, in the order of their last use. */
+  /** Chunk sizes in LRU order, least recently used first. */
   readonly #sizes = new Map<Digest, number>()
   readonly #writing = new Set<Digest>()
   #bytes = 0
@@ -35,7 +35,7 @@ export class ChunkCache {
     this.#handles = new FileHandles((path) => options.disk.open(path, 'read'), HANDLES_MAX)
   }
 
-  /** Files are named `<digest>-<size>`, so that one listing tells what is there. */
+  /** Opens the cache. Files are named `<digest>-<size>`, so one listing rebuilds the index. */
   static async open(options: ChunkCacheOptions): Promise<ChunkCache> {
     const { disk, directory } = options
     const cache = new ChunkCache(options)
@@ -58,7 +58,9 @@ export class ChunkCache {
     return this.#sizes.has(digest)
   }
 
-  /** Whether it could fill `into` with the chunk's bytes from `position` on. */
+  /**
+   * Fills `into` with the chunk's bytes, starting at `position`. Returns false on a miss or error.
+   */
   async read(digest: Digest, into: Uint8Array, position: number): Promise<boolean> {
     const sizeBytes = this.#sizes.get(digest)
     if (sizeBytes === undefined) return false
@@ -66,10 +68,10 @@ export class ChunkCache {
     this.#sizes.set(digest, sizeBytes)
     return this.#handles
       .use(this.#path(digest, sizeBytes), (file) => file.read(into, position))
-      .then((count) => count === into.length, isNotCached)
+      .then((count) => count === into.length, treatAsMiss)
   }
 
-  /** Keeps the chunk if there is room. It replaces an earlier copy, which may be damaged. */
+  /** Stores the chunk if there is room. Replaces an existing copy, which may be damaged. */
   async add(digest: Digest, bytes: Uint8Array): Promise<void> {
     const { bytesMax } = this.#options
     if (bytes.length > bytesMax || this.#writing.has(digest)) return
@@ -77,7 +79,7 @@ export class ChunkCache {
     this.#bytes += bytes.length
     await this.#remove(digest)
     await this.#shrinkTo(bytesMax)
-    const isWritten = await this.#write(this.#path(digest, bytes.length), bytes).catch(isNotCached)
+    const isWritten = await this.#write(this.#path(digest, bytes.length), bytes).catch(treatAsMiss)
     if (isWritten) this.#sizes.set(digest, bytes.length)
     else this.#bytes -= bytes.length
     this.#writing.delete(digest)
@@ -119,7 +121,7 @@ export class ChunkCache {
     this.#bytes -= sizeBytes
     const path = this.#path(digest, sizeBytes)
     this.#handles.drop(path)
-    await this.#options.disk.unlink(path).catch(isNotCached)
+    await this.#options.disk.unlink(path).catch(treatAsMiss)
   }
 
   #path(digest: Digest, sizeBytes: number): string {
@@ -127,6 +129,6 @@ export class ChunkCache {
   }
 }
 
-function isNotCached(): false {
+function treatAsMiss(): false {
   return false
 }

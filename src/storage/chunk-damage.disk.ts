@@ -5,17 +5,17 @@ import { type Disk, errorCode } from './file-system.ts'
 import { SEGMENT_BYTES } from './segment-pool.ts'
 
 /**
- * Finds damaged chunks and remembers them across restarts, as empty files named by their digests.
- * A damaged chunk stays in place, since its other segments can still be read.
+ * Detects damaged chunks, and records them across restarts as empty marker files named by digest. A
+ * damaged chunk stays in place, since its other segments can still be read.
  *
- * Markers are not synced: a lost one is found again by the next read or scrub, and a stale one
- * costs one needless repair.
+ * Markers are not synced. If a marker is lost, the next read or scrub detects the damage again. A
+ * stale marker costs one needless repair.
  */
 export class ChunkDamage {
   readonly #disk: Disk
   readonly #directory: string
   readonly #damaged: Set<Digest>
-  /** The checks under way. Their result is void if the file is replaced or removed meanwhile. */
+  /** Checks in progress. A check becomes outdated if its file is replaced or removed meanwhile. */
   readonly #checks = new Set<{ readonly digest: Digest; isOutdated: boolean }>()
 
   private constructor(disk: Disk, directory: string, damaged: readonly Digest[]) {
@@ -24,7 +24,7 @@ export class ChunkDamage {
     this.#damaged = new Set(damaged)
   }
 
-  /** `directory` is created with the first marker. */
+  /** Loads the markers. `directory` is only created when the first marker is written. */
   static async open(disk: Disk, directory: string): Promise<ChunkDamage> {
     const names = (await disk.exists(directory)) ? await disk.list(directory) : []
     return new ChunkDamage(disk, directory, names.filter(isDigest))
@@ -48,9 +48,11 @@ export class ChunkDamage {
     return condition
   }
 
-  /** The chunk's file was replaced or removed. */
+  /** Clears the damage record of a chunk whose file was replaced or removed. */
   forget(digest: Digest): Promise<void> {
-    for (const check of this.#checks) if (check.digest === digest) check.isOutdated = true
+    for (const check of this.#checks) {
+      if (check.digest === digest) check.isOutdated = true
+    }
     return this.#unmark(digest)
   }
 
@@ -69,9 +71,11 @@ export class ChunkDamage {
     this.#damaged.add(digest)
     try {
       await this.#disk.makeDirectory(this.#directory)
-      await (await this.#disk.open(`${this.#directory}/${digest}`, 'create')).close()
+      const marker = await this.#disk.open(`${this.#directory}/${digest}`, 'create')
+      await marker.close()
     } catch {
-      // On a full disk the damage is known until the node stops.
+      // The marker cannot be written on a full disk. The damage is still remembered until the node
+      // stops.
     }
   }
 
@@ -85,10 +89,10 @@ async function hashFile(disk: Disk, path: string): Promise<string> {
   const file = await disk.open(path, 'read')
   try {
     const hash = createHash('sha256')
-    const memory = Buffer.allocUnsafeSlow(SEGMENT_BYTES)
+    const buffer = Buffer.allocUnsafeSlow(SEGMENT_BYTES)
     for (let position = 0; ; position += SEGMENT_BYTES) {
-      const count = await file.read(memory, position)
-      hash.update(memory.subarray(0, count))
+      const count = await file.read(buffer, position)
+      hash.update(buffer.subarray(0, count))
       if (count < SEGMENT_BYTES) return hash.digest('hex')
     }
   } finally {

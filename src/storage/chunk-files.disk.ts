@@ -1,15 +1,18 @@
 /**
- * Chunks as files: `<directory>/<first 2 hex digits>/<digest>`, staged in `<directory>/tmp`. A
- * file's bytes are durable before it is renamed, and its name before `publish` resolves.
+ * Stores chunks as files: `<directory>/<first 2 hex digits>/<digest>`, staged in `<directory>/tmp`.
+ * A file's bytes are durable before it is renamed, and its name is durable before `publish`
+ * resolves.
  *
- * Orphans are published chunks that nothing refers to: their blob was deleted, or the node died in
- * between. The file `unclean` tells the next start that there may be some. A sweep never removes a
- * chunk that an upload needs, because:
- * 1. Chunks that are referred to at the beginning are in `referenced`, or `mayRemove` keeps them.
- * 2. A later reference comes from an upload that has the chunk pinned at the beginning, or that
- *    publishes it or looks it up later. Each of these puts it among the chunks in use.
- * 3. The sweep checks those in the same step in which it starts to unlink, and `adopt` and `has`
- *    wait for an unlink of the same digest. So only files from before both are removed.
+ * Orphans are published chunks that nothing refers to, because their blob was deleted or the node
+ * crashed during the upload. The file `unclean` signals to the next start that orphans may exist. A
+ * sweep never removes a chunk that an upload needs, because:
+ * 1. Chunks that are referenced when the sweep starts are in `referenced`, or `mayRemove` keeps
+ *    them.
+ * 2. A later reference comes from an upload that had the chunk pinned when the sweep started, or
+ *    that publishes it or looks it up later. Each of these adds the chunk to the in-use set.
+ * 3. The sweep checks the in-use set and starts the unlink in one synchronous step, and `adopt` and
+ *    `has` wait for a pending unlink of the same digest. So a sweep never removes a file that
+ *    either call has seen.
  */
 import { assert } from '../base/assert.ts'
 import { concurrently } from '../base/concurrently.ts'
@@ -34,17 +37,17 @@ import { type Disk, errorCode, parentDirectory } from './file-system.ts'
 import type { SpaceGuard } from './free-space.ts'
 
 /**
- * Open files kept for reading; with sockets and LevelDB's tables this stays far below the usual
- * limit of 1,024.
+ * Maximum number of files kept open for reading. Together with sockets and LevelDB's tables, this
+ * stays far below the usual limit of 1,024.
  */
 const HANDLES_MAX = 256
 
-/** Directories swept at a time: `mayRemove` may wait for other nodes. */
-const SHARDS_AT_ONCE = 8
+/** Number of directories swept concurrently, because `mayRemove` may wait for other nodes. */
+const SHARD_CONCURRENCY = 8
 
 /**
- * The parts shared with the engine, and a directory that is never removed. The engine's lock guards
- * it.
+ * Dependencies shared with the engine, and the chunk directory. The directory must never be
+ * removed, and is guarded by the engine's lock.
  */
 export type ChunkFilesOptions = {
   readonly disk: Disk
@@ -59,17 +62,21 @@ export async function openChunkFiles(options: ChunkFilesOptions): Promise<ChunkS
   const missing = ['tmp', ...shardNames()].filter((name) => !present.has(name))
   await Promise.all(missing.map((name) => disk.makeDirectory(`${directory}/${name}`)))
   const isUnclean = present.has('unclean')
-  if (!isUnclean) await (await disk.open(`${directory}/unclean`, 'create')).close()
+  if (!isUnclean) {
+    const marker = await disk.open(`${directory}/unclean`, 'create')
+    await marker.close()
+  }
   await disk.syncDirectory(directory)
   for (const name of await disk.list(`${directory}/tmp`)) {
     await disk.unlink(`${directory}/tmp/${name}`)
   }
-  return new ChunkFiles(options, await ChunkDamage.open(disk, `${directory}/damaged`), isUnclean)
+  const damage = await ChunkDamage.open(disk, `${directory}/damaged`)
+  return new ChunkFiles(options, damage, isUnclean)
 }
 
 /**
- * Unfinished uploads that have published a chunk. While one of them may succeed, the end of another
- * does not remove the file.
+ * Tracks the unfinished uploads that have published a chunk. While one of them may still succeed,
+ * dropping another upload does not remove the file.
  */
 type Pin = { holders: number; isKept: boolean; readonly wasPresent: Promise<boolean> }
 
@@ -85,7 +92,7 @@ class ChunkFiles implements ChunkStore, ChunkHome {
   readonly #holds = new Set<() => Iterable<Digest>>()
   readonly #damage: ChunkDamage
   readonly #listeners: ((digest: Digest) => void)[] = []
-  /** During a sweep: the chunks that were in use since it began. */
+  /** Chunks used since the current sweep began. Undefined when no sweep is running. */
   #inUse: DigestFilter | undefined
   #sweeping: Promise<number> | undefined
   #mayHaveOrphans: boolean
@@ -120,14 +127,14 @@ class ChunkFiles implements ChunkStore, ChunkHome {
     assert(!this.#isClosed, 'the chunk store is closed')
     this.#markUsed(digest)
     try {
-      // Otherwise it would be found, and gone a moment later.
+      // Wait for a pending unlink, or the chunk would be found and then disappear.
       const unlinking = this.#unlinking.get(digest)
       if (unlinking !== undefined) await unlinking
       const count = await this.#handles.use(this.#path(digest), (file) => file.read(into, position))
       if (count === into.length) return ok(undefined)
       return err({ kind: 'corrupt', reason: `chunk ${digest} is too short` })
     } catch (error) {
-      return readRefusal(digest, error)
+      return classifyReadError(digest, error)
     }
   }
 
@@ -154,7 +161,9 @@ class ChunkFiles implements ChunkStore, ChunkHome {
     this.#listeners.push(listener)
   }
 
-  /** A caller that has seen a chunk may rely on it: it stays even if its upload is dropped. */
+  /**
+   * Records that a caller may rely on the chunk, so that it is kept even if its upload is dropped.
+   */
   #markUsed(digest: Digest): void {
     const pin = this.#pins.get(digest)
     if (pin !== undefined) pin.isKept = true
@@ -162,7 +171,7 @@ class ChunkFiles implements ChunkStore, ChunkHome {
   }
 
   hold(digests: () => Iterable<Digest>): () => void {
-    // Two holds may share one function.
+    // The wrapper gives each hold its own identity, since two holds may share one function.
     const hold = () => digests()
     this.#holds.add(hold)
     return () => this.#holds.delete(hold)
@@ -178,7 +187,7 @@ class ChunkFiles implements ChunkStore, ChunkHome {
 
   sweep(
     referenced: AsyncIterable<Digest>,
-    mayRemove: MayRemove = always,
+    mayRemove: MayRemove = alwaysRemove,
     only?: ReadonlySet<Digest>,
   ): Promise<number> {
     assert(
@@ -187,7 +196,7 @@ class ChunkFiles implements ChunkStore, ChunkHome {
     )
     this.#inUse = new DigestFilter()
     for (const digest of this.#pins.keys()) this.#inUse.add(digest)
-    // Orphans from now on are left to the next sweep.
+    // Orphans created after this point are left to the next sweep.
     if (only === undefined) this.#mayHaveOrphans = false
     this.#sweeping = this.#sweep(referenced, { inUse: this.#inUse, mayRemove, only }).finally(
       () => {
@@ -204,7 +213,7 @@ class ChunkFiles implements ChunkStore, ChunkHome {
     await this.#sweeping?.catch(() => {})
     await Promise.all([...this.#stages].map((stage) => stage.ended))
     this.#handles.clear()
-    // Not synced: if the file comes back, the next start sweeps in vain.
+    // Not synced: if the file reappears, the next start only runs a needless sweep.
     if (!this.#mayHaveOrphans) await this.disk.unlink(`${this.#directory}/unclean`)
   }
 
@@ -224,9 +233,9 @@ class ChunkFiles implements ChunkStore, ChunkHome {
     this.#pins.set(digest, pin)
     pin.holders++
     await pin.wasPresent
-    // An earlier upload's pin already knows it, but a sweep may have run since.
+    // `wasPresent` may come from an earlier upload's pin, and a sweep may have run since.
     await this.#unlinking.get(digest)
-    // Also over an older file: its bytes may have rotted, these have just been hashed.
+    // Replace an existing file too: it may be corrupt, while the new bytes have just been hashed.
     await this.disk.rename(temporaryPath, path)
     this.#handles.drop(path)
     this.#handles.drop(temporaryPath)
@@ -248,7 +257,7 @@ class ChunkFiles implements ChunkStore, ChunkHome {
       await fill(temporaryPath)
     } catch (error) {
       if (errorCode(error) !== 'ENOENT') throw error
-      // The chunk was published in between.
+      // The chunk has been published meanwhile.
       await fill(this.#path(digest))
     }
   }
@@ -269,8 +278,8 @@ class ChunkFiles implements ChunkStore, ChunkHome {
     // A dropped chunk's unlink is not synced, so power loss may bring it back.
     if (outcome !== 'kept') this.#mayHaveOrphans = true
     const wasPresent = await pin.wasPresent
-    // No await from here to the unlink: another caller finds the pin, or waits until the file is
-    // gone.
+    // No await from here to the unlink, so another caller either finds the pin or waits until the
+    // file is deleted.
     pin.holders--
     if (pin.holders > 0) return
     this.#pins.delete(digest)
@@ -297,11 +306,13 @@ class ChunkFiles implements ChunkStore, ChunkHome {
         if (this.#isClosed) return 0
         needed.add(digest)
       }
-      // Later holds belong to blobs that still exist.
-      for (const digests of this.#holds) for (const digest of digests()) inUse.add(digest)
+      // Holds taken after this point belong to blobs that still exist.
+      for (const digests of this.#holds) {
+        for (const digest of digests()) inUse.add(digest)
+      }
       let count = 0
-      const shards = only ? new Set(Array.from(only, (it) => it.slice(0, 2))) : shardNames()
-      await concurrently(shards, SHARDS_AT_ONCE, async (shard) => {
+      const shards = only ? new Set(Array.from(only, (digest) => digest.slice(0, 2))) : shardNames()
+      await concurrently(shards, SHARD_CONCURRENCY, async (shard) => {
         const removed = await this.#sweepShard(shard, { needed, inUse, mayRemove, only })
         count += removed
       })
@@ -317,7 +328,9 @@ class ChunkFiles implements ChunkStore, ChunkHome {
     let count = 0
     for (const name of await this.disk.list(directory)) {
       if (this.#isClosed) return count
-      if (!isDigest(name) || only?.has(name) === false || needed.mayHave(name)) continue
+      if (!isDigest(name)) continue
+      const isInScope = only === undefined || only.has(name)
+      if (!isInScope || needed.mayHave(name)) continue
       if (!(await mayRemove(name)) || inUse.mayHave(name)) {
         this.#mayHaveOrphans = true
         continue
@@ -325,7 +338,7 @@ class ChunkFiles implements ChunkStore, ChunkHome {
       await this.#unlink(name)
       count++
     }
-    // Otherwise a clean end followed by power loss would bring them back for good.
+    // Without this sync, a power loss after a clean shutdown would restore the orphans permanently.
     if (count > 0) await this.disk.syncDirectory(directory)
     return count
   }
@@ -357,13 +370,13 @@ type Sweep = {
   readonly only: ReadonlySet<Digest> | undefined
 }
 
-const always: MayRemove = async () => true
+const alwaysRemove: MayRemove = async () => true
 
 function shardNames(): string[] {
   return Array.from({ length: 256 }, (_, i) => i.toString(16).padStart(2, '0'))
 }
 
-function readRefusal(digest: Digest, error: unknown): Result<never, Missing | Corrupt> {
+function classifyReadError(digest: Digest, error: unknown): Result<never, Missing | Corrupt> {
   const code = errorCode(error)
   if (code === 'ENOENT') return err({ kind: 'missing' })
   if (code === 'EIO') return err({ kind: 'corrupt', reason: `chunk ${digest}: ${code}` })

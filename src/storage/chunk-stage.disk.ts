@@ -12,18 +12,23 @@ export interface ChunkHome {
   readonly disk: Disk
   readonly space: SpaceGuard
   readonly failStop: FailStop
-  /** A fresh name in the staging directory. */
+  /** Returns an unused path in the staging directory. */
   temporaryPath(): string
-  /** Renames the staged file to its digest and pins it until `release`, even if it rejects. */
+  /**
+   * Renames the staged file to its digest. Pins the chunk until `release`, even if the call
+   * rejects.
+   */
   adopt(temporaryPath: string, digest: Digest): Promise<void>
-  /** Fills `into` with bytes of a chunk that is staged under `temporaryPath`, or was. */
+  /**
+   * Fills `into` with bytes of the chunk staged at `temporaryPath`, even if it was published since.
+   */
   readStaged(
     temporaryPath: string,
     digest: Digest,
     into: Uint8Array,
     position: number,
   ): Promise<void>
-  /** The staged file is gone: it must not stay open. */
+  /** Closes the cached handle of a staged file that is being deleted. */
   forgetStaged(temporaryPath: string): void
   /** Makes the names of adopted chunks durable. */
   syncNames(digests: readonly Digest[]): Promise<void>
@@ -31,35 +36,35 @@ export interface ChunkHome {
   stageEnded(stage: FileStage): void
 }
 
-type Chunk = { readonly path: string; readonly file: DiskFile; sizeBytes: number }
-type Sealed = { readonly path: string; readonly digest: Digest }
+type OpenChunk = { readonly path: string; readonly file: DiskFile; sizeBytes: number }
+type SealedChunk = { readonly path: string; readonly digest: Digest }
 
 /** An upload's chunks as files in the staging directory. */
 export class FileStage implements ChunkStage {
-  readonly #home: ChunkHome
+  readonly #store: ChunkHome
   readonly #mode: 'create' | 'create-uncached'
-  #current: Chunk | undefined
-  readonly #sealed: Sealed[] = []
+  #current: OpenChunk | undefined
+  readonly #sealed: SealedChunk[] = []
   #adoptedCount = 0
-  /** The chunk before the current one becoming durable. */
+  /** The pending sync of the most recently sealed chunk. */
   #flushing: Promise<Result<void, NoSpace>> = Promise.resolve(ok(undefined))
   #isEnded = false
   readonly #end = Promise.withResolvers<void>()
 
-  constructor(home: ChunkHome, mode: 'create' | 'create-uncached') {
-    this.#home = home
+  constructor(store: ChunkHome, mode: 'create' | 'create-uncached') {
+    this.#store = store
     this.#mode = mode
   }
 
-  /** Resolves when the upload has ended. */
+  /** Resolves when the upload has finished. */
   get ended(): Promise<void> {
     return this.#end.promise
   }
 
   async append(bytes: Uint8Array): Promise<Result<void, NoSpace>> {
     assert(!this.#isEnded, 'cannot append to an upload that has finished')
-    return this.#refusable(async () => {
-      if (!(await this.#home.space.admit(bytes.length, 'chunks'))) return err({ kind: 'no-space' })
+    return this.#guardWrite(async () => {
+      if (!(await this.#store.space.admit(bytes.length, 'chunks'))) return err({ kind: 'no-space' })
       this.#current ??= await this.#createChunk()
       const chunk = this.#current
       await chunk.file.write(bytes, chunk.sizeBytes)
@@ -75,7 +80,7 @@ export class FileStage implements ChunkStage {
     if (!flushed.ok) return flushed
     this.#current = undefined
     this.#sealed.push({ path: chunk.path, digest })
-    this.#flushing = this.#refusable(async () => {
+    this.#flushing = this.#guardWrite(async () => {
       try {
         await chunk.file.datasync()
       } finally {
@@ -83,7 +88,7 @@ export class FileStage implements ChunkStage {
       }
       return ok(undefined)
     })
-    // The next await sees the failure; until then it must not count as unhandled.
+    // The next await handles a failure. Until then it must not count as an unhandled rejection.
     this.#flushing.catch(() => {})
     return ok(undefined)
   }
@@ -94,22 +99,22 @@ export class FileStage implements ChunkStage {
       chunk !== undefined && !this.#isEnded,
       'cannot read a staged chunk before it is sealed or after its upload has finished',
     )
-    await this.#home.readStaged(chunk.path, digest, into, position)
+    await this.#store.readStaged(chunk.path, digest, into, position)
   }
 
   async publish(): Promise<Result<void, NoSpace>> {
     assert(this.#current === undefined && this.#adoptedCount === 0, 'all chunks are sealed')
     const flushed = await this.#flushing
     if (!flushed.ok) return flushed
-    return this.#refusable(async () => {
+    return this.#guardWrite(async () => {
       for (const { path, digest } of this.#sealed) {
         this.#adoptedCount++
-        await this.#home.adopt(path, digest)
+        await this.#store.adopt(path, digest)
       }
-      await this.#home.syncNames(this.#sealed.map(({ digest }) => digest))
-      // Another upload's sync of the same directory may have failed meanwhile, and taken the error
-      // with it.
-      this.#home.failStop.check()
+      await this.#store.syncNames(this.#sealed.map(({ digest }) => digest))
+      // Another upload's sync of the same directory may have failed meanwhile. The kernel reports
+      // such an error only once.
+      this.#store.failStop.check()
       return ok(undefined)
     })
   }
@@ -121,13 +126,13 @@ export class FileStage implements ChunkStage {
       await this.#flushing.catch(() => {})
       await this.#current?.file.close()
       for (const { digest } of this.#sealed.slice(0, this.#adoptedCount)) {
-        await this.#home.release(digest, outcome)
+        await this.#store.release(digest, outcome)
       }
       if (outcome === 'dropped') await this.#unlinkStaged()
     } catch (error) {
-      throw this.#home.failStop.fail(error)
+      throw this.#store.failStop.fail(error)
     } finally {
-      this.#home.stageEnded(this)
+      this.#store.stageEnded(this)
       this.#end.resolve()
     }
   }
@@ -136,26 +141,26 @@ export class FileStage implements ChunkStage {
     const paths = this.#sealed.map(({ path }) => path)
     if (this.#current !== undefined) paths.push(this.#current.path)
     for (const path of paths) {
-      this.#home.forgetStaged(path)
-      await this.#home.disk.unlink(path).catch((error: unknown) => {
-        // The chunk was published, so it has moved already.
+      this.#store.forgetStaged(path)
+      await this.#store.disk.unlink(path).catch((error: unknown) => {
+        // A published chunk has already been moved.
         if (errorCode(error) !== 'ENOENT') throw error
       })
     }
   }
 
-  async #createChunk(): Promise<Chunk> {
-    const path = this.#home.temporaryPath()
-    return { path, file: await this.#home.disk.open(path, this.#mode), sizeBytes: 0 }
+  async #createChunk(): Promise<OpenChunk> {
+    const path = this.#store.temporaryPath()
+    return { path, file: await this.#store.disk.open(path, this.#mode), sizeBytes: 0 }
   }
 
-  async #refusable(work: () => Promise<Result<void, NoSpace>>): Promise<Result<void, NoSpace>> {
-    this.#home.failStop.check()
+  async #guardWrite(work: () => Promise<Result<void, NoSpace>>): Promise<Result<void, NoSpace>> {
+    this.#store.failStop.check()
     try {
       return await work()
     } catch (error) {
       if (isNoSpace(error)) return err({ kind: 'no-space' })
-      throw this.#home.failStop.fail(error)
+      throw this.#store.failStop.fail(error)
     }
   }
 }

@@ -3,59 +3,67 @@ import type { Corrupt, Missing, NoSpace } from '../base/port.ts'
 import type { Result } from '../base/result.ts'
 
 /**
- * All chunks of a blob but the last have this size: few files, and little to fetch again when one
- * is lost.
+ * Size of every chunk of a blob except the last. Large enough to keep the file count low, and small
+ * enough that a lost chunk is cheap to fetch again.
  */
 export const CHUNK_BYTES = 4 * 1_024 * 1_024
 
 /** Immutable chunks of bytes on this node's disk, named by their SHA-256. */
 export interface ChunkStore {
   /**
-   * Begins an upload. The caller ends it, always. `isReadBack`: the chunks are read as soon as they
-   * are sealed, to be passed on, so that the system should keep them in memory.
+   * Starts an upload. The caller must always call `end` on it. Set `isReadBack` if the chunks are
+   * read as soon as they are sealed, for forwarding, so that they stay in the page cache.
    */
   stage(options?: { readonly isReadBack: boolean }): ChunkStage
   /**
-   * Fills `into` with the chunk's bytes from `position` on. They are not verified: the caller holds
-   * the checksums. The buffer belongs to the store until it resolves.
+   * Fills `into` with the chunk's bytes, starting at `position`. The bytes are not verified, since
+   * the caller has the checksums. The store owns the buffer until the call resolves.
    */
   read(digest: Digest, into: Uint8Array, position: number): Promise<Result<void, Missing | Corrupt>>
-  /** Whether the chunk exists and is not known to be damaged; its bytes are not read. */
+  /** Reports whether the chunk exists and is not known to be damaged. Does not read its bytes. */
   has(digest: Digest): Promise<boolean>
-  /** Reads and hashes the whole chunk. Damage is remembered until it is replaced or removed. */
+  /**
+   * Reads and hashes the whole chunk. Damage is remembered until the chunk is replaced or removed.
+   */
   verify(digest: Digest): Promise<ChunkCondition>
-  /** Whether `verify` has found the chunk damaged. */
+  /** Reports whether `verify` has found the chunk damaged. */
   isDamaged(digest: Digest): boolean
-  /** How many chunks `verify` has found damaged. */
+  /** Number of chunks that `verify` has found damaged. */
   readonly damagedCount: number
-  /** `listener` is called whenever a chunk becomes readable under its digest. */
+  /** Registers a listener that is called whenever a chunk becomes readable under its digest. */
   onPublished(listener: (digest: Digest) => void): void
   /**
-   * Keeps these chunks from sweeps until the returned function is called, once. For readers of a
-   * blob that may be deleted meanwhile; call it while the blob exists. `digests` is called only
-   * when a sweep needs it.
+   * Protects chunks from sweeps until the returned function is called, exactly once. Readers of a
+   * blob that may be deleted meanwhile call this while the blob still exists. `digests` is only
+   * called when a sweep needs the list.
    */
   hold(digests: () => Iterable<Digest>): () => void
-  /** There may be chunks that no blob refers to, perhaps from an earlier run: call `sweep`. */
+  /**
+   * Whether there may be unreferenced chunks, possibly from an earlier run. If so, call `sweep`.
+   */
   readonly needsSweep: boolean
-  /** A blob was deleted, and its chunks may be unused. */
+  /** Records that a blob was deleted, so that its chunks may be unreferenced. */
   expectOrphans(): void
   /**
-   * Removes the chunks that are not in `referenced`, and returns their number. Spares those that
-   * are held, published by an unfinished upload, or published, read or looked up since the call;
-   * `needsSweep` is then true again. Runs beside uploads and reads, one sweep at a time.
+   * Removes the chunks that are not in `referenced`, and returns their number. Skips chunks that
+   * are held, published by an unfinished upload, or published, read or looked up since the call
+   * began; `needsSweep` then becomes true again. Runs concurrently with uploads and reads, but only
+   * one sweep may run at a time.
    *
-   * `mayRemove` has the last word on each chunk. Without it, `referenced` must yield every digest
-   * that any blob refers to when it is first read.
+   * `mayRemove` can veto the removal of each chunk. Without it, `referenced` must yield every
+   * digest that any blob refers to when the iteration starts.
    *
-   * With `only`, it examines just these chunks, and `needsSweep` stays as it is.
+   * With `only`, the sweep examines just these chunks, and does not clear `needsSweep`.
    */
   sweep(
     referenced: AsyncIterable<Digest>,
     mayRemove?: MayRemove,
     only?: ReadonlySet<Digest>,
   ): Promise<number>
-  /** Stops a sweep. All uploads have ended and no call may follow. */
+  /**
+   * Closes the store and stops a running sweep. All uploads must have finished, and no call may
+   * follow.
+   */
   close(): Promise<void>
 }
 
@@ -64,33 +72,34 @@ export type ChunkCondition = 'intact' | 'damaged' | 'missing'
 export type MayRemove = (digest: Digest) => Promise<boolean>
 
 /**
- * The chunks of one upload, invisible until `publish`. One call at a time; after a refusal only
- * `end` may follow.
+ * The chunks of one upload, invisible until `publish`. Calls must not overlap, and after an error
+ * result only `end` may be called.
  */
 export interface ChunkStage {
   /**
-   * Adds to the current chunk. `bytes` must not change until it resolves; awaiting it is the
-   * back-pressure. Cheapest are whole segments of a `SegmentPool`.
+   * Appends to the current chunk. `bytes` must not change until the call resolves, and awaiting it
+   * provides back-pressure. Whole segments from a `SegmentPool` are cheapest to write.
    */
   append(bytes: Uint8Array): Promise<Result<void, NoSpace>>
   /**
-   * Ends the current chunk, whose SHA-256 is `digest`. At most one chunk is being synced while the
-   * next is filled.
+   * Finishes the current chunk, whose SHA-256 is `digest`. At most one chunk is being synced while
+   * the next is filled.
    */
   seal(digest: Digest): Promise<Result<void, NoSpace>>
   /**
-   * Fills `into` with bytes of a sealed chunk from `position` on. Allowed at any time before `end`,
-   * beside other calls. Rejects when the bytes cannot be read.
+   * Fills `into` with bytes of a sealed chunk, starting at `position`. May be called at any time
+   * before `end`, also concurrently with other calls. Rejects if the bytes cannot be read.
    */
   read(digest: Digest, into: Uint8Array, position: number): Promise<void>
   /**
-   * Makes all sealed chunks readable under their digests; they are durable when it resolves with
-   * ok.
+   * Makes all sealed chunks readable under their digests. They are durable once the result is ok.
    */
   publish(): Promise<Result<void, NoSpace>>
   /**
-   * `kept`: something durable refers to the chunks. `dropped`: nothing ever will, and they are
-   * removed. `unknown`: a later sweep decides.
+   * Finishes the upload. `outcome` is one of:
+   * - `kept`: something durable refers to the chunks.
+   * - `dropped`: nothing will ever refer to the chunks, so they are removed.
+   * - `unknown`: a later sweep decides.
    */
   end(outcome: StageOutcome): Promise<void>
 }

@@ -1,34 +1,32 @@
 import type { NoSpace } from '../base/port.ts'
 import type { Result } from '../base/result.ts'
 
-/**
- * One group takes commits up to this size: beyond it a sync is no longer the larger part of its
- * time.
- */
+/** Size limit of a commit group. Above it, the sync does not dominate the write time. */
 export const GROUP_BYTES_MAX = 1_024 * 1_024
 
-/** And up to this many operations, so that one group does not hold up the event loop. */
+/** Operation limit of a commit group, so that one group does not block the event loop. */
 export const GROUP_OPERATIONS_MAX = 512
 
-type Outcome = Result<void, NoSpace>
+type CommitResult = Result<void, NoSpace>
 
-/** Writes a group: all of it durably, or with `no-space` nothing. */
+/** Writes a whole group durably, or writes nothing and returns `no-space`. */
 export type WriteGroup<Operation> = (
   operations: readonly Operation[],
   sizeBytes: number,
-) => Promise<Outcome>
+) => Promise<CommitResult>
 
 export type Sized = { readonly key: Uint8Array; readonly value?: Uint8Array }
 
 type Commit<Operation> = {
   readonly operations: readonly Operation[]
   readonly sizeBytes: number
-  readonly resolve: (outcome: Outcome) => void
+  readonly resolve: (result: CommitResult) => void
   readonly reject: (error: unknown) => void
 }
 
 /**
- * Group commit: while one group is written, later commits form the next one, in order of arrival.
+ * Implements group commit: while one group is being written, later commits form the next group, in
+ * order of arrival.
  */
 export class CommitQueue<Operation extends Sized> {
   readonly #writeGroup: WriteGroup<Operation>
@@ -39,28 +37,28 @@ export class CommitQueue<Operation extends Sized> {
     this.#writeGroup = writeGroup
   }
 
-  commit(operations: readonly Operation[]): Promise<Outcome> {
+  commit(operations: readonly Operation[]): Promise<CommitResult> {
     return new Promise((resolve, reject) => {
       this.#waiting.push({ operations, sizeBytes: sizeOf(operations), resolve, reject })
       this.#running ??= this.#run()
     })
   }
 
-  /** Resolves when every commit so far has its outcome. */
+  /** Resolves when all commits so far have settled. */
   async drained(): Promise<void> {
     await this.#running
   }
 
   async #run(): Promise<void> {
     while (this.#waiting.length > 0) {
-      // A turn of the microtask queue, so that commits made in the same turn share the first group.
+      // Yield to the microtask queue, so that commits made in the same turn share the first group.
       await Promise.resolve()
       const group = takeGroup(this.#waiting)
       const operations = group.flatMap((commit) => commit.operations)
       const sizeBytes = group.reduce((sum, commit) => sum + commit.sizeBytes, 0)
       try {
-        const outcome = await this.#writeGroup(operations, sizeBytes)
-        for (const commit of group) commit.resolve(outcome)
+        const result = await this.#writeGroup(operations, sizeBytes)
+        for (const commit of group) commit.resolve(result)
       } catch (error) {
         for (const commit of group) commit.reject(error)
       }
@@ -70,15 +68,16 @@ export class CommitQueue<Operation extends Sized> {
 }
 
 /**
- * Takes the oldest waiting commits, as many as fit one group and at least one. No commit is split.
+ * Removes and returns the oldest waiting commits: as many as fit in one group, and at least one. A
+ * commit is never split.
  */
-export function takeGroup<T extends Grouped>(waiting: T[]): T[] {
+export function takeGroup<T extends Groupable>(waiting: T[]): T[] {
   let count = 0
   let sizeBytes = 0
   let operationCount = 0
-  for (const each of waiting) {
-    sizeBytes += each.sizeBytes
-    operationCount += each.operations.length
+  for (const commit of waiting) {
+    sizeBytes += commit.sizeBytes
+    operationCount += commit.operations.length
     const isFull = sizeBytes > GROUP_BYTES_MAX || operationCount > GROUP_OPERATIONS_MAX
     if (isFull && count > 0) break
     count++
@@ -86,7 +85,7 @@ export function takeGroup<T extends Grouped>(waiting: T[]): T[] {
   return waiting.splice(0, count)
 }
 
-type Grouped = { readonly operations: readonly unknown[]; readonly sizeBytes: number }
+type Groupable = { readonly operations: readonly unknown[]; readonly sizeBytes: number }
 
 function sizeOf(operations: readonly Sized[]): number {
   let sum = 0

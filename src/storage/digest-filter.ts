@@ -1,34 +1,41 @@
 import type { Digest } from '../base/ids.ts'
 
-/**
- * 8 MiB of bits: with a million chunks (4 TB) in it, one other digest in 10⁵ is taken for a member.
- */
+/** Filter size: 8 MiB. With a million chunks (4 TB), the false positive rate is 1 in 10⁵. */
 const FILTER_BITS_LOG2 = 26
 
-/** Each position is taken from 8 hex digits of the digest, which are as good as random. */
-const POSITIONS = 4
+/**
+ * Bits set per digest. Each position comes from 8 hex digits of the digest, which are uniformly
+ * distributed.
+ */
+const BITS_PER_DIGEST = 4
 
 /**
- * A set of digests in bounded memory (Bloom 1970): it never denies a member, but may claim one too
- * many.
+ * A Bloom filter of digests (Bloom 1970): a fixed-size set with false positives, but no false
+ * negatives.
  */
 export class DigestFilter {
   readonly #bits = new Uint8Array(2 ** FILTER_BITS_LOG2 / 8)
 
   add(digest: Digest): void {
-    for (let i = 0; i < POSITIONS; i++) {
+    for (let i = 0; i < BITS_PER_DIGEST; i++) {
       const position = positionOf(digest, i)
-      this.#bits[position >>> 3] = (this.#bits[position >>> 3] as number) | (1 << (position & 7))
+      const byte = this.#bits[position >>> 3] as number
+      this.#bits[position >>> 3] = byte | bitMask(position)
     }
   }
 
   mayHave(digest: Digest): boolean {
-    for (let i = 0; i < POSITIONS; i++) {
+    for (let i = 0; i < BITS_PER_DIGEST; i++) {
       const position = positionOf(digest, i)
-      if (((this.#bits[position >>> 3] as number) & (1 << (position & 7))) === 0) return false
+      const byte = this.#bits[position >>> 3] as number
+      if ((byte & bitMask(position)) === 0) return false
     }
     return true
   }
+}
+
+function bitMask(position: number): number {
+  return 1 << (position & 7)
 }
 
 function positionOf(digest: Digest, i: number): number {

@@ -3,7 +3,7 @@ import type { Disk } from './file-system.ts'
 type Syncs = { readonly running: Promise<void>; following?: Promise<void> }
 
 /**
- * Joins concurrent syncs of one directory: callers that arrive during a sync share the next one.
+ * Coalesces concurrent syncs of a directory: callers that arrive during a sync share the next sync.
  */
 export class DirectorySync {
   readonly #disk: Disk
@@ -13,11 +13,11 @@ export class DirectorySync {
     this.#disk = disk
   }
 
-  /** Resolves when every change of the directory's names made before the call is durable. */
+  /** Resolves when all changes to the directory's entries made before the call are durable. */
   sync(directory: string): Promise<void> {
     const syncs = this.#syncs.get(directory)
     if (syncs === undefined) return this.#start(directory)
-    // Never after a failure: a repeated sync may report success for what was lost.
+    // No sync follows a failed sync, because it could report success for changes that were lost.
     syncs.following ??= syncs.running.then(() => this.#start(directory))
     return syncs.following
   }

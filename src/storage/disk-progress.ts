@@ -1,28 +1,29 @@
 /**
- * Measures whether a disk completes the syncs that it is given. Sans-IO: time passes only by
- * `tick`, so that a pause of the whole process is not blamed on the disk.
+ * Measures how long a disk takes to complete its syncs. Sans-IO: time advances only through `tick`,
+ * so that a pause of the whole process is not attributed to the disk.
  */
 export class DiskProgress {
-  /** When each sync under way has begun, oldest first. */
+  /** Start time of each pending sync, oldest first. */
   readonly #pending = new Map<number, number>()
-  /** Syncs that have taken longer than all later ones, oldest first. */
-  #longest: Completed[] = []
-  #lastSync = 0
+  /** Recent syncs that took longer than every later sync, oldest first. */
+  #longest: CompletedSync[] = []
+  #lastSyncId = 0
   #nowMs = 0
 
-  /** A sync has begun; `end` gets the result. */
+  /** Records the start of a sync, and returns the id to pass to `end`. */
   begin(): number {
-    this.#pending.set(++this.#lastSync, this.#nowMs)
-    return this.#lastSync
+    this.#lastSyncId++
+    this.#pending.set(this.#lastSyncId, this.#nowMs)
+    return this.#lastSyncId
   }
 
-  /** The sync has completed or failed. */
-  end(sync: number): void {
-    const tookMs = this.#nowMs - (this.#pending.get(sync) ?? this.#nowMs)
-    this.#pending.delete(sync)
-    if (tookMs === 0) return
-    const longer = this.#longest.filter((earlier) => earlier.tookMs > tookMs)
-    this.#longest = [...longer, { tookMs, endedMs: this.#nowMs }]
+  /** Records that a sync has completed or failed. */
+  end(syncId: number): void {
+    const durationMs = this.#nowMs - (this.#pending.get(syncId) ?? this.#nowMs)
+    this.#pending.delete(syncId)
+    if (durationMs === 0) return
+    const longer = this.#longest.filter((earlier) => earlier.tookMs > durationMs)
+    this.#longest = [...longer, { tookMs: durationMs, endedMs: this.#nowMs }]
   }
 
   tick(elapsedMs: number): void {
@@ -30,20 +31,23 @@ export class DiskProgress {
     this.#longest = this.#longest.filter(({ endedMs }) => this.#nowMs - endedMs < RECENT_MS)
   }
 
-  /** The longest time that a sync has taken in the last seconds, or has been waiting until now. */
+  /** Longest duration of a sync that is still pending, or that completed within `RECENT_MS`. */
   get waitMs(): number {
     const [oldestMs = this.#nowMs] = this.#pending.values()
     return Math.max(this.#nowMs - oldestMs, this.#longest[0]?.tookMs ?? 0)
   }
 }
 
-type Completed = { readonly tookMs: number; readonly endedMs: number }
+type CompletedSync = { readonly tookMs: number; readonly endedMs: number }
 
 /**
- * A disk has stalled when a sync takes this long. Busy disks take up to a few seconds; deploys time
- * out soon after this.
+ * Sync duration at which a disk counts as stalled. Busy disks take up to a few seconds, and deploys
+ * time out soon after this limit.
  */
 export const STALLED_MS = 7_000
 
-/** Longer than the pause between two probes, so that a slow disk never looks fast in between. */
+/**
+ * How long a completed sync counts. Longer than the probe interval, so that a slow disk never looks
+ * fast between two probes.
+ */
 const RECENT_MS = 5_000

@@ -4,15 +4,15 @@ import { DiskProgress, STALLED_MS } from './disk-progress.ts'
 import type { TimeSync } from './file-system.ts'
 
 /**
- * Times the syncs of a data directory, and notices when they stall. It needs only timers, since a
- * hung disk may hold all threads of libuv's pool.
+ * Times the syncs of a data directory, and detects stalls. It relies only on timers, since a hung
+ * disk may block all threads of libuv's pool.
  */
 export class DiskWatch {
   readonly #options: DiskWatchOptions
   readonly #progress = new DiskProgress()
   #timer: NodeJS.Timeout | undefined
   #probing: Promise<void> | undefined
-  /** The time since the last sync began. */
+  /** Time since the last sync began. */
   #idleMs = 0
   #isStalled = false
 
@@ -20,7 +20,7 @@ export class DiskWatch {
     this.#options = options
   }
 
-  /** As `DiskProgress.waitMs`. */
+  /** Longest duration of a recent or pending sync. See `DiskProgress.waitMs`. */
   get waitMs(): number {
     return this.#progress.waitMs
   }
@@ -30,11 +30,11 @@ export class DiskWatch {
   }
 
   readonly time: TimeSync = (syncing) => {
-    const sync = this.#progress.begin()
+    const syncId = this.#progress.begin()
     const startMs = performance.now()
     this.#idleMs = 0
     const end = (): void => {
-      this.#progress.end(sync)
+      this.#progress.end(syncId)
       this.#options.onSynced(performance.now() - startMs)
     }
     syncing.then(end, end)
@@ -51,7 +51,7 @@ export class DiskWatch {
   }
 
   #tick(): void {
-    // A late tick counts as one on time, since the process itself has not run meanwhile.
+    // A late tick counts as a normal tick, because the process itself was paused meanwhile.
     this.#progress.tick(TICK_MS)
     this.#idleMs += TICK_MS
     const { directory, isProbed, report } = this.#options
@@ -59,11 +59,14 @@ export class DiskWatch {
     const isStalled = this.waitMs >= STALLED_MS
     if (isStalled === this.#isStalled) return
     this.#isStalled = isStalled
-    if (isStalled) report('warn', STALLED, { directory })
+    if (isStalled) report('warn', STALLED_MESSAGE, { directory })
     else report('info', 'the disk is no longer stalled', { directory })
   }
 
-  /** A disk that refuses the write does answer; real writes report why it refuses. */
+  /**
+   * Syncs a probe file. Errors are ignored: they show that the disk responds, and real writes
+   * report them.
+   */
   async #probe(): Promise<void> {
     await this.time(overwrite(`${this.#options.directory}/disk-probe`)).catch(() => {})
     this.#probing = undefined
@@ -72,20 +75,25 @@ export class DiskWatch {
 
 export type DiskWatchOptions = {
   readonly directory: string
-  /** Syncs a file when nothing else is synced, so that the stall of an idle disk is noticed too. */
+  /**
+   * Whether to sync a probe file when nothing else is synced, to detect the stall of an idle disk.
+   */
   readonly isProbed: boolean
   readonly onSynced: (durationMs: number) => void
   readonly report: (level: 'info' | 'warn', message: string, detail: { directory: string }) => void
 }
 
-const STALLED = `the disk has stalled: an fsync call is taking more than ${STALLED_MS / 1_000} s`
+const STALLED_MESSAGE = `the disk has stalled: an fsync call is taking more than ${STALLED_MS / 1_000} s`
 
 const TICK_MS = 250
 
-/** With `STALLED_MS` and the time for a failover, well below 15 seconds. */
+/**
+ * Idle time before a probe. Together with `STALLED_MS` and a failover, it stays well below 15
+ * seconds.
+ */
 const PROBE_AFTER_MS = 2_000
 
-/** Not through `Disk`, which makes small writes on the main thread: those would hang with it. */
+/** Writes and syncs one byte. It bypasses `Disk`, whose small writes would hang the main thread. */
 async function overwrite(path: string): Promise<void> {
   const file = await open(path, constants.O_WRONLY | constants.O_CREAT, 0o600)
   try {

@@ -10,12 +10,13 @@ import {
 } from './file-system.ts'
 
 /**
- * The machine's own file systems. File descriptors, not FileHandle objects: half the cost per read.
+ * The local file system. It uses file descriptors, which cost half as much per read as FileHandle
+ * objects.
  */
 export const localDisk: Disk = {
   open: (path, mode) => openFile(path, mode, UNTIMED),
   async exists(path) {
-    // Synchronous: reading the cached directory is faster than a hop to a thread and back.
+    // Synchronous: reading the cached directory is faster than a round trip to the thread pool.
     return fs.statSync(path, { throwIfNoEntry: false }) !== undefined
   },
   rename,
@@ -29,25 +30,28 @@ export const localDisk: Disk = {
     }
   },
   async syncDirectory(directory) {
-    // Opened and closed synchronously, which is faster than a hop to a thread; only the sync takes
-    // time.
+    // Open and close are synchronous, which is faster than a round trip to the thread pool. Only
+    // the sync takes time.
     const descriptor = fs.openSync(directory, 'r')
     try {
-      await settle((done) => fs.fsync(descriptor, done))
+      await fromCallback((done) => fs.fsync(descriptor, done))
     } finally {
       fs.closeSync(descriptor)
     }
   },
   async freeSpace(path) {
     // Synchronous: the kernel keeps these figures in memory. Blocks are counted in `frsize`, which
-    // Node 26.0 does not report; `bsize` is the best size of a transfer, and 256 times as much for
-    // folders that a host shares with its containers.
+    // Node 26.0 does not report. The fallback `bsize` is the optimal transfer size, which is 256
+    // times as large for folders that a host shares with its containers.
     const { bavail, blocks, bsize, frsize = bsize } = fs.statfsSync(path)
-    return { freeBytes: exact(bavail * frsize), totalBytes: exact(blocks * frsize) }
+    return {
+      freeBytes: clampToSafeInteger(bavail * frsize),
+      totalBytes: clampToSafeInteger(blocks * frsize),
+    }
   },
 }
 
-/** `localDisk`, whose syncs are timed. */
+/** Returns `localDisk` with every sync passed through `time`. */
 export function timedDisk(time: TimeSync): Disk {
   return {
     ...localDisk,
@@ -62,30 +66,37 @@ async function openFile(
   time: TimeSync,
 ): Promise<DiskFile> {
   const descriptor = await openDescriptor(path, mode === 'read' ? 'r' : 'wx+')
-  return new LocalFile(descriptor, time, mode === 'create-uncached' ? openDirect(path) : undefined)
+  const directDescriptor = mode === 'create-uncached' ? openDirect(path) : undefined
+  return new LocalFile(descriptor, time, directDescriptor)
 }
 
 /**
- * File systems without a limit of their own say that they have 8 EiB, of which a double has no
- * exact number.
+ * Clamps a size to a safe integer. File systems without a size limit report 8 EiB, which is beyond
+ * that range.
  */
-function exact(bytes: number): number {
+function clampToSafeInteger(bytes: number): number {
   return Math.min(bytes, Number.MAX_SAFE_INTEGER)
 }
 
-/** Copied in about 20 µs; a hop takes as long on an idle machine, and far longer on a busy one. */
-const WRITTEN_AT_ONCE_BYTES_MAX = 64 * 1_024
+/**
+ * Size limit of a synchronous write, which takes about 20 µs. A round trip to the thread pool takes
+ * as long on an idle machine, and far longer on a busy machine.
+ */
+const SYNCHRONOUS_WRITE_BYTES_MAX = 64 * 1_024
 
 class LocalFile implements DiskFile {
   readonly #descriptor: number
   readonly #time: TimeSync
-  /** The same file with direct writes; undefined once its file system has refused them. */
-  #direct: number | undefined
+  /**
+   * Descriptor of the same file for direct writes. Undefined once the file system has rejected
+   * them.
+   */
+  #directDescriptor: number | undefined
 
-  constructor(descriptor: number, time: TimeSync, direct?: number) {
+  constructor(descriptor: number, time: TimeSync, directDescriptor?: number) {
     this.#time = time
     this.#descriptor = descriptor
-    this.#direct = direct
+    this.#directDescriptor = directDescriptor
   }
 
   async read(into: Uint8Array, position: number): Promise<number> {
@@ -110,16 +121,16 @@ class LocalFile implements DiskFile {
   }
 
   async size(): Promise<number> {
-    // Synchronous: the kernel has this of an open file in memory.
+    // Synchronous: the kernel keeps the size of an open file in memory.
     return fs.fstatSync(this.#descriptor).size
   }
 
   async write(bytes: Uint8Array, position: number): Promise<void> {
-    const isDirect = this.#direct !== undefined && position % PAGE_BYTES === 0
+    const isDirect = this.#directDescriptor !== undefined && position % PAGE_BYTES === 0
     let written = isDirect ? await this.#writePages(bytes, position) : 0
-    // Synchronous: copying a little into the page cache is faster than a hop to a thread and back.
+    // Synchronous: a small copy into the page cache is faster than a round trip to the thread pool.
     const restBytes = bytes.length - written
-    if (restBytes <= WRITTEN_AT_ONCE_BYTES_MAX && restBytes > 0) {
+    if (restBytes <= SYNCHRONOUS_WRITE_BYTES_MAX && restBytes > 0) {
       written += fs.writeSync(this.#descriptor, bytes, written, restBytes, position + written)
     }
     while (written < bytes.length) {
@@ -129,24 +140,24 @@ class LocalFile implements DiskFile {
   }
 
   datasync(): Promise<void> {
-    return this.#time(settle((done) => fs.fdatasync(this.#descriptor, done)))
+    return this.#time(fromCallback((done) => fs.fdatasync(this.#descriptor, done)))
   }
 
   async close(): Promise<void> {
-    // Synchronous: everything that had to reach the disk was synced.
+    // Synchronous: all data that must be durable has already been synced.
     fs.closeSync(this.#descriptor)
     this.#closeDirect()
   }
 
   /**
-   * Writes the whole pages of `bytes` directly and returns how many bytes that was; 0 where it is
-   * impossible.
+   * Writes the whole pages of `bytes` with direct I/O. Returns the number of bytes written, which
+   * is 0 if direct I/O is not possible.
    */
   async #writePages(bytes: Uint8Array, position: number): Promise<number> {
     const pages = bytes.subarray(0, bytes.length - (bytes.length % PAGE_BYTES))
-    if (this.#direct === undefined || pages.length === 0) return 0
+    if (this.#directDescriptor === undefined || pages.length === 0) return 0
     try {
-      return await writeOnce(this.#direct, pages, position)
+      return await writeOnce(this.#directDescriptor, pages, position)
     } catch (error) {
       if (errorCode(error) !== 'EINVAL') throw error
       this.#closeDirect()
@@ -155,8 +166,8 @@ class LocalFile implements DiskFile {
   }
 
   #closeDirect(): void {
-    if (this.#direct !== undefined) fs.closeSync(this.#direct)
-    this.#direct = undefined
+    if (this.#directDescriptor !== undefined) fs.closeSync(this.#directDescriptor)
+    this.#directDescriptor = undefined
   }
 
   #readOnce(into: Uint8Array, offset: number, position: number): Promise<number> {
@@ -180,8 +191,8 @@ function writeOnce(descriptor: number, bytes: Uint8Array, position: number): Pro
 }
 
 /**
- * Undefined where direct writes are impossible. They are only an optimisation, so no error is a
- * fault.
+ * Opens a file for direct writes, or returns undefined if that is not possible. Direct writes are
+ * only an optimisation, so errors are ignored.
  */
 function openDirect(path: string): number | undefined {
   const { O_DIRECT, O_WRONLY } = fs.constants
@@ -202,7 +213,9 @@ function openDescriptor(path: string, flags: string): Promise<number> {
   })
 }
 
-function settle(start: (done: (error: Error | null | undefined) => void) => void): Promise<void> {
+function fromCallback(
+  start: (done: (error: Error | null | undefined) => void) => void,
+): Promise<void> {
   return new Promise((resolve, reject) => {
     start((error) => {
       if (error) reject(error)

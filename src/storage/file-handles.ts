@@ -3,7 +3,7 @@ import type { DiskFile } from './file-system.ts'
 
 type Handle = { readonly file: Promise<DiskFile>; users: number; isDropped: boolean }
 
-/** Files that stay open between reads: the least recently used are closed beyond a limit. */
+/** An LRU cache of files that stay open between reads. */
 export class FileHandles {
   readonly #open: (path: string) => Promise<DiskFile>
   readonly #handles: LRUCache<string, Handle>
@@ -12,35 +12,35 @@ export class FileHandles {
     this.#open = open
     const dispose = (handle: Handle) => {
       handle.isDropped = true
-      close(handle)
+      closeIfUnused(handle)
     }
     this.#handles = new LRUCache({ max: limit, dispose })
   }
 
-  /** Runs `body` with the file at `path`. `body` neither closes nor keeps it. */
+  /** Runs `body` with the open file at `path`. `body` must not close or retain the file. */
   async use<T>(path: string, body: (file: DiskFile) => Promise<T>): Promise<T> {
-    const handle = this.#handles.get(path) ?? this.#opening(path)
+    const handle = this.#handles.get(path) ?? this.#openHandle(path)
     handle.users++
     this.#handles.set(path, handle)
     try {
       return await body(await handle.file)
     } finally {
       handle.users--
-      if (handle.isDropped) close(handle)
+      if (handle.isDropped) closeIfUnused(handle)
     }
   }
 
-  /** Forgets the file at `path`, after it was replaced or removed. */
+  /** Drops the cached handle for `path`. Call it after the file was replaced or removed. */
   drop(path: string): void {
     this.#handles.delete(path)
   }
 
-  /** Closes all files, those in use as soon as they are not. */
+  /** Closes all files. A file in use is closed when its last user has finished. */
   clear(): void {
     this.#handles.clear()
   }
 
-  #opening(path: string): Handle {
+  #openHandle(path: string): Handle {
     const handle = { file: this.#open(path), users: 0, isDropped: false }
     handle.file.catch(() => {
       if (this.#handles.peek(path) === handle) this.#handles.delete(path)
@@ -49,8 +49,11 @@ export class FileHandles {
   }
 }
 
-/** Closing a file that was only read cannot lose anything, so its failure is of no interest. */
-function close(handle: Handle): void {
+/**
+ * Closes the file if it has no users. Errors are ignored, since closing a read-only file loses no
+ * data.
+ */
+function closeIfUnused(handle: Handle): void {
   if (handle.users > 0) return
   handle.file.then((file) => file.close()).catch(() => {})
 }

@@ -1,13 +1,12 @@
 import { type Disk, parentDirectory } from './file-system.ts'
 
 /**
- * Makes `bytes` the content of the file at `path`, in one step, durable when it resolves. When it
- * rejects with `isNoSpace`, the file has its old content or the new one, whole; after any other
- * failure the disk is not to be trusted. One call at a time for a path, and `<path>.tmp` is its
- * own.
+ * Atomically and durably replaces the content of the file at `path`. After an `isNoSpace` error,
+ * the file has either its complete old or its complete new content. After any other error the disk
+ * cannot be trusted. Calls for the same path must not overlap, because they use `<path>.tmp`.
  */
 export async function replaceFile(disk: Disk, path: string, bytes: Uint8Array): Promise<void> {
-  const temporaryPath = temporaryOf(path)
+  const temporaryPath = temporaryPathOf(path)
   const file = await disk.open(temporaryPath, 'create')
   try {
     await file.write(bytes, 0)
@@ -23,14 +22,14 @@ export async function replaceFile(disk: Disk, path: string, bytes: Uint8Array): 
 }
 
 /**
- * Removes what an interrupted replacement has left. Call it before the first replacement of a
- * process.
+ * Removes the temporary file of an interrupted replacement. Call it before a process first replaces
+ * the file.
  */
 export async function removeTemporary(disk: Disk, path: string): Promise<void> {
-  const temporaryPath = temporaryOf(path)
+  const temporaryPath = temporaryPathOf(path)
   if (await disk.exists(temporaryPath)) await disk.unlink(temporaryPath)
 }
 
-function temporaryOf(path: string): string {
+function temporaryPathOf(path: string): string {
   return `${path}.tmp`
 }

@@ -1,71 +1,75 @@
 import type { Disk, FreeSpace } from './file-system.ts'
 
 /**
- * Space that is never given to data, because LevelDB cannot recover from a full disk while it runs:
- * it needs room to flush its tables and to write a compaction's output before it deletes the input.
+ * Size of the reserve: space that is kept free because LevelDB cannot recover from a full disk
+ * while it runs. It needs room to flush its tables, and to write a compaction's output before it
+ * deletes the input.
  */
 const RESERVE_BYTES_MAX = 256 * 1_024 * 1_024
 
-/** On a small file system the reserve is this share of it instead. */
+/** Share of a small file system that is used as the reserve instead. */
 const RESERVE_SHARE = 1 / 8
 
 /**
- * How many reserves each kind leaves free. A quarter of a reserve is enough to delete some 50,000
- * files, on a small disk thousands.
+ * Free space that each kind of write must leave, in multiples of the reserve. A quarter of the
+ * reserve is enough to delete about 50,000 files, or thousands on a small disk.
  */
 const KEPT_RESERVES = { chunks: 2, records: 1, notes: 0.75, moves: 0.5 }
 
 /**
- * With less than this many reserves free, a disk counts as full: other nodes take over before
- * records are refused.
+ * Free space, in multiples of the reserve, below which a disk counts as full. Other nodes then take
+ * over before record writes are rejected.
  */
 const FULL_RESERVES = 1.5
 
 /**
- * A full disk has room again with this many reserves free: then it takes chunks too. The gap
- * between the two prevents flapping.
+ * Free space, in multiples of the reserve, at which a full disk counts as usable again. It then
+ * accepts chunks too. The gap to `FULL_RESERVES` prevents flapping.
  */
-const ROOM_RESERVES = 2
+const USABLE_RESERVES = 2
 
-/** Whether a node with such a disk should leave its partitions to others. */
+/** Reports whether a disk is so full that its node should leave its partitions to other nodes. */
 export function isFull(space: FreeSpace, wasFull: boolean): boolean {
-  const reserves = wasFull ? ROOM_RESERVES : FULL_RESERVES
+  const reserves = wasFull ? USABLE_RESERVES : FULL_RESERVES
   return space.freeBytes < reserves * reserveBytes(space)
 }
 
 /**
- * Decides before a write whether there is room for it. One per data directory, shared by all who
- * write to it. What was admitted and is not yet written counts as free: 512 KiB for each of
- * `UPLOADS_OPEN_MAX` uploads, 128 MiB at most, which the reserve covers.
+ * Checks before each write whether the disk has room for it. All writers to a data directory share
+ * one guard. Bytes that were admitted but not yet written still count as free. That is 512 KiB for
+ * each of `UPLOADS_OPEN_MAX` uploads, or 128 MiB at most, which the reserve covers.
  */
 export class SpaceGuard {
   readonly #disk: Disk
   readonly #directory: string
-  #refused: () => void = () => {}
+  #noSpaceListener: () => void = () => {}
 
   constructor(disk: Disk, directory: string) {
     this.#disk = disk
     this.#directory = directory
   }
 
-  /** Calls `listener` whenever there was no room, so that it can free some. */
+  /** Sets the listener that is called whenever a write is rejected, so that it can free space. */
   whenRefused(listener: () => void): void {
-    this.#refused = listener
+    this.#noSpaceListener = listener
   }
 
   /**
-   * Whether `sizeBytes` more may be written. `records` may use all but the reserve; `chunks` leave
-   * a second reserve for the records, so that on a disk full of artifacts their metadata can still
-   * be changed. `notes` (small records, as a delete writes them) and `moves` of values out of a
-   * file that can then be removed may use some of the reserve, because they free space. The file
-   * system is asked each time, which takes some two microseconds, since other programs fill the
-   * disk too.
+   * Reports whether `sizeBytes` more may be written. The limit depends on `kind`:
+   * - `records` must leave the reserve free.
+   * - `chunks` must leave twice the reserve, so that metadata can still be changed on a disk full
+   *   of artifacts.
+   * - `notes` (small records, such as a delete writes) and `moves` (values copied out of a file
+   *   that is then removed) may use part of the reserve, because they free space.
+   *
+   * Each call queries the file system, since other programs fill the disk too. That takes about two
+   * microseconds.
    */
   async admit(sizeBytes: number, kind: keyof typeof KEPT_RESERVES): Promise<boolean> {
     const space = await this.#disk.freeSpace(this.#directory)
     const keptBytes = KEPT_RESERVES[kind] * reserveBytes(space)
     if (space.freeBytes - sizeBytes >= keptBytes) return true
-    this.#refused()
+    this.#noSpaceListener()
     return false
   }
 }

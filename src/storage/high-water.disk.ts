@@ -10,7 +10,7 @@ import { type Disk, isNoSpace } from './file-system.ts'
 import type { HighWater, Marks } from './high-water.ts'
 import { openSealed, SEAL_BYTES, sealValue } from './sealed-value.ts'
 
-/** Opens the high-water file at `path`; without one all marks are absent. Its directory exists. */
+/** Opens the high-water file at `path`, whose directory must exist. A missing file has no marks. */
 export async function openHighWater(options: {
   readonly disk: Disk
   readonly path: string
@@ -51,7 +51,9 @@ class HighWaterFile implements HighWater {
   }
 }
 
-/** Only reads. Rejects with `data-damaged`. */
+/**
+ * Reads the marks without modifying the disk. Rejects with `data-damaged` if the file is corrupt.
+ */
 export async function readMarks(disk: Disk, path: string): Promise<Marks> {
   if (!(await disk.exists(path))) return new Map()
   const file = await disk.open(path, 'read')
@@ -64,15 +66,15 @@ export async function readMarks(disk: Disk, path: string): Promise<Marks> {
 }
 
 /**
- * The file is a sealed value under this name, so its checksum and format number are those of every
- * other value.
+ * Key under which the file's content is sealed, which gives it the same checksum and format number
+ * as every other value.
  */
 const SEAL_KEY = utf8('high-water')
 
-/** Partition (2 bytes), epoch and sequence number (8 bytes each), big-endian. */
+/** Size of a mark: partition (2 bytes), epoch and sequence number (8 bytes each), big-endian. */
 const MARK_BYTES = 18
 
-/** Strong partitions and eventual ones. */
+/** One mark for each strongly consistent and each eventually consistent partition. */
 const MARKS_MAX = 2_048
 const FILE_BYTES_MAX = SEAL_BYTES + MARKS_MAX * MARK_BYTES
 

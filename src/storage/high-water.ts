@@ -2,21 +2,21 @@ import type { PartitionId } from '../base/ids.ts'
 import type { NoSpace, Version } from '../base/port.ts'
 import type { Result } from '../base/result.ts'
 
-/** Per partition a version up to which every record was durable when the marks were saved. */
+/** For each partition, a version up to which all records were durable when the marks were saved. */
 export type Marks = ReadonlyMap<PartitionId, Version>
 
 /**
- * A durable table beside the engine that reveals what LevelDB loses in silence: its recovery skips
- * damaged records and carries on. A partition whose newest record is older than its mark has lost
- * records. A mark may lag behind, so save it lazily, but only versions whose commit has resolved
- * may enter it.
+ * A durable table outside the engine that detects silent data loss: LevelDB's recovery skips
+ * damaged records without an error. A partition whose newest record is older than its mark has lost
+ * records. Marks may lag behind, so they can be saved lazily, but must only contain versions whose
+ * commit has resolved.
  */
 export interface HighWater {
   /** The marks that were found when the file was opened. */
   readonly marks: Marks
   /**
-   * Replaces the table; durable when it resolves with ok, and with `no-space` the table before
-   * remains. One call at a time.
+   * Replaces the table. It is durable once the result is ok, and on `no-space` the previous table
+   * remains. Calls must not overlap.
    */
   save(marks: Marks): Promise<Result<void, NoSpace>>
 }

@@ -1,6 +1,7 @@
 /**
- * What the rest of the program uses of the storage: types, and the parts that touch no files. The
- * others are in the `.disk.ts` files, which only other files with I/O import, by their names.
+ * Public interface of the storage layer: its types, and the parts that perform no I/O. The
+ * `.disk.ts` files are not exported here. Only other I/O files may use them, and import them
+ * directly.
  */
 export { BlobCache } from './blob-cache.ts'
 export {

@@ -1,39 +1,39 @@
-/** What `level.disk.ts` needs to know about LevelDB's files. */
+/** Inspects and marks the files in LevelDB's directory, for `level.disk.ts`. */
 import { readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { errorCode } from './file-system.ts'
 
-/** LevelDB's file with the name of its manifest. Each start writes a manifest with a new name. */
+/** LevelDB's file that names the current manifest. Each start writes a manifest with a new name. */
 const CURRENT = 'CURRENT'
 
 /**
- * A copy of `CURRENT`, from the last start that left no key misplaced (`level-repair.disk.ts`).
- * The two differ once an older version has opened the directory. It is not synced, since losing it
- * only repeats the check.
+ * Copy of `CURRENT` from the last start that ensured that no key is misplaced
+ * (`level-repair.disk.ts`). The two files differ once an older release has opened the directory.
+ * The copy is not synced, since losing it only repeats the check.
  */
 const CHECKED = 'CHECKED'
 
-/** The manifest of a new database, which its first start replaces before it takes any write. */
+/** Manifest of a new database. The first start replaces it before it accepts any write. */
 const FIRST_MANIFEST = 'MANIFEST-000001'
 
 export type LevelDirectoryState = {
-  /** The last start has left no key misplaced. */
+  /** Whether the last start ensured that no key is misplaced. */
   readonly isChecked: boolean
-  /** The first start was interrupted, so nothing is stored. */
+  /** Whether the first start was interrupted, in which case nothing is stored. */
   readonly isUnfinished: boolean
   /** The file that LevelDB needs to find its tables, if it is missing. */
   readonly missingFile: string | undefined
 }
 
-/** Call it before LevelDB opens the directory. */
+/** Reads the state of the directory. Call it before LevelDB opens the directory. */
 export async function inspectDirectory(directory: string): Promise<LevelDirectoryState> {
   const manifest = await readName(`${directory}/${CURRENT}`)
   const names = (await readdir(directory).catch(ignoreMissing)) ?? []
   const hasTables = names.some((name) => name.endsWith('.ldb'))
-  const needed = manifest?.startsWith('MANIFEST-') ? manifest : CURRENT
+  const requiredFile = manifest?.startsWith('MANIFEST-') ? manifest : CURRENT
   return {
     isChecked: !hasTables || manifest === (await readName(`${directory}/${CHECKED}`)),
     isUnfinished: !hasTables && manifest === FIRST_MANIFEST,
-    missingFile: hasTables && !names.includes(needed) ? needed : undefined,
+    missingFile: hasTables && !names.includes(requiredFile) ? requiredFile : undefined,
   }
 }
 
@@ -41,12 +41,12 @@ export async function markChecked(directory: string): Promise<void> {
   await writeFile(`${directory}/${CHECKED}`, await readFile(`${directory}/${CURRENT}`))
 }
 
-/** Makes LevelDB create the database again. */
+/** Discards a database whose first start was interrupted, so that LevelDB creates it again. */
 export function forgetUnfinished(directory: string): Promise<void> {
   return rm(`${directory}/${CURRENT}`)
 }
 
-/** Returns the number of the log file that takes the writes. Each table in memory has its own. */
+/** Returns the number of the log file that receives the writes. Each memtable has its own log. */
 export async function newestLog(directory: string): Promise<number> {
   const logs = (await readdir(directory)).filter((name) => /^\d+\.log$/.test(name))
   return Math.max(...logs.map((name) => Number.parseInt(name, 10)))

@@ -1,13 +1,14 @@
 /**
- * The persistent engine over a LevelDB-like store: group commit, sealed values, exact visibility,
- * refusal instead of a full disk, and fail-stop. `level.disk.ts` brings the real LevelDB.
+ * The persistent engine on top of a LevelDB-like store. It adds group commit and checksummed
+ * values, hides commits until they have resolved, rejects writes before the disk is full, and stops
+ * at the first disk failure. `level.disk.ts` provides the real LevelDB.
  *
- * Large values go to files of their own before LevelDB gets a pointer to them: see
+ * Large values are written to separate files before LevelDB gets a pointer to them. See
  * `value-files.ts`.
  *
- * What is left to LevelDB: its log is synced by each group, but the directory is not synced when
- * the log is rotated. The file systems that we support (ext4, XFS, btrfs) make a new file's name
- * durable with the file's first sync.
+ * LevelDB syncs its log for each group, but does not sync the directory when it rotates the log.
+ * The supported file systems (ext4, XFS, btrfs) make a new file's name durable with the file's
+ * first sync.
  */
 import { assert } from '../base/assert.ts'
 import { compareBytes } from '../base/bytes.ts'
@@ -36,41 +37,44 @@ import { IDLE_CHECK_MS, type Move, ValueCollector } from './value-collector.ts'
 import { openValueFiles, type ValueFiles } from './value-files.ts'
 
 /**
- * `space` and `failStop` are shared by all writers to the data directory. Both directories stay.
+ * Options of the engine. All writers to the data directory share `space` and `failStop`. Neither
+ * directory may be removed.
  */
 export type LevelEngineOptions = {
   readonly disk: Disk
-  /** The store locks it against a second process until `close`. */
+  /** LevelDB's directory. The store locks it against other processes until `close`. */
   readonly directory: string
-  /** Where the files with the large values are. */
+  /** Directory of the value files, which hold the large values. */
   readonly valueDirectory: string
   readonly valueFileBytes?: number
   readonly space: SpaceGuard
   readonly failStop: FailStop
   readonly openStore: (directory: string) => Promise<LevelStore>
-  /** Without it the space of deleted values comes back only while others are written. */
+  /**
+   * Clock for idle garbage collection. Without it, only writes trigger the collection of deleted
+   * values.
+   */
   readonly clock?: Pick<MonotonicClock, 'every'> | undefined
 }
 
-/** Values of this size and more are kept outside LevelDB: well above a record, below most POMs. */
+/** Minimum size of a value that is stored outside LevelDB: well above a record, below most POMs. */
 const LARGE_VALUE_BYTES = 1_024
 
-/** What LevelDB writes in a compaction before it frees anything, at most: 25 of its files. */
+/** Maximum that a LevelDB compaction writes before it frees any space: 25 table files. */
 const COMPACTION_BYTES = 50 * 1_024 * 1_024
 
-/** Large values that one scan reads at a time: half of the threads for files. */
-const LOADS_AT_ONCE = 8
+/** Number of large values that one scan reads concurrently: half of the file I/O threads. */
+const LOAD_CONCURRENCY = 8
 
 const NO_SPACE = err({ kind: 'no-space' } as const)
 
-/** The value of a scan for keys alone. */
-const NOTHING = new Uint8Array()
+/** Placeholder for a value that is skipped, damaged or not loaded yet. */
+const EMPTY_VALUE = new Uint8Array()
 
 export async function openLevelEngine(options: LevelEngineOptions): Promise<Engine> {
   const { disk, directory, valueDirectory, valueFileBytes } = options
   const store = await options.openStore(directory)
-  // LevelDB names its log, its manifest and CURRENT while it opens, without syncing their
-  // directory.
+  // LevelDB creates its log, its manifest and CURRENT when it opens, without syncing the directory.
   await disk.syncDirectory(directory)
   const values = await openValueFiles({
     disk,
@@ -89,7 +93,8 @@ class LevelEngine implements Engine {
     this.#write(operations, sizeBytes),
   )
   /**
-   * Scans under way. Files whose values were moved or replaced stay until these scans have ended.
+   * Scans in progress. Files with moved or replaced values are kept until these scans have
+   * finished.
    */
   readonly #scans = new Set<Promise<unknown>>()
   readonly #images: BeforeImages
@@ -177,42 +182,44 @@ class LevelEngine implements Engine {
   }
 
   async #scan(range: EngineRange): Promise<readonly EngineEntry[]> {
-    return this.#opened(await this.#store.scan(range), range)
+    return this.#unsealEntries(await this.#store.scan(range), range)
   }
 
   async #scanSnapshot(images: ImageSet, range: EngineRange): Promise<EngineEntry[] | undefined> {
     const found = await this.#images.scan(images, range)
-    return found && this.#opened(found, range)
+    return found && this.#unsealEntries(found, range)
   }
 
-  /** The first of the sealed entries with their values, up to the one that exceeds `bytesMax`. */
-  async #opened(found: readonly EngineEntry[], range: EngineRange): Promise<EngineEntry[]> {
+  /**
+   * Verifies sealed entries and loads their values. Stops after the entry that exceeds `bytesMax`.
+   */
+  async #unsealEntries(found: readonly EngineEntry[], range: EngineRange): Promise<EngineEntry[]> {
     const { bytesMax = Number.POSITIVE_INFINITY, keysOnly = false } = range
     const entries: EngineEntry[] = []
-    const large: {
-      readonly at: number
-      readonly key: Uint8Array
-      readonly pointer: ValuePointer
-    }[] = []
+    const large: PendingLoad[] = []
     let sizeBytes = 0
-    // The store itself holds only small values.
+    // Small values are inline. Large values are pointers, and are loaded below.
     for (const { key, value: sealed } of found) {
-      const value = keysOnly ? NOTHING : openedIn(range, key, sealed)
+      const value = keysOnly ? EMPTY_VALUE : unsealForScan(range, key, sealed)
       const isSmall = value instanceof Uint8Array
-      if (!isSmall) large.push({ at: entries.length, key, pointer: value })
-      entries.push({ key, value: isSmall ? value : NOTHING })
+      if (!isSmall) large.push({ index: entries.length, key, pointer: value })
+      entries.push({ key, value: isSmall ? value : EMPTY_VALUE })
       sizeBytes += key.length + (isSmall ? value.length : value.sizeBytes)
       if (sizeBytes > bytesMax) break
     }
     if (large.length === 0) return entries
-    await concurrently(large, LOADS_AT_ONCE, async ({ at, key, pointer }) => {
-      const value = await this.#values.load(pointer).catch((error) => orEmpty(range, error))
-      entries[at] = { key, value }
+    await concurrently(large, LOAD_CONCURRENCY, async ({ index, key, pointer }) => {
+      const value = await this.#values.load(pointer).catch((error) => emptyIfDamaged(range, error))
+      entries[index] = { key, value }
     })
-    // A damaged value is empty. Its room is filled, or `isCut` would take the range for finished.
-    const roomBytes = bytesMax - entriesBytes(entries)
-    if (entries.length === found.length || roomBytes < 0) return entries
-    const rest = await this.#opened(found.slice(entries.length), { ...range, bytesMax: roomBytes })
+    // A damaged value is returned empty. Use its share of `bytesMax` for further entries, or
+    // `isTruncated` would report the range as complete.
+    const remainingBytes = bytesMax - entriesBytes(entries)
+    if (entries.length === found.length || remainingBytes < 0) return entries
+    const rest = await this.#unsealEntries(found.slice(entries.length), {
+      ...range,
+      bytesMax: remainingBytes,
+    })
     return entries.concat(rest)
   }
 
@@ -222,8 +229,8 @@ class LevelEngine implements Engine {
   ): Promise<Result<void, NoSpace>> {
     this.#failStop.check()
     try {
-      const isAdmitted = await this.#space.admit(sizeBytes, kindOf(operations))
-      const sealed = isAdmitted ? await this.#seal(this.#withMoves(operations)) : NO_SPACE
+      const isAdmitted = await this.#space.admit(sizeBytes, spaceKindOf(operations))
+      const sealed = isAdmitted ? await this.#seal(this.#resolveMoves(operations)) : NO_SPACE
       if (!sealed.ok) {
         this.#collector.collectWhenDue({ isFull: true })
         return sealed
@@ -237,7 +244,8 @@ class LevelEngine implements Engine {
   }
 
   /**
-   * Seals the values. The large ones are durable in a file of their own when it resolves with ok.
+   * Seals the values, and writes large values to a value file. That file is durable once the result
+   * is ok.
    */
   async #seal(operations: readonly EngineOperation[]): Promise<Result<EngineOperation[], NoSpace>> {
     const large = operations.flatMap((operation) => (isLarge(operation) ? [operation.value] : []))
@@ -258,8 +266,11 @@ class LevelEngine implements Engine {
     return ok(sealed)
   }
 
-  /** Moves come first, as puts, so that other operations of the group on the same key win. */
-  #withMoves(operations: readonly WriteOperation[]): readonly EngineOperation[] {
+  /**
+   * Converts moves to puts, and drops outdated moves. Moves go first, so that other operations on
+   * the same key in the group win.
+   */
+  #resolveMoves(operations: readonly WriteOperation[]): readonly EngineOperation[] {
     const moves: EngineOperation[] = []
     const others: EngineOperation[] = []
     for (const operation of operations) {
@@ -281,22 +292,29 @@ class LevelEngine implements Engine {
 
 type WriteOperation = EngineOperation | Move
 
-function openedIn(range: EngineRange, key: Uint8Array, sealed: Uint8Array) {
+/** A large value to load, and the index of its entry in the scan result. */
+type PendingLoad = {
+  readonly index: number
+  readonly key: Uint8Array
+  readonly pointer: ValuePointer
+}
+
+function unsealForScan(range: EngineRange, key: Uint8Array, sealed: Uint8Array) {
   try {
     return openSealed(key, sealed)
   } catch (error) {
-    return orEmpty(range, error)
+    return emptyIfDamaged(range, error)
   }
 }
 
-function orEmpty({ includesDamaged }: EngineRange, error: unknown): Uint8Array {
-  if (includesDamaged && isDamage(error)) return NOTHING
+function emptyIfDamaged({ includesDamaged }: EngineRange, error: unknown): Uint8Array {
+  if (includesDamaged && isDamage(error)) return EMPTY_VALUE
   throw error
 }
 
 function ignore(): void {}
 
-function kindOf(operations: readonly WriteOperation[]): 'records' | 'moves' | 'notes' {
+function spaceKindOf(operations: readonly WriteOperation[]): 'records' | 'moves' | 'notes' {
   if (operations.some(isLarge)) return 'records'
   return operations.some(({ kind }) => kind === 'move') ? 'moves' : 'notes'
 }

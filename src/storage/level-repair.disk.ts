@@ -1,20 +1,23 @@
 /**
- * Repairs a LevelDB that was compacted while an old snapshot was open, as versions up to 0.6.0 did.
+ * Repairs a LevelDB that was compacted while an old snapshot was open, as releases up to 0.6.0 did.
  * Two versions of a key can then be in neighbouring tables of one level. A later compaction moves
- * only the newer version down, where `get` finds the older one first.
+ * only the newer version down, so `get` finds the older version first.
  *
  * An iterator still returns the newer version, since it merges all levels by sequence number. The
- * repair writes that version again, which hides all others permanently.
+ * repair writes that version again, which hides all other versions permanently.
  */
 import { compareBytes } from '../base/bytes.ts'
 import { readDespiteErrors } from './salvage/file-copy.disk.ts'
 import type { LevelWrite } from './salvage/level-format.ts'
 import { readTable } from './salvage/level-table.ts'
 
-/** The tables of one level, in the order of their keys. */
+/** The table paths of one level, in key order. */
 type Level = readonly string[]
 
-/** Parses the property `leveldb.sstables`. Level 0 is left out: it hides all other levels. */
+/**
+ * Parses the property `leveldb.sstables`. Skips level 0, which takes precedence over all other
+ * levels.
+ */
 export function parseLevels(directory: string, sstables: string): Level[] {
   return sstables
     .split(/^--- level \d+ ---$/m)
@@ -24,8 +27,8 @@ export function parseLevels(directory: string, sstables: string): Level[] {
 }
 
 /**
- * Finds the keys that are split across two tables of a level, or have an older version above a
- * newer one. It reads every table once, and skips damaged blocks.
+ * Finds the keys that are split across two tables of a level, or that have an older version above a
+ * newer version. Reads every table once, and skips damaged blocks.
  */
 export async function findMisplacedKeys(levels: readonly Level[]): Promise<Uint8Array[]> {
   const misplaced: Uint8Array[] = []
@@ -58,9 +61,9 @@ function leastKey(cursors: readonly LevelCursor[]): Uint8Array | undefined {
   return least
 }
 
-/** Walks through one level: by key, and from the newest version of a key to the oldest. */
+/** Iterates over one level in key order, and from the newest version of each key to the oldest. */
 class LevelCursor {
-  /** Undefined at the end of a table. */
+  /** The write at the cursor, or undefined at the end of a table. */
   current: LevelWrite | undefined
   readonly #paths: string[]
   #writes: Iterator<LevelWrite, undefined> = [].values()
@@ -70,11 +73,12 @@ class LevelCursor {
   }
 
   isAt(key: Uint8Array): boolean {
-    const own = this.current?.key
-    return own === key || (own?.length === key.length && compareBytes(own, key) === 0)
+    const currentKey = this.current?.key
+    if (currentKey === key) return true
+    return currentKey?.length === key.length && compareBytes(currentKey, key) === 0
   }
 
-  /** Returns false at the end of a table. */
+  /** Moves to the next write. Returns false at the end of a table. */
   advance(): boolean {
     this.current = this.#writes.next().value
     return this.current !== undefined
@@ -89,5 +93,7 @@ class LevelCursor {
 }
 
 function* intactWrites(table: Uint8Array): Generator<LevelWrite, undefined> {
-  for (const block of readTable(table)) if (!('gapBytes' in block)) yield* block
+  for (const block of readTable(table)) {
+    if (!('gapBytes' in block)) yield* block
+  }
 }

@@ -1,10 +1,10 @@
 /**
- * The real LevelDB, which is version 1.20. If a compaction begins while a snapshot is older than a
- * write in a table, a replaced value or a deleted key can return (google/leveldb#320).
+ * Adapter for the real LevelDB, version 1.20. If a compaction begins while a snapshot is older than
+ * a write in a table, a replaced value or a deleted key can reappear (google/leveldb#320).
  *
- * So the only snapshot is `#visible`. It is older than at most one write, which is in the table in
- * memory. LevelDB flushes that table only at the beginning of a write or of `compactRange`, and
- * both wait until `#visible` is current. A scan does not keep its snapshot open.
+ * So the only snapshot is `#visible`. It lags by at most one write, which is still in the memtable.
+ * LevelDB flushes the memtable only at the start of a write or of `compactRange`, and both wait
+ * until `#visible` is current. A scan does not keep its snapshot open.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Level } from 'level'
@@ -24,40 +24,45 @@ import {
 import type { LevelStore } from './level-store.ts'
 
 /**
- * LevelDB's table in memory, twice at most: large enough that flushes are rare, small beside the
- * memory budget.
+ * Memtable size. LevelDB keeps at most two memtables. Large enough that flushes are rare, and small
+ * compared to the memory budget.
  */
 const WRITE_BUFFER_BYTES = 8 * 1_024 * 1_024
 
-/** Uncompressed blocks kept in memory by LevelDB. */
+/** Size of LevelDB's cache of uncompressed blocks. */
 const BLOCK_CACHE_BYTES = 16 * 1_024 * 1_024
 
 /**
- * Bytes that one step of a scan reads from LevelDB; the default of 16 KiB costs a thread hop per
- * few records.
+ * Bytes that one scan step reads from LevelDB. The default of 16 KiB costs a round trip to the
+ * thread pool for every few records.
  */
 const SCAN_STEP_BYTES = 256 * 1_024
 
 /**
- * The most entries that the first step of a scan asks for, and a later one. The binding takes
- * memory for all of them at once, and most scans find few: asking for 1,000 each time left hundreds
- * of megabytes in pieces too small to be given back. So each step only doubles.
+ * Entry limits for the first step of a scan and for later steps. The step size doubles from one
+ * limit to the other. The binding allocates memory for all requested entries up front, and most
+ * scans find few: requesting 1,000 each time wastes hundreds of megabytes on fragmentation.
  */
 const FIRST_STEP_ENTRIES = 32
 const STEP_ENTRIES_MAX = 256
 
-/** A last step of more entries is dropped. A job may scan 50,000 times between two collections. */
-const KEPT_ENTRIES_MAX = 4
+/**
+ * Number of entries that a closed iterator may retain. A larger last step is freed explicitly,
+ * since a job may run 50,000 scans between two garbage collections.
+ */
+const RETAINED_ENTRIES_MAX = 4
 
-/** What the two buffers of an entry take from `malloc` besides their bytes. */
+/** `malloc` overhead of an entry's key and value buffers. */
 const ENTRY_OVERHEAD_BYTES = 400
 
-/** Writes wait while a compaction begins, which usually takes less than this. */
+/**
+ * Poll interval while writes wait for a compaction to start, which usually takes less than this.
+ */
 const FLUSH_POLL_MS = 1
 
 /**
- * Opens LevelDB in `directory`, which it locks. Rejects with `data-directory-in-use` when another
- * process has it, with `data-damaged` when LevelDB cannot make sense of it, with `disk-failed`
+ * Opens and locks the LevelDB in `directory`. Rejects with `data-directory-in-use` if another
+ * process holds the lock, with `data-damaged` if the files are corrupt, and with `disk-failed`
  * otherwise.
  */
 export async function openLevelStore(directory: string, time = UNTIMED): Promise<LevelStore> {
@@ -65,7 +70,7 @@ export async function openLevelStore(directory: string, time = UNTIMED): Promise
   try {
     const { isChecked, isUnfinished, missingFile } = await inspectDirectory(directory)
     // Without `CURRENT`, LevelDB would create an empty database and delete all tables.
-    if (missingFile !== undefined) throw damaged(`${directory}/${missingFile} is missing`)
+    if (missingFile !== undefined) throw damageError(`${directory}/${missingFile} is missing`)
     database = await openDatabase(directory).catch(async (error) => {
       // LevelDB 1.20 does not sync its first manifest, which a power loss can leave empty.
       if (!isUnfinished || errorCode(causeOf(error)) === 'LEVEL_LOCKED') throw error
@@ -73,16 +78,16 @@ export async function openLevelStore(directory: string, time = UNTIMED): Promise
       return openDatabase(directory)
     })
     if (!isChecked) await repairMisplacedKeys(database)
-    // A full disk must not prevent the start. The next start then checks again.
+    // A full disk must not prevent the start. Without the mark, the next start checks again.
     await markChecked(directory).catch(ignore)
     return new ClassicLevelStore(database, time)
   } catch (error) {
     await database?.close()
-    throw openFault(directory, error)
+    throw toOpenError(directory, error)
   }
 }
 
-/** The types of `level` leave out what only its binding for Node has. */
+/** The `level` database type, plus the methods that only its Node binding has. */
 type Database = Level<Uint8Array, Uint8Array> & {
   compactRange(start: Uint8Array, end: Uint8Array): Promise<void>
   getProperty(name: string): string
@@ -93,7 +98,7 @@ type Cursor = {
   seek(key: Uint8Array): void
 }
 
-/** LevelDB's snapshot in the form its reads take it. */
+/** A LevelDB snapshot, wrapped in the options object that reads take. */
 type Snapshot = {
   readonly snapshot: ReturnType<Database['snapshot']>
   readonly keyEncoding: 'view'
@@ -111,9 +116,12 @@ async function openDatabase(directory: string): Promise<Database> {
   return database as Database
 }
 
-/** Call it before any other read or write. */
+/**
+ * Rewrites the keys that `level-repair.disk.ts` finds misplaced. Call it before any other read or
+ * write.
+ */
 async function repairMisplacedKeys(database: Database): Promise<void> {
-  // LevelDB may be compacting already. An iterator keeps the tables that it began with.
+  // LevelDB may already be compacting. An open iterator keeps its tables from being deleted.
   const sstables = database.getProperty('leveldb.sstables')
   const iterator = database.iterator()
   const operations: EngineOperation[] = []
@@ -138,11 +146,17 @@ async function repairMisplacedKeys(database: Database): Promise<void> {
 class ClassicLevelStore implements LevelStore {
   readonly #database: Database
   readonly #time: TimeSync
-  /** Orders the writes and the beginnings of compactions. */
+  /** Serializes writes and the start of compactions. */
   readonly #mutex = new Mutex()
-  /** The state after the last finished write. LevelDB shows a write before its caller knows. */
+  /**
+   * State after the last completed write. LevelDB itself exposes a write before its promise
+   * resolves.
+   */
   #visible: Snapshot
-  /** LevelDB would append to a log with a partial record, and lose those writes at its next start. */
+  /**
+   * First write error, which fails all later writes. Otherwise LevelDB would append to a log with a
+   * partial record, and lose those writes at its next start.
+   */
   #writeFailure: unknown
 
   constructor(database: Database, time: TimeSync) {
@@ -155,14 +169,14 @@ class ClassicLevelStore implements LevelStore {
     try {
       return this.#database.getSync<Uint8Array, Uint8Array>(key, this.#visible)
     } catch (error) {
-      throw readFault(error)
+      throw toReadError(error)
     }
   }
 
   async scan(range: EngineRange): Promise<EngineEntry[]> {
     const options = {
       ...range,
-      // The limit is kept by `readEntries`, which takes one more step.
+      // `readEntries` enforces the limit instead, because it may need one extra step.
       limit: Number.POSITIVE_INFINITY,
       snapshot: this.#visible.snapshot,
       highWaterMarkBytes: SCAN_STEP_BYTES,
@@ -171,7 +185,7 @@ class ClassicLevelStore implements LevelStore {
     try {
       return await readEntries(iterator, range.limit)
     } catch (error) {
-      throw readFault(error)
+      throw toReadError(error)
     } finally {
       await iterator.close()
     }
@@ -186,8 +200,8 @@ class ClassicLevelStore implements LevelStore {
 
   async compact(start: Uint8Array, end: Uint8Array): Promise<void> {
     await this.#compactRange(start, end)
-    // That has flushed the deletes into a file of the last level, which is only rewritten when a
-    // newer file overlaps it.
+    // The first compaction has flushed the deletes into a file of the last level. That file is only
+    // rewritten when a newer file overlaps it, so write both bounds and compact again.
     const bounds = [start, end].map((key) => ({ kind: 'delete', key }) as const)
     await this.write(bounds, { sync: true })
     await this.#compactRange(start, end)
@@ -203,25 +217,27 @@ class ClassicLevelStore implements LevelStore {
       const writing = this.#database.batch(operations.map(batchOperation), { sync })
       await (sync ? this.#time(writing) : writing)
     } catch (error) {
-      // After a compaction has met a damaged table, LevelDB refuses every write.
-      this.#writeFailure = errorCode(error) === 'LEVEL_CORRUPTION' ? readFault(error) : error
+      // Once a compaction has hit a damaged table, LevelDB rejects every write.
+      this.#writeFailure = errorCode(error) === 'LEVEL_CORRUPTION' ? toReadError(error) : error
       throw this.#writeFailure
     }
     const previous = this.#visible
     this.#visible = takeSnapshot(this.#database)
-    // It is released before this call returns, and LevelDB's release cannot fail.
+    // No need to wait: the snapshot is released synchronously, and the release cannot fail.
     void previous.snapshot.close()
   }
 
-  /** Holds back writes until LevelDB has begun a new table in memory, but not for the compaction. */
+  /** Compacts a range. Writes are blocked only until LevelDB has started a new memtable. */
   async #compactRange(start: Uint8Array, end: Uint8Array): Promise<void> {
     const { location } = this.#database
     const { compacting } = await this.#mutex.run(async () => {
-      const log = await newestLog(location)
+      const initialLog = await newestLog(location)
       const compacting = this.#database.compactRange(start, end)
-      const ended = compacting.catch(ignore).then(() => true)
-      while ((await newestLog(location).catch(() => log)) === log) {
-        if (await Promise.race([ended, sleep(FLUSH_POLL_MS, false)])) break
+      const finished = compacting.catch(ignore).then(() => true)
+      const currentLog = () => newestLog(location).catch(() => initialLog)
+      while ((await currentLog()) === initialLog) {
+        const isFinished = await Promise.race([finished, sleep(FLUSH_POLL_MS, false)])
+        if (isFinished) break
       }
       return { compacting }
     })
@@ -230,9 +246,9 @@ class ClassicLevelStore implements LevelStore {
 }
 
 /**
- * Takes a snapshot that can be closed while scans continue. LevelDB's iterator needs it only when
- * it is created, and then holds its tables itself. With `ref`, `level` would keep the snapshot open
- * during each step, and reject the steps after `close`.
+ * Takes a snapshot that can be closed while scans continue. A LevelDB iterator needs the snapshot
+ * only on creation, and then holds its own references to the tables. `ref` is disabled because
+ * `level` would otherwise keep the snapshot open during each step, and reject steps after `close`.
  */
 function takeSnapshot(database: Database): Snapshot {
   const snapshot = Object.assign(database.snapshot(), { ref: ignore, unref: ignore })
@@ -257,14 +273,14 @@ async function readEntries(cursor: Cursor, limit: number): Promise<EngineEntry[]
     size = Math.min(2 * size, STEP_ENTRIES_MAX)
   }
   const [first] = entries
-  if (first && lastCount > KEPT_ENTRIES_MAX) await dropLastStep(cursor, first.key)
+  if (first && lastCount > RETAINED_ENTRIES_MAX) await dropLastStep(cursor, first.key)
   discardedBuffer(sizeBytes)
   return entries
 }
 
 /**
- * The binding keeps a copy of an iterator's last step even after `close`, until V8 next collects
- * the whole heap. Only a further step frees it.
+ * Frees the binding's copy of an iterator's last step by reading one more entry. Otherwise the copy
+ * outlives `close`, until V8's next full garbage collection.
  */
 async function dropLastStep(cursor: Cursor, key: Uint8Array): Promise<void> {
   cursor.seek(key)
@@ -277,7 +293,7 @@ function batchOperation(operation: EngineOperation) {
     : { type: 'del' as const, key: operation.key }
 }
 
-function openFault(directory: string, error: unknown): AetherError {
+function toOpenError(directory: string, error: unknown): AetherError {
   if (error instanceof AetherError) return error
   const cause = causeOf(error)
   if (errorCode(cause) === 'LEVEL_LOCKED') {
@@ -288,22 +304,22 @@ function openFault(directory: string, error: unknown): AetherError {
       cause,
     )
   }
-  return readFault(cause)
+  return toReadError(cause)
 }
 
 function causeOf(error: unknown): unknown {
   return error instanceof Error && error.cause !== undefined ? error.cause : error
 }
 
-function damaged(detail: string, cause?: unknown): AetherError {
-  const next = 'check the disk; restore this node from the other nodes or from a backup'
-  return new AetherError('data-damaged', `LevelDB cannot read its files: ${detail}`, next, cause)
+function damageError(detail: string, cause?: unknown): AetherError {
+  const advice = 'check the disk; restore this node from the other nodes or from a backup'
+  return new AetherError('data-damaged', `LevelDB cannot read its files: ${detail}`, advice, cause)
 }
 
-function readFault(cause: unknown): AetherError {
-  if (errorCode(cause) === 'LEVEL_CORRUPTION') return damaged(errorMessage(cause), cause)
+function toReadError(cause: unknown): AetherError {
+  if (errorCode(cause) === 'LEVEL_CORRUPTION') return damageError(errorMessage(cause), cause)
   const message = `LevelDB cannot read its files: ${errorMessage(cause)}`
-  const next =
+  const advice =
     'check that the disk has free space and the files belong to this user and are readable'
-  return new AetherError('disk-failed', message, next, cause)
+  return new AetherError('disk-failed', message, advice, cause)
 }

@@ -1,35 +1,34 @@
 /**
- * The consensus log's unit on disk: a frame holds all entries of one group commit and becomes
+ * On-disk format of the consensus log. A frame holds all entries of one group commit, and becomes
  * durable with one sync.
  *
- * Rule 1  A frame names its own place (log identity, segment, offset), so bytes left over from
- *         another file, another log or a misdirected write are never taken for a frame.
- * Rule 2  A frame carries the hash of the frame before it: a frame that vanished, or was replaced,
- *         is noticed by its successor.
- * Rule 3  The header has its own CRC, so a damaged length is known before anything of that length
- *         is read.
- * Rule 4  A frame begins at a multiple of the sector size and is padded to one: no sector that
- *         holds a durable frame is ever written again, so a write torn by power loss cannot hurt
- *         what was promised before.
+ * - Rule 1: A frame records its own position (log identity, segment, offset), so bytes left over
+ *   from another file, another log or a misdirected write are never mistaken for a frame.
+ * - Rule 2: A frame contains the hash of the previous frame, so a missing or replaced frame is
+ *   detected.
+ * - Rule 3: The header has its own CRC, so a damaged length is detected before it is used for a
+ *   read.
+ * - Rule 4: A frame starts on a sector boundary and is padded to whole sectors. A sector with a
+ *   durable frame is never written again, so a torn write cannot damage acknowledged entries.
  */
 import { crc32, sha256 } from '../base/hash.ts'
 
 /**
- * One entry of the log. `slot` is what old segments are dropped by; the bytes are the writer's own.
+ * One log entry. `slot` determines when its segment can be dropped. `bytes` are opaque to the log.
  */
 export type LogEntry = { readonly slot: number; readonly bytes: Uint8Array }
 
-/** The place of a frame, and what it follows. */
+/** The position of a frame in the log, and the link to its predecessor. */
 export type FramePlace = {
-  /** 16 bytes chosen when the log was made. */
+  /** The log's 16-byte id, chosen when the log was created. */
   readonly identity: Uint8Array
   readonly segment: number
   readonly offset: number
-  /** The oldest segment that must still exist: a missing file at or above it is damage. */
+  /** The oldest segment that must still exist. A missing segment from this number on is damage. */
   readonly floor: number
-  /** Frames before this one since the log was made. */
+  /** Number of earlier frames since the log was created. */
   readonly sequence: number
-  /** `frameHash` of the frame before; zeros for the first. */
+  /** `frameHash` of the previous frame, or zeros for the first frame. */
   readonly previous: Uint8Array
 }
 
@@ -39,59 +38,59 @@ export type FrameHeader = FramePlace & {
   readonly payloadCrc: number
 }
 
-/** Written into every header; a node refuses frames of a newer format instead of guessing. */
+/** Format number in every header. A node rejects frames with a newer format. */
 export const LOG_FORMAT = 1
 
 export const IDENTITY_BYTES = 16
 
 /**
- * Entries of one frame: a torn frame of this size costs one read of it at start, and a node buffers
- * no more.
+ * Size limit of a frame's entries. It bounds both the read of a torn frame at startup and the
+ * memory that a node uses for buffering.
  */
 export const FRAME_PAYLOAD_BYTES_MAX = 8 * 1_024 * 1_024
 
 export const HEADER_BYTES = 88
 
-/** What disks and file systems write as one piece. */
+/** The unit in which disks and file systems write. */
 export const SECTOR_BYTES = 4_096
 
-/** An entry's slot and length before its bytes. */
+/** Size of the slot and length fields that precede an entry's bytes. */
 export const ENTRY_OVERHEAD_BYTES = 12
 
-/** What the first frame of a log follows. */
+/** The `previous` hash of a log's first frame. */
 export const GENESIS_HASH = new Uint8Array(32)
 
 /**
- * The bytes of one frame: header, then each entry as slot (u64), length (u32), bytes; all
- * big-endian; then zeros.
+ * Encodes a frame: the header, then each entry as slot (u64), length (u32) and bytes, then zero
+ * padding. Numbers are big-endian.
  */
-export function encodeFrame(place: FramePlace, entries: readonly LogEntry[]): Uint8Array {
+export function encodeFrame(position: FramePlace, entries: readonly LogEntry[]): Uint8Array {
   let payloadBytes = 0
   for (const entry of entries) payloadBytes += ENTRY_OVERHEAD_BYTES + entry.bytes.length
   const frame = new Uint8Array(frameBytes(payloadBytes))
   const view = new DataView(frame.buffer)
-  let at = HEADER_BYTES
+  let cursor = HEADER_BYTES
   for (const { slot, bytes } of entries) {
-    view.setBigUint64(at, BigInt(slot))
-    view.setUint32(at + 8, bytes.length)
-    frame.set(bytes, at + ENTRY_OVERHEAD_BYTES)
-    at += ENTRY_OVERHEAD_BYTES + bytes.length
+    view.setBigUint64(cursor, BigInt(slot))
+    view.setUint32(cursor + 8, bytes.length)
+    frame.set(bytes, cursor + ENTRY_OVERHEAD_BYTES)
+    cursor += ENTRY_OVERHEAD_BYTES + bytes.length
   }
   view.setUint32(0, MAGIC)
   view.setUint32(8, LOG_FORMAT)
-  view.setUint32(12, place.segment)
-  view.setUint32(16, place.offset)
-  view.setUint32(20, place.floor)
-  view.setBigUint64(24, BigInt(place.sequence))
+  view.setUint32(12, position.segment)
+  view.setUint32(16, position.offset)
+  view.setUint32(20, position.floor)
+  view.setBigUint64(24, BigInt(position.sequence))
   view.setUint32(32, payloadBytes)
   view.setUint32(36, crc32(frame.subarray(HEADER_BYTES, HEADER_BYTES + payloadBytes)))
-  frame.set(place.identity, 40)
-  frame.set(place.previous, 56)
+  frame.set(position.identity, 40)
+  frame.set(position.previous, 56)
   view.setUint32(4, crc32(frame.subarray(8, HEADER_BYTES)))
   return frame
 }
 
-/** The header at the start of `bytes`, or undefined when there is none that is intact. */
+/** Decodes the header at the start of `bytes`. Returns undefined if there is no intact header. */
 export function decodeHeader(bytes: Uint8Array): FrameHeader | undefined {
   if (bytes.length < HEADER_BYTES) return undefined
   const view = new DataView(bytes.buffer, bytes.byteOffset, HEADER_BYTES)
@@ -110,30 +109,30 @@ export function decodeHeader(bytes: Uint8Array): FrameHeader | undefined {
   }
 }
 
-/** The entries of a payload whose CRC has been checked; their bytes are views of it. */
+/** Decodes a payload whose CRC has been checked. The entries' bytes are views into the payload. */
 export function decodeEntries(payload: Uint8Array): readonly LogEntry[] {
   const view = new DataView(payload.buffer, payload.byteOffset, payload.length)
   const entries: LogEntry[] = []
-  let at = 0
-  while (at < payload.length) {
-    const start = at + ENTRY_OVERHEAD_BYTES
-    const end = start + view.getUint32(at + 8)
-    entries.push({ slot: Number(view.getBigUint64(at)), bytes: payload.subarray(start, end) })
-    at = end
+  let cursor = 0
+  while (cursor < payload.length) {
+    const start = cursor + ENTRY_OVERHEAD_BYTES
+    const end = start + view.getUint32(cursor + 8)
+    entries.push({ slot: Number(view.getBigUint64(cursor)), bytes: payload.subarray(start, end) })
+    cursor = end
   }
   return entries
 }
 
-/** Bytes that a frame with that payload takes in its segment. */
+/** Returns the on-disk size of a frame with this payload size, including padding. */
 export function frameBytes(payloadBytes: number): number {
   return Math.ceil((HEADER_BYTES + payloadBytes) / SECTOR_BYTES) * SECTOR_BYTES
 }
 
-/** The hash that the next frame has as `previous`: of everything but the padding. */
+/** Returns the hash of a frame without its padding. The next frame stores it as `previous`. */
 export function frameHash(frame: Uint8Array): Uint8Array {
   const view = new DataView(frame.buffer, frame.byteOffset, HEADER_BYTES)
   return sha256(frame.subarray(0, HEADER_BYTES + view.getUint32(32)))
 }
 
-/** "ALog". */
+/** "ALog" in ASCII. */
 const MAGIC = 0x41_4c_6f_67

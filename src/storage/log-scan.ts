@@ -1,19 +1,19 @@
 /**
- * Reads a consensus log back, one bounded piece at a time: tell it which segments exist, read what
- * `next` asks for, give it to `push`, and take the end of the log from `finish`. Pure, so that
- * every way a disk can be damaged is tested as a value.
+ * Reads a consensus log in bounded pieces. The caller passes in the existing segments, reads the
+ * range that `next` returns, passes the bytes to `push`, and finally gets the log's tail from
+ * `finish`. Sans-IO, so that every kind of disk damage can be tested without a disk.
  *
- * Rule 1  Damage with no intact header after it is a torn tail: its sync never returned, nothing in
- *         it was promised, it is dropped.
- * Rule 2  Damage before an intact header is fatal: a header is only written after the frame before
- *         it was durable, so what is damaged was promised to other nodes, and a node that forgets a
- *         promise breaks agreement.
- * Rule 3  A segment may end torn when its successor continues from the last intact frame: it was
- *         left so by an earlier start.
- * Rule 4  Every start writes the last frame again, as the first of a new segment. It counts once,
- *         whichever copies are left.
- * Rule 5  A segment below the floor may be anything: with its neighbours on their way out, it may
- *         be a copy that was never durable.
+ * - Rule 1: Damage with no intact header after it is a torn tail, and is dropped. Its sync never
+ *   returned, so nothing in it was acknowledged.
+ * - Rule 2: Damage before an intact header is fatal. A header is only written once the previous
+ *   frame is durable, so the damaged data was promised to other nodes, and forgetting a promise
+ *   breaks agreement.
+ * - Rule 3: A segment may have a torn end, left by an earlier run, if the next segment continues
+ *   from its last intact frame.
+ * - Rule 4: Every start rewrites the last frame as the first frame of a new segment. The frame
+ *   counts once, whichever copies remain.
+ * - Rule 5: A segment below the floor may contain anything. Its neighbours are being removed, and
+ *   it may be a copy that never became durable.
  */
 import { compareBytes, concat } from '../base/bytes.ts'
 import { AetherError } from '../base/fault.ts'
@@ -36,73 +36,80 @@ export class LogScan {
   readonly #onEntry: (entry: LogEntry) => void
   readonly #slotMax = new Map<number, number>()
   readonly #slotMin = new Map<number, number>()
-  #index = 0
+  #segmentIndex = 0
   #position = 0
   #buffer: Uint8Array = EMPTY
-  /** Size of the frame at the start of the buffer, as far as it is known. */
+  /** Size of the frame at the start of the buffer, or 0 until its header has been read. */
   #frameBytes = 0
-  #searching = false
+  #isSearching = false
   #damage: Damage | undefined
   /**
-   * The segment of the first intact frame, if nothing shows what that follows; and what was damaged
-   * before it.
+   * Segment of the first intact frame, if that frame's predecessor is missing, and any damage found
+   * before that frame.
    */
-  #first = 0
+  #firstIntactSegment = 0
   #firstDamage: Damage | undefined
   #identity: Uint8Array | undefined
   #floor = 0
-  /** The number that the next frame has, and the hash that it follows. */
+  /** The sequence number and `previous` hash that the next frame must have. */
   #sequence = 0
   #hash: Uint8Array = GENESIS_HASH
-  /** What the last frame follows, and its payload. */
+  /** The last frame's `previous` hash and payload. */
   #previous: Uint8Array = GENESIS_HASH
   #payload: Uint8Array = EMPTY
-  /** The segments that have a copy of it, and its highest slot. */
+  /** The segments that hold a copy of the last frame, and that frame's highest slot. */
   #copies: number[] = []
-  #lastSlot = -1
-  /** The lowest slot in the same frame. */
-  #firstSlot = Infinity
+  #lastFrameSlotMax = -1
+  /** The last frame's lowest slot. */
+  #lastFrameSlotMin = Infinity
 
   /**
-   * `segments` are the numbers of all files there are, in any order. `onEntry` must not keep the
-   * bytes it is shown.
+   * Starts a scan. `segments` are the numbers of all existing segment files, in any order.
+   * `onEntry` must not retain an entry's bytes.
    */
   constructor(segments: readonly number[], onEntry: (entry: LogEntry) => void) {
     this.#segments = segments.toSorted((a, b) => a - b)
     this.#onEntry = onEntry
-    for (const [i, segment] of this.#segments.entries())
-      if (i > 0 && segment !== (this.#segments[i - 1] as number) + 1)
-        throw damaged(`segment ${segment - 1} is missing`)
+    for (const [i, segment] of this.#segments.entries()) {
+      const isContiguous = i === 0 || this.#segments[i - 1] === segment - 1
+      if (!isContiguous) throw damageError(`segment ${segment - 1} is missing`)
+    }
   }
 
-  /** What to read now, as far as the file goes; undefined when everything has been read. */
+  /**
+   * Returns the range to read next, which may exceed the file. Returns undefined when the scan is
+   * done.
+   */
   next(): ScanRequest | undefined {
-    const segment = this.#segments[this.#index]
+    const segment = this.#segments[this.#segmentIndex]
     if (segment === undefined) return undefined
     const sizeBytes = Math.max(SCAN_BYTES, this.#frameBytes - this.#buffer.length)
     return { segment, offset: this.#position + this.#buffer.length, sizeBytes }
   }
 
   /**
-   * Takes bytes from the place that `next` named, none at the end of the file. They must not
-   * change. Throws `data-damaged` (Rule 2).
+   * Consumes bytes read from the range that `next` returned. An empty array means end of file. The
+   * bytes must not change afterwards. Throws `data-damaged` (Rule 2).
    */
   push(bytes: Uint8Array): void {
     if (bytes.length === 0) this.#endSegment()
     else this.#buffer = this.#buffer.length === 0 ? bytes : concat([this.#buffer, bytes])
-    while (this.#searching ? this.#search() : this.#takeFrame());
+    let hasAdvanced = true
+    while (hasAdvanced) {
+      hasAdvanced = this.#isSearching ? this.#searchForHeader() : this.#readFrame()
+    }
   }
 
-  /** The end of the log, once `next` has returned undefined. */
+  /** Returns the log's tail. Call it once `next` has returned undefined. */
   finish(): LogTail {
     const first = this.#segments[0]
     const last = [...this.#slotMax.keys()].at(-1) ?? -1
     if (first !== undefined && first > this.#floor)
-      throw damaged(`segment ${this.#floor} is missing`)
-    if (this.#first > this.#floor)
-      throw this.#firstDamage
-        ? inTheMiddle(this.#firstDamage)
-        : damaged(`segment ${first} is empty`)
+      throw damageError(`segment ${this.#floor} is missing`)
+    if (this.#firstIntactSegment > this.#floor) {
+      if (this.#firstDamage) throw midLogDamageError(this.#firstDamage)
+      throw damageError(`segment ${first} is empty`)
+    }
     return {
       identity: this.#identity,
       segments: this.#segments
@@ -121,18 +128,18 @@ export class LogScan {
   }
 
   #endSegment(): void {
-    if (this.#buffer.length > 0 && !this.#searching) this.#damaged()
-    this.#index++
+    if (this.#buffer.length > 0 && !this.#isSearching) this.#skipDamage()
+    this.#segmentIndex++
     this.#position = 0
     this.#frameBytes = 0
     this.#buffer = EMPTY
-    this.#searching = false
+    this.#isSearching = false
   }
 
-  #takeFrame(): boolean {
+  #readFrame(): boolean {
     if (this.#buffer.length < HEADER_BYTES) return false
     const header = decodeHeader(this.#buffer)
-    if (header === undefined || !this.#isHere(header)) return this.#damaged()
+    if (header === undefined || !this.#matchesPosition(header)) return this.#skipDamage()
     this.#assertFollows(header)
     this.#damage = undefined
     const sizeBytes = frameBytes(header.payloadBytes)
@@ -140,28 +147,28 @@ export class LogScan {
     if (this.#buffer.length < sizeBytes) return false
     const frame = this.#buffer.subarray(0, sizeBytes)
     const payload = frame.subarray(HEADER_BYTES, HEADER_BYTES + header.payloadBytes)
-    if (crc32(payload) !== header.payloadCrc) return this.#damaged()
+    if (crc32(payload) !== header.payloadCrc) return this.#skipDamage()
     this.#accept(header, frame, payload)
     this.#skip(sizeBytes)
     return true
   }
 
   #accept(header: FrameHeader, frame: Uint8Array, payload: Uint8Array): void {
-    if (!this.#repeats(header)) {
-      for (const segment of this.#copies) this.#raise(segment, this.#lastSlot)
+    if (!this.#isCopyOfLastFrame(header)) {
+      for (const segment of this.#copies) this.#raiseSlotMax(segment, this.#lastFrameSlotMax)
       this.#copies = []
-      this.#lastSlot = -1
-      this.#firstSlot = Infinity
+      this.#lastFrameSlotMax = -1
+      this.#lastFrameSlotMin = Infinity
       for (const entry of decodeEntries(payload)) {
-        this.#lastSlot = Math.max(this.#lastSlot, entry.slot)
-        this.#firstSlot = Math.min(this.#firstSlot, entry.slot)
+        this.#lastFrameSlotMax = Math.max(this.#lastFrameSlotMax, entry.slot)
+        this.#lastFrameSlotMin = Math.min(this.#lastFrameSlotMin, entry.slot)
         this.#onEntry(entry)
       }
     }
     this.#copies.push(header.segment)
-    this.#raise(header.segment, -1)
+    this.#raiseSlotMax(header.segment, -1)
     const slotMin = this.#slotMin.get(header.segment) ?? Infinity
-    this.#slotMin.set(header.segment, Math.min(slotMin, this.#firstSlot))
+    this.#slotMin.set(header.segment, Math.min(slotMin, this.#lastFrameSlotMin))
     this.#identity = header.identity
     this.#floor = header.floor
     this.#sequence = header.sequence + 1
@@ -170,19 +177,19 @@ export class LogScan {
     this.#payload = payload
   }
 
-  #raise(segment: number, slot: number): void {
+  #raiseSlotMax(segment: number, slot: number): void {
     this.#slotMax.set(segment, Math.max(slot, this.#slotMax.get(segment) ?? -1))
   }
 
-  #repeats(header: FrameHeader): boolean {
+  #isCopyOfLastFrame(header: FrameHeader): boolean {
     return (
       this.#identity !== undefined && header.offset === 0 && header.sequence + 1 === this.#sequence
     )
   }
 
-  #isHere(header: FrameHeader): boolean {
+  #matchesPosition(header: FrameHeader): boolean {
     return (
-      header.segment === this.#segments[this.#index] &&
+      header.segment === this.#segments[this.#segmentIndex] &&
       header.offset === this.#position &&
       (this.#identity === undefined || compareBytes(header.identity, this.#identity) === 0)
     )
@@ -195,35 +202,39 @@ export class LogScan {
         `the consensus log has format ${header.format}, but this node only supports formats up to ${LOG_FORMAT}`,
         'Start the newer version that wrote it.',
       )
-    // What the oldest kept frame follows was dropped, unless it is the very first.
+    // The predecessor of the oldest remaining frame has been dropped, unless the frame is the log's
+    // first.
     if (this.#identity === undefined && this.#position === 0 && header.sequence > 0) {
-      this.#first = header.segment
+      this.#firstIntactSegment = header.segment
       this.#firstDamage = this.#damage
       return
     }
-    const [sequence, previous] = this.#repeats(header)
-      ? [header.sequence, this.#previous]
-      : [this.#sequence, this.#hash]
+    const isCopy = this.#isCopyOfLastFrame(header)
+    const sequence = isCopy ? header.sequence : this.#sequence
+    const previous = isCopy ? this.#previous : this.#hash
     if (header.sequence !== sequence || compareBytes(header.previous, previous) !== 0) {
-      const at = this.#damage ?? { segment: header.segment, offset: header.offset }
-      throw damaged(`segment ${at.segment} is damaged at byte ${at.offset}`, at)
+      const location = this.#damage ?? { segment: header.segment, offset: header.offset }
+      throw damageError(
+        `segment ${location.segment} is damaged at byte ${location.offset}`,
+        location,
+      )
     }
   }
 
-  #damaged(): boolean {
-    const segment = this.#segments[this.#index] as number
+  #skipDamage(): boolean {
+    const segment = this.#segments[this.#segmentIndex] as number
     this.#damage ??= { segment, offset: this.#position }
-    this.#searching = true
-    // The damaged frame's own header may be intact; only what follows it counts.
+    this.#isSearching = true
+    // The damaged frame's own header may be intact, so the search starts after it.
     this.#skip(Math.min(SECTOR_BYTES, this.#buffer.length))
     return true
   }
 
-  #search(): boolean {
+  #searchForHeader(): boolean {
     if (this.#buffer.length < HEADER_BYTES) return false
     const header = decodeHeader(this.#buffer)
-    if (header !== undefined && this.#isHere(header) && this.#damage)
-      throw inTheMiddle(this.#damage)
+    if (header !== undefined && this.#matchesPosition(header) && this.#damage)
+      throw midLogDamageError(this.#damage)
     if (this.#buffer.length < SECTOR_BYTES) return false
     this.#skip(SECTOR_BYTES)
     return true
@@ -236,7 +247,7 @@ export class LogScan {
   }
 }
 
-/** Bytes of `segment` from `offset` on, at most `sizeBytes`. */
+/** A request to read up to `sizeBytes` of `segment`, starting at `offset`. */
 export type ScanRequest = {
   readonly segment: number
   readonly offset: number
@@ -245,20 +256,19 @@ export type ScanRequest = {
 
 type Damage = { readonly segment: number; readonly offset: number }
 
-/** Where a log ends and what of it is on disk. */
+/** The end of a log, and the segments that are on disk. */
 export type LogTail = {
-  /** Undefined when the log holds no frame yet. */
+  /** The log's id, or undefined if the log has no frame yet. */
   readonly identity: Uint8Array | undefined
   /**
-   * The segments up to the one with the last frame, ascending, each with the highest slot of its
-   * entries (-1 without any). Entries of the last frame do not count, since it will be written
-   * again.
+   * The segments up to and including the segment with the last frame, in ascending order. `slotMax`
+   * is -1 for a segment without entries. It excludes the last frame, which will be rewritten.
    */
   readonly segments: readonly SegmentSlots[]
-  /** The segments after those, ascending. None of them has an intact frame. */
+  /** The later segments, in ascending order. None of them has an intact frame. */
   readonly torn: readonly number[]
   readonly floor: number
-  /** The last frame: its number, what it follows, its entries. Zeros and nothing for a new log. */
+  /** The last frame's sequence number, `previous` hash and entries. Zero or empty for a new log. */
   readonly sequence: number
   readonly previous: Uint8Array
   readonly last: readonly LogEntry[]
@@ -270,12 +280,12 @@ export type SegmentSlots = {
   readonly slotMax: number
 }
 
-/** Read at a time; a scan holds that and one frame. */
+/** Read size. A scan holds at most this much in memory, plus one frame. */
 const SCAN_BYTES = 256 * 1_024
 
 const EMPTY = new Uint8Array()
 
-/** The `cause` of a `data-damaged` that is at one place of the log. */
+/** The `cause` of a `data-damaged` error that has a known position in the log. */
 export class DamagedPlace {
   readonly segment: number
   readonly offset: number
@@ -286,17 +296,17 @@ export class DamagedPlace {
   }
 }
 
-function inTheMiddle(at: Damage): AetherError {
-  const { segment, offset } = at
-  return damaged(`segment ${segment} is damaged in the middle, at byte ${offset}`, at)
+function midLogDamageError(location: Damage): AetherError {
+  const { segment, offset } = location
+  return damageError(`segment ${segment} is damaged in the middle, at byte ${offset}`, location)
 }
 
-function damaged(what: string, at?: Damage): AetherError {
+function damageError(detail: string, location?: Damage): AetherError {
   return new AetherError(
     'data-damaged',
-    `consensus log: ${what}`,
+    `consensus log: ${detail}`,
     'A node must not vote with a damaged consensus log. The consensus log was left unchanged. ' +
       'If the other members form a majority, these steps are enough: remove this node from the cluster, move its data directory aside and add it as a new member.',
-    at && new DamagedPlace(at),
+    location && new DamagedPlace(location),
   )
 }

@@ -1,24 +1,25 @@
 /**
- * Appends to a consensus log: decides what is written where, and what may be called durable when.
- * Pure; `log.disk.ts` and the simulator run the disk actions it asks for, one list at a time.
+ * Appends to a consensus log: decides what is written where, and when it counts as durable.
+ * Sans-IO: `log.disk.ts` and the simulator run the disk actions that it returns, one list at a
+ * time.
  *
- * Rule 1  One frame is in flight; what is appended meanwhile goes into the next one (group commit).
- * Rule 2  `appended` is said after the sync that covers the frame, never before.
- * Rule 3  A failed write or sync is final: nothing is said to be appended any more, since the
- *         kernel may have dropped the pages it could not write and a second sync would succeed
- *         without them.
- * Rule 4  A full disk refuses the frame in flight and everything behind it, in order, until the
- *         first refused token is appended again; that frame begins at the same place.
- * Rule 5  Every start writes the last frame again, as the first of a new segment: its sync may
- *         never have returned, or may have failed and left its pages clean but not on disk. Nothing
- *         is built on it before the copy is durable.
- * Rule 6  A segment is removed after a durable frame has raised the floor, oldest first, each
- *         removal durable before the next: so a gap is always damage.
- * Rule 7  Files grow by whole extents of zeros, written with the frame that needs the room: the
- *         frames after it overwrite what is there, and their sync is one write of data instead of
- *         that and a commit of the file system's journal.
- * Rule 8  A start first removes the torn segments after the last frame, newest first. The intact
- *         header of a torn frame does not follow what is written now, and would count as damage.
+ * - Rule 1: At most one frame is in flight. Appends that arrive meanwhile go into the next frame
+ *   (group commit).
+ * - Rule 2: `appended` is emitted only after the sync that covers the frame.
+ * - Rule 3: A failed write or sync is final, and no `appended` follows. The kernel may have dropped
+ *   the pages that it could not write, so a second sync would succeed without them.
+ * - Rule 4: A full disk rejects the frame in flight and all later appends, in order, until the
+ *   first rejected token is appended again. The retried frame starts at the same position.
+ * - Rule 5: Every start rewrites the last frame as the first frame of a new segment. Its sync may
+ *   never have returned, or may have failed and left its pages clean but not on disk. Nothing is
+ *   appended until the copy is durable.
+ * - Rule 6: Segments are removed only after a durable frame has raised the floor. They are removed
+ *   oldest first, and each removal is durable before the next, so a gap always means damage.
+ * - Rule 7: Files grow by whole extents of zeros, written with the frame that needs the space.
+ *   Later frames overwrite the zeros, so their sync is a single data write without a commit of the
+ *   file system's journal.
+ * - Rule 8: A start first removes the torn segments after the last frame, newest first. The intact
+ *   header of a torn frame would not match the newly written frames, and would count as damage.
  */
 import { assert } from '../base/assert.ts'
 import {
@@ -36,20 +37,22 @@ export class LogWriter {
   readonly #slotMax = new Map<number, number>()
   readonly #slotMin = new Map<number, number>()
   readonly #torn: readonly number[]
-  #place: FramePlace
-  /** The next frame begins a new segment, even if the current one has room. */
-  #endsSegment = false
-  /** How far the current segment has been filled, with frames or with zeros. */
-  #extended = 0
+  #position: FramePlace
+  /** Whether the next frame starts a new segment, even if the current segment has room. */
+  #mustRotate = false
+  /** Size of the current segment file, including its preallocated zeros. */
+  #fileBytes = 0
   #queue: Append[] = []
-  #flight: Flight | undefined
-  #last: readonly LogEntry[]
+  #inFlight: DiskBatch | undefined
+  #lastFrameEntries: readonly LogEntry[]
   #dropBelow = 0
-  /** The first refused token that was not appended again yet. */
-  #refused: number | undefined
-  #stopped = false
+  /** The first rejected token, until it is appended again. */
+  #rejectedToken: number | undefined
+  #isStopped = false
 
-  /** `identity` is stamped into a log that has none yet. */
+  /**
+   * Creates a writer that continues at `tail`. `identity` is only used if the log has no id yet.
+   */
   constructor(tail: LogTail, options: { identity: Uint8Array; segmentBytes: number }) {
     this.#segmentBytes = options.segmentBytes
     for (const { segment, slotMin, slotMax } of tail.segments) {
@@ -57,11 +60,11 @@ export class LogWriter {
       this.#slotMax.set(segment, slotMax)
     }
     this.#torn = tail.torn
-    this.#last = tail.last
-    this.#place = {
+    this.#lastFrameEntries = tail.last
+    this.#position = {
       identity: tail.identity ?? options.identity,
       segment: tail.segments.at(-1)?.segment ?? -1,
-      // Full, so that the first frame begins a new segment (Rule 5).
+      // Treat the segment as full, so that the first frame starts a new segment (Rule 5).
       offset: Number.POSITIVE_INFINITY,
       floor: tail.floor,
       sequence: tail.sequence,
@@ -69,12 +72,15 @@ export class LogWriter {
     }
   }
 
-  /** 16 bytes that name this log. */
+  /** The log's 16-byte id. */
   get identity(): Uint8Array {
-    return this.#place.identity
+    return this.#position.identity
   }
 
-  /** The highest slot in the segments that have entries up to `slot`; undefined if none has. */
+  /**
+   * Returns the highest slot in the segments that have entries up to `slot`, or undefined if there
+   * is no such segment.
+   */
   slotMaxAround(slot: number): number | undefined {
     const segments = [...this.#slotMin].filter(([, slotMin]) => slotMin <= slot)
     if (segments.length === 0) return undefined
@@ -82,11 +88,11 @@ export class LogWriter {
   }
 
   /**
-   * Consumes one input. At most one `run` is outstanding; it is answered by exactly one `ran` or
-   * `failed`.
+   * Processes one input. At most one `run` effect is outstanding, and the driver must respond to it
+   * with exactly one `ran` or `failed`.
    */
   step(input: LogInput): readonly LogEffect[] {
-    if (this.#stopped) return []
+    if (this.#isStopped) return []
     switch (input.kind) {
       case 'open':
         return this.#open()
@@ -94,99 +100,104 @@ export class LogWriter {
         return this.#append(input)
       case 'drop-below':
         this.#dropBelow = Math.max(this.#dropBelow, input.slot)
-        return this.#begin()
+        return this.#startNextBatch()
       case 'end-segment':
-        this.#endsSegment ||= (this.#slotMin.get(this.#place.segment) ?? Infinity) <= input.slot
-        return this.#begin()
+        if (this.#currentSlotMin() <= input.slot) this.#mustRotate = true
+        return this.#startNextBatch()
       case 'ran':
-        return this.#ran()
+        return this.#onBatchDone()
       case 'failed':
-        return this.#failed(input.cause)
+        return this.#onBatchFailed(input.cause)
     }
   }
 
   #open(): readonly LogEffect[] {
-    assert(this.#flight === undefined, 'cannot open the log while a disk operation is in progress')
-    const frame = this.#frameFlight([], this.#last)
-    this.#last = []
-    // The name of the segment before may not be durable either, and a gap is damage.
-    const isNew = this.#place.segment < 0
+    assert(
+      this.#inFlight === undefined,
+      'cannot open the log while a disk operation is in progress',
+    )
+    const frame = this.#frameBatch([], this.#lastFrameEntries)
+    this.#lastFrameEntries = []
+    // Sync the directory first: the previous segment's name may not be durable, and a gap means
+    // damage.
+    const isNew = this.#position.segment < 0
     const actions: LogAction[] = [
       ...(isNew ? [] : [SYNC_DIRECTORY]),
-      ...this.#torn.toReversed().flatMap(removal),
+      ...this.#torn.toReversed().flatMap(removalActions),
       ...frame.actions,
     ]
-    this.#flight = { ...frame, actions }
+    this.#inFlight = { ...frame, actions }
     return [{ kind: 'run', actions }]
   }
 
   #append(append: Append): readonly LogEffect[] {
-    // The writer does not know of the refusal yet; taking this one would put it before the refused
-    // one.
-    if (this.#refused !== undefined && append.token !== this.#refused)
+    // The caller has not seen the rejection yet. Accepting this append would put it before the
+    // rejected append.
+    if (this.#rejectedToken !== undefined && append.token !== this.#rejectedToken)
       return [{ kind: 'refused', token: append.token }]
-    this.#refused = undefined
+    this.#rejectedToken = undefined
     this.#queue.push(append)
-    return this.#begin()
+    return this.#startNextBatch()
   }
 
-  #begin(): readonly LogEffect[] {
-    if (this.#flight !== undefined) return []
-    const removable = this.#removable()
+  #startNextBatch(): readonly LogEffect[] {
+    if (this.#inFlight !== undefined) return []
+    const removable = this.#removableSegments()
     if (removable.length > 0) {
       for (const segment of removable) {
         this.#slotMin.delete(segment)
         this.#slotMax.delete(segment)
       }
-      const actions = removable.flatMap(removal)
-      this.#flight = {
+      const actions = removable.flatMap(removalActions)
+      this.#inFlight = {
         actions,
         appends: [],
         slotMin: Infinity,
         slotMax: -1,
-        extended: this.#extended,
+        extended: this.#fileBytes,
       }
-    } else if (this.#queue.length > 0 || this.#endsSegment || this.#floor() > this.#place.floor) {
-      this.#flight = this.#frameFlight(this.#takeQueue())
-    } else return []
-    return [{ kind: 'run', actions: this.#flight.actions }]
+    } else if (this.#queue.length > 0 || this.#mustRotate || this.#floor() > this.#position.floor) {
+      this.#inFlight = this.#frameBatch(this.#takeQueue())
+    } else {
+      return []
+    }
+    return [{ kind: 'run', actions: this.#inFlight.actions }]
   }
 
-  #ran(): readonly LogEffect[] {
-    const flight = this.#flight
+  #onBatchDone(): readonly LogEffect[] {
+    const batch = this.#inFlight
     assert(
-      flight !== undefined,
+      batch !== undefined,
       'the log writer received a disk result, but had no disk operation in progress',
     )
-    this.#flight = undefined
-    if (flight.next !== undefined) {
-      if (flight.next.segment !== this.#place.segment) this.#endsSegment = false
-      this.#place = flight.next
-      this.#extended = flight.extended
-      const before = this.#slotMax.get(this.#place.segment) ?? -1
-      this.#slotMax.set(this.#place.segment, Math.max(before, flight.slotMax))
-      const lowest = this.#slotMin.get(this.#place.segment) ?? Infinity
-      this.#slotMin.set(this.#place.segment, Math.min(lowest, flight.slotMin))
+    this.#inFlight = undefined
+    if (batch.next !== undefined) {
+      if (batch.next.segment !== this.#position.segment) this.#mustRotate = false
+      this.#position = batch.next
+      this.#fileBytes = batch.extended
+      const highest = this.#slotMax.get(this.#position.segment) ?? -1
+      this.#slotMax.set(this.#position.segment, Math.max(highest, batch.slotMax))
+      this.#slotMin.set(this.#position.segment, Math.min(this.#currentSlotMin(), batch.slotMin))
     }
-    const appended = flight.appends.map(({ token }) => ({ kind: 'appended', token }) as const)
-    return [...appended, ...this.#begin()]
+    const appended = batch.appends.map(({ token }) => ({ kind: 'appended', token }) as const)
+    return [...appended, ...this.#startNextBatch()]
   }
 
-  #failed(cause: 'no-space' | 'broken'): readonly LogEffect[] {
-    const flight = this.#flight
+  #onBatchFailed(cause: 'no-space' | 'broken'): readonly LogEffect[] {
+    const batch = this.#inFlight
     assert(
-      flight !== undefined,
+      batch !== undefined,
       'the log writer received a disk error, but had no disk operation in progress',
     )
-    this.#flight = undefined
+    this.#inFlight = undefined
     if (cause === 'broken') {
-      this.#stopped = true
+      this.#isStopped = true
       return [{ kind: 'stopped' }]
     }
-    const refused = [...flight.appends, ...this.#queue]
+    const rejected = [...batch.appends, ...this.#queue]
     this.#queue = []
-    this.#refused = refused[0]?.token
-    return refused.map(({ token }) => ({ kind: 'refused', token }))
+    this.#rejectedToken = rejected[0]?.token
+    return rejected.map(({ token }) => ({ kind: 'refused', token }))
   }
 
   #takeQueue(): Append[] {
@@ -201,23 +212,24 @@ export class LogWriter {
     return this.#queue.splice(0, count)
   }
 
-  #frameFlight(
+  #frameBatch(
     appends: Append[],
     entries: readonly LogEntry[] = appends.flatMap((append) => append.entries),
-  ): Flight {
-    const rotates = this.#endsSegment || this.#place.offset >= this.#segmentBytes
-    const place: FramePlace = {
-      ...this.#place,
-      segment: this.#place.segment + (rotates ? 1 : 0),
-      offset: rotates ? 0 : this.#place.offset,
+  ): DiskBatch {
+    const rotates = this.#mustRotate || this.#position.offset >= this.#segmentBytes
+    const position: FramePlace = {
+      ...this.#position,
+      segment: this.#position.segment + (rotates ? 1 : 0),
+      offset: rotates ? 0 : this.#position.offset,
       floor: this.#floor(),
     }
-    const { segment, offset } = place
-    const frame = encodeFrame(place, entries)
+    const { segment, offset } = position
+    const frame = encodeFrame(position, entries)
     const end = offset + frame.length
-    const before = rotates ? 0 : this.#extended
-    const extended = end <= before ? before : this.#extent(end)
-    const bytes = end <= before ? frame : padded(frame, extended - offset)
+    const oldFileBytes = rotates ? 0 : this.#fileBytes
+    const fits = end <= oldFileBytes
+    const fileBytes = fits ? oldFileBytes : this.#preallocatedBytes(end)
+    const bytes = fits ? frame : padded(frame, fileBytes - offset)
     const write: LogAction[] = [
       { kind: 'write', segment, offset, bytes },
       { kind: 'sync', segment },
@@ -227,70 +239,82 @@ export class LogWriter {
       appends,
       slotMin: entries.reduce((min, entry) => Math.min(min, entry.slot), Infinity),
       slotMax: entries.reduce((max, entry) => Math.max(max, entry.slot), -1),
-      extended,
+      extended: fileBytes,
       next: {
-        ...place,
+        ...position,
         offset: end,
-        sequence: place.sequence + 1,
+        sequence: position.sequence + 1,
         previous: frameHash(frame),
       },
     }
   }
 
   /**
-   * How far to fill a segment in which a frame ends at `end`: not beyond the offset at which the
-   * next segment begins.
+   * Returns the size to preallocate for a segment whose last frame ends at `end`. The zeros never
+   * extend beyond the segment size limit.
    */
-  #extent(end: number): number {
+  #preallocatedBytes(end: number): number {
     return Math.max(end, Math.min(Math.ceil(end / EXTENT_BYTES) * EXTENT_BYTES, this.#segmentBytes))
   }
 
   /**
-   * The floor that `dropBelow` allows: the first segment, or the current one, with an entry that is
-   * still needed.
+   * Returns the floor that `dropBelow` allows: the first segment with an entry that is still
+   * needed, or else the current segment.
    */
   #floor(): number {
-    let floor = this.#place.floor
-    while (floor < this.#place.segment && (this.#slotMax.get(floor) ?? -1) < this.#dropBelow)
-      floor++
+    let floor = this.#position.floor
+    while (floor < this.#position.segment && this.#isObsolete(floor)) floor++
     return floor
   }
 
-  #removable(): readonly number[] {
-    const { floor } = this.#place
+  #isObsolete(segment: number): boolean {
+    return (this.#slotMax.get(segment) ?? -1) < this.#dropBelow
+  }
+
+  #currentSlotMin(): number {
+    return this.#slotMin.get(this.#position.segment) ?? Infinity
+  }
+
+  #removableSegments(): readonly number[] {
+    const { floor } = this.#position
     const [oldest = floor] = this.#slotMax.keys()
     return Array.from({ length: Math.max(0, floor - oldest) }, (_, i) => oldest + i)
   }
 }
 
 export type LogInput =
-  /** First of all, once. */
+  /** Opens the log. Must be the first input, and is sent once. */
   | { readonly kind: 'open' }
   /**
-   * `entries` become durable together; at most `FRAME_PAYLOAD_BYTES_MAX` with their overhead.
-   * Ownership passes to the log. Every append has a token of its own; only a refused one may come
-   * again.
+   * Appends `entries`, which become durable together. Including their overhead, they must fit in
+   * `FRAME_PAYLOAD_BYTES_MAX`. The log takes ownership of them. Each append has a unique token, and
+   * only a rejected token may be reused.
    */
   | { readonly kind: 'append'; readonly entries: readonly LogEntry[]; readonly token: number }
-  /** Entries of lower slots are no longer needed. Never decreases. */
+  /** Declares the entries below `slot` obsolete. `slot` never decreases. */
   | { readonly kind: 'drop-below'; readonly slot: number }
-  /** If the current segment has entries up to `slot`, begin the next, so that it can be dropped. */
+  /**
+   * Starts a new segment if the current segment has entries up to `slot`, so that it can be
+   * dropped.
+   */
   | { readonly kind: 'end-segment'; readonly slot: number }
   | { readonly kind: 'ran' }
   | { readonly kind: 'failed'; readonly cause: 'no-space' | 'broken' }
 
 export type LogEffect =
-  /** Do these in order and stop at the first failure. The first list completes the opening. */
+  /**
+   * Actions to run in order, up to the first failure. The log is open once the first list has run.
+   */
   | { readonly kind: 'run'; readonly actions: readonly LogAction[] }
-  /** Durable. Said in the order of the appends. */
+  /** The append is durable. Emitted in the order of the appends. */
   | { readonly kind: 'appended'; readonly token: number }
-  /** Not written, the disk is full; may be appended again, in the same order. */
+  /** The append was not written because the disk is full. Retries must keep the original order. */
   | { readonly kind: 'refused'; readonly token: number }
-  /** The node has to stop. Nothing follows. */
+  /** The node must stop. No further effect follows. */
   | { readonly kind: 'stopped' }
 
 export type LogAction =
-  /** An empty file of this name, whatever it held before. */
+  /** Creates an empty segment file, replacing any existing file. */
   | { readonly kind: 'create'; readonly segment: number }
   | {
       readonly kind: 'write'
@@ -304,20 +328,20 @@ export type LogAction =
 
 type Append = Extract<LogInput, { kind: 'append' }>
 
-type Flight = {
+type DiskBatch = {
   readonly actions: readonly LogAction[]
   readonly appends: readonly Append[]
   readonly slotMin: number
   readonly slotMax: number
-  /** How far the segment is filled afterwards. */
+  /** Size of the segment file after the actions. */
   readonly extended: number
-  /** Where the log ends afterwards; absent when nothing is written. */
+  /** End of the log after the actions. Absent if they write no frame. */
   readonly next?: FramePlace
 }
 
 /**
- * Rare enough that the slower sync of an extension does not count, small enough that it holds up
- * nobody for long.
+ * Preallocation step. Large enough that the slower sync after an extension is rare, and small
+ * enough that an extension causes no long delay.
  */
 const EXTENT_BYTES = 512 * 1_024
 
@@ -329,6 +353,6 @@ function padded(bytes: Uint8Array, sizeBytes: number): Uint8Array {
   return longer
 }
 
-function removal(segment: number): LogAction[] {
+function removalActions(segment: number): LogAction[] {
   return [{ kind: 'remove', segment }, SYNC_DIRECTORY]
 }

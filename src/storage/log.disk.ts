@@ -1,6 +1,6 @@
 /**
- * The consensus log on a file system: reads it back through `LogScan`, then runs what `LogWriter`
- * asks for.
+ * Driver for the consensus log on a file system: reads the log through `LogScan`, then runs the
+ * disk actions of `LogWriter`.
  */
 import { assert } from '../base/assert.ts'
 import { AetherError } from '../base/fault.ts'
@@ -12,24 +12,27 @@ import { LogScan, type LogTail } from './log-scan.ts'
 import { type LogAction, type LogEffect, type LogInput, LogWriter } from './log-writer.ts'
 
 export type ConsensusLogOptions = {
-  /** Exists, is durable, and belongs to this log alone. */
+  /** The log's directory. It must exist, be durable, and contain nothing else. */
   readonly directory: string
-  /** 16 bytes stamped into a log that is made now; an existing log keeps its own. */
+  /** The 16-byte id for a newly created log. An existing log keeps its id. */
   readonly identity: Uint8Array
-  /** A segment is followed by the next one once it is this long. */
+  /** Size at which a new segment is started. */
   readonly segmentBytes?: number
   /**
-   * Whether there is room for this many more bytes; otherwise an append is refused. Without it
-   * there always is.
+   * Reports whether there is room for this many more bytes. If not, the append is rejected. By
+   * default there is always room.
    */
   readonly admit?: (sizeBytes: number) => Promise<boolean>
-  /** Called after the last entry was shown. If it throws, the opening ends with nothing written. */
+  /**
+   * Called after the last entry has been read. If it throws, `open` fails before anything is
+   * written.
+   */
   readonly onRead?: () => void
 }
 
 /**
- * Long enough that rotation (a directory sync) is rare, short enough that dropping gives space back
- * soon.
+ * Default segment size. Large enough that rotation, which costs a directory sync, is rare, and
+ * small enough that dropped entries free their space soon.
  */
 const SEGMENT_BYTES = 16 * 1_024 * 1_024
 
@@ -37,17 +40,18 @@ export class ConsensusLog {
   readonly #disk: Disk
   readonly #directory: string
   readonly #writer: LogWriter
-  readonly #waiting = new Map<number, Waiting>()
+  readonly #waiting = new Map<number, PendingAppend>()
   readonly #files = new Map<number, DiskFile>()
   readonly #admit: (sizeBytes: number) => Promise<boolean>
   #running: Promise<void> = Promise.resolve()
-  #fault: AetherError | undefined
+  #failure: AetherError | undefined
   #isOpen = false
 
   /**
-   * Shows every entry to `onEntry` in order (it must not keep the bytes) and resolves when all of
-   * them are durable. The entries count only then. Rejects with `data-damaged` when a promised
-   * entry is lost, with `no-space` when the disk is full, with `disk-failed` when it is broken.
+   * Opens the log, and passes every entry to `onEntry` in order. `onEntry` must not retain the
+   * bytes. The entries are durable, and may be relied on, only once the call has resolved. Rejects
+   * with `data-damaged` if an acknowledged entry is lost, with `no-space` if the disk is full, and
+   * with `disk-failed` if the disk is broken.
    */
   static async open(
     disk: Disk,
@@ -61,7 +65,7 @@ export class ConsensusLog {
     await log.#running
     if (log.#isOpen) return log
     await log.close()
-    throw log.#fault
+    throw log.#failure
   }
 
   private constructor(disk: Disk, options: ConsensusLogOptions, tail: LogTail) {
@@ -72,19 +76,19 @@ export class ConsensusLog {
     this.#writer = new LogWriter(tail, { identity, segmentBytes })
   }
 
-  /** Names this log: the one given when it was made. */
+  /** The id that the log was given when it was created. */
   get identity(): Uint8Array {
     return this.#writer.identity
   }
 
   /**
-   * Resolves with ok when `entries` survive power loss; appends resolve in the order of the calls.
-   * With `no-space` nothing of it was written, and all later tokens are refused until this one is
-   * appended again. Rejects with `disk-failed` once the disk has failed; that is final. Ownership
-   * of the bytes passes to the log; together they fit `FRAME_PAYLOAD_BYTES_MAX`.
+   * Appends `entries`, and resolves with ok once they are durable. Appends resolve in call order.
+   * On `no-space` nothing was written, and all later tokens are rejected until this token is
+   * appended again. Rejects with `disk-failed` once the disk has failed, which is final. The log
+   * takes ownership of the bytes, which together must fit in `FRAME_PAYLOAD_BYTES_MAX`.
    */
   append(token: number, entries: readonly LogEntry[]): Promise<Result<void, NoSpace>> {
-    if (this.#fault !== undefined) return Promise.reject(this.#fault)
+    if (this.#failure !== undefined) return Promise.reject(this.#failure)
     return new Promise((resolve, reject) => {
       this.#waiting.set(token, { resolve, reject })
       this.#step({ kind: 'append', token, entries })
@@ -92,7 +96,7 @@ export class ConsensusLog {
   }
 
   /**
-   * Entries of lower slots are not needed any more; whole segments of them are removed in the
+   * Declares the entries below `slot` obsolete. Segments with only such entries are removed in the
    * background.
    */
   dropBelow(slot: number): void {
@@ -101,14 +105,14 @@ export class ConsensusLog {
 
   /**
    * Prepares to remove all entries up to `slot` from the disk. Returns the slot up to which entries
-   * have to be dropped for that, or undefined when they are gone.
+   * must be dropped to achieve that, or undefined if they are already removed.
    */
   release(slot: number): number | undefined {
     this.#step({ kind: 'end-segment', slot })
     return this.#writer.slotMaxAround(slot)
   }
 
-  /** Waits for what is in flight. No call may follow. */
+  /** Waits for the disk actions in flight, and closes the log. No call may follow. */
   async close(): Promise<void> {
     let waited: Promise<void> | undefined
     while (waited !== this.#running) {
@@ -128,54 +132,57 @@ export class ConsensusLog {
         this.#running = this.#run(effect.actions)
         return
       case 'appended':
-        this.#settle(effect.token).resolve(ok(undefined))
+        this.#takeWaiting(effect.token).resolve(ok(undefined))
         return
       case 'refused':
-        this.#settle(effect.token).resolve(err({ kind: 'no-space' }))
+        this.#takeWaiting(effect.token).resolve(err({ kind: 'no-space' }))
         return
       case 'stopped':
-        for (const { reject } of this.#waiting.values()) reject(this.#fault)
+        for (const { reject } of this.#waiting.values()) reject(this.#failure)
         this.#waiting.clear()
         return
     }
   }
 
   /**
-   * Awaits as little as possible: until the sync has begun, every answer to a client that is sent
-   * first delays the slot.
+   * Runs the actions with as few awaits as possible: each await before the sync lets client
+   * responses go first, which delays the slot.
    */
   async #run(actions: readonly LogAction[]): Promise<void> {
-    let doing: LogAction['kind'] | undefined
+    let actionKind: LogAction['kind'] | undefined
     try {
       for (const action of actions) {
-        doing = action.kind
-        if (this.#needsRoom(action) && !(await this.#admit(action.bytes.length))) {
+        actionKind = action.kind
+        if (this.#needsSpaceCheck(action) && !(await this.#admit(action.bytes.length))) {
           this.#step({ kind: 'failed', cause: 'no-space' })
           return
         }
-        await this.#act(action)
+        await this.#runAction(action)
       }
     } catch (cause) {
-      this.#fail(doing, cause)
+      this.#fail(actionKind, cause)
       return
     }
     this.#isOpen = true
     this.#step({ kind: 'ran' })
   }
 
-  /** The first frame of a process repeats the last one, and is written even into the reserve. */
-  #needsRoom(action: LogAction): action is Extract<LogAction, { kind: 'write' }> {
+  /**
+   * Reports whether an action needs a free space check. The first frame after a start repeats the
+   * last frame, and may use the reserve.
+   */
+  #needsSpaceCheck(action: LogAction): action is Extract<LogAction, { kind: 'write' }> {
     return this.#isOpen && action.kind === 'write'
   }
 
-  #fail(doing: LogAction['kind'] | undefined, cause: unknown): void {
-    const full = isNoSpace(cause) && (doing === 'create' || doing === 'write')
-    if (!full) this.#fault = broken(cause)
-    else if (!this.#isOpen) this.#fault = noSpace(cause)
-    this.#step({ kind: 'failed', cause: full ? 'no-space' : 'broken' })
+  #fail(actionKind: LogAction['kind'] | undefined, cause: unknown): void {
+    const isFull = isNoSpace(cause) && (actionKind === 'create' || actionKind === 'write')
+    if (!isFull) this.#failure = diskFailedError(cause)
+    else if (!this.#isOpen) this.#failure = noSpaceError(cause)
+    this.#step({ kind: 'failed', cause: isFull ? 'no-space' : 'broken' })
   }
 
-  #act(action: LogAction): Promise<void> {
+  #runAction(action: LogAction): Promise<void> {
     switch (action.kind) {
       case 'create':
         return this.#create(action.segment)
@@ -212,7 +219,7 @@ export class ConsensusLog {
     return `${this.#directory}/${segmentName(segment)}`
   }
 
-  #settle(token: number): Waiting {
+  #takeWaiting(token: number): PendingAppend {
     const waiting = this.#waiting.get(token)
     assert(waiting !== undefined, `nobody waits for token ${token}`)
     this.#waiting.delete(token)
@@ -220,12 +227,12 @@ export class ConsensusLog {
   }
 }
 
-type Waiting = {
+type PendingAppend = {
   readonly resolve: (result: Result<void, NoSpace>) => void
-  readonly reject: (fault: unknown) => void
+  readonly reject: (error: unknown) => void
 }
 
-/** Only reads. Rejects as `ConsensusLog.open` does. */
+/** Reads the log without modifying it. Rejects with the same errors as `ConsensusLog.open`. */
 export async function scanLog(
   disk: Disk,
   directory: string,
@@ -234,23 +241,24 @@ export async function scanLog(
   const names = await disk.list(directory)
   const segments = names.map(segmentNumber).filter((segment) => segment !== undefined)
   const log = new LogScan(segments, onEntry)
-  let open: { readonly segment: number; readonly file: DiskFile } | undefined
+  let current: { readonly segment: number; readonly file: DiskFile } | undefined
   try {
-    for (let at = log.next(); at !== undefined; at = log.next()) {
-      if (open?.segment !== at.segment) {
-        await open?.file.close()
-        open = undefined
-        const path = `${directory}/${segmentName(at.segment)}`
-        open = { segment: at.segment, file: await disk.open(path, 'read') }
+    for (let request = log.next(); request !== undefined; request = log.next()) {
+      if (current?.segment !== request.segment) {
+        await current?.file.close()
+        current = undefined
+        const path = `${directory}/${segmentName(request.segment)}`
+        current = { segment: request.segment, file: await disk.open(path, 'read') }
       }
-      const bytes = new Uint8Array(at.sizeBytes)
-      log.push(bytes.subarray(0, await open.file.read(bytes, at.offset)))
+      const bytes = new Uint8Array(request.sizeBytes)
+      const count = await current.file.read(bytes, request.offset)
+      log.push(bytes.subarray(0, count))
     }
     return log.finish()
   } catch (cause) {
-    throw cause instanceof AetherError ? cause : broken(cause)
+    throw cause instanceof AetherError ? cause : diskFailedError(cause)
   } finally {
-    await open?.file.close()
+    await current?.file.close()
   }
 }
 
@@ -262,7 +270,7 @@ function segmentNumber(name: string): number | undefined {
   return /^\d{10}\.segment$/.test(name) ? Number.parseInt(name, 10) : undefined
 }
 
-function broken(cause: unknown): AetherError {
+function diskFailedError(cause: unknown): AetherError {
   return new AetherError(
     'disk-failed',
     'the consensus log could not be read, written or synced',
@@ -271,7 +279,7 @@ function broken(cause: unknown): AetherError {
   )
 }
 
-function noSpace(cause: unknown): AetherError {
+function noSpaceError(cause: unknown): AetherError {
   return new AetherError(
     'no-space',
     'the consensus log cannot be opened: the disk is full',

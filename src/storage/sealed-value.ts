@@ -6,13 +6,13 @@ import { transientBytes } from '../base/transient.ts'
 /** Bytes that sealing adds in front of a value: CRC-32 (big-endian), then the format. */
 export const SEAL_BYTES = 5
 
-/** The value itself follows. */
+/** Format of an inline value: the value follows the seal. */
 const FORMAT_VALUE = 1
-/** Four bytes each follow: file, position, size, CRC-32 of the value. */
+/** Format of a pointer: file, position, size and the value's CRC-32 follow, four bytes each. */
 const FORMAT_POINTER = 2
 const POINTER_BYTES = 16
 
-/** Where a large value is: see `value-files.ts`. */
+/** Location of a large value. See `value-files.ts`. */
 export type ValuePointer = {
   readonly file: number
   readonly position: number
@@ -22,9 +22,9 @@ export type ValuePointer = {
 }
 
 /**
- * `value`, or the pointer to it, as it is stored: under a checksum over key, format and value. It
- * finds what LevelDB lets through, since its binding neither verifies block checksums on reads nor
- * recovers with paranoid checks. In `transientBytes`.
+ * Encodes a value or pointer for storage, with a checksum over key, format and value. The checksum
+ * detects corruption that LevelDB misses, since its binding neither verifies block checksums on
+ * reads nor recovers with paranoid checks. An inline value is allocated with `transientBytes`.
  */
 export function sealValue(key: Uint8Array, value: Uint8Array | ValuePointer): Uint8Array {
   if (!(value instanceof Uint8Array)) return sealPointer(key, value)
@@ -35,8 +35,8 @@ export function sealValue(key: Uint8Array, value: Uint8Array | ValuePointer): Ui
 }
 
 /**
- * What is inside `sealed`, which a value shares; throws `data-damaged` or `data-format-newer`
- * otherwise.
+ * Verifies `sealed`, and returns its pointer or its value, which is a view into `sealed`. Throws
+ * `data-damaged` or `data-format-newer`.
  */
 export function openSealed(key: Uint8Array, sealed: Uint8Array): Uint8Array | ValuePointer {
   if (sealed.length < SEAL_BYTES || viewOf(sealed).getUint32(0) !== checksumOf(key, sealed)) {

@@ -2,11 +2,14 @@ import { assert } from '../base/assert.ts'
 import { pageMemory } from './file-system.ts'
 
 /**
- * The unit of reading and checking: large enough for the disk, small enough for a thousand streams.
+ * Unit of reading and verification. Large enough for efficient disk I/O, and small enough for a
+ * thousand concurrent streams.
  */
 export const SEGMENT_BYTES = 256 * 1_024
 
-/** Kept for reuse: enough for 32 streams. Further buffers are left to the garbage collector. */
+/**
+ * Memory kept for reuse: enough for 32 streams. Further buffers are left to the garbage collector.
+ */
 const IDLE_BYTES_MAX = 16 * 1_024 * 1_024
 
 /** Reuses buffers of one size, since allocating and clearing them costs as much as reading. */
@@ -14,13 +17,13 @@ export class SegmentPool {
   readonly #idle: Uint8Array[] = []
   readonly #sizeBytes: number
 
-  /** Segments in each buffer. */
+  /** Creates a pool whose buffers hold `segments` segments each. */
   constructor(segments = 1) {
     this.#sizeBytes = segments * SEGMENT_BYTES
   }
 
   /**
-   * The content is arbitrary. The caller gives it back once nothing reads or writes it any more.
+   * Returns a buffer with arbitrary content. Pass it to `release` once nothing reads or writes it.
    */
   take(): Uint8Array {
     return this.#idle.pop() ?? pageMemory(this.#sizeBytes)

@@ -1,13 +1,14 @@
 /**
- * A file that is replaced as a whole. It holds the last content or the one before, never anything
- * else.
+ * A file that is replaced atomically. After a crash it holds either the latest or the previous
+ * content. Its layout is:
  *
  *     format (1 byte)   SHA-256 of format and content (32 bytes)   content
  *
- * 1. The bytes are durable before the file is renamed, and the name before the save resolves.
- * 2. Every start makes the name that it finds durable before it is shown: the sync of the save may
- *    never have returned, and what is built on a snapshot (entries dropped from a log) must not
- *    outlive it.
+ * 1. The bytes are durable before the file is renamed, and the rename is durable before `save`
+ *    resolves.
+ * 2. `open` syncs the directory before it returns the content, because the last save's sync may
+ *    never have completed. Changes that depend on a snapshot, such as dropping log entries, must
+ *    not become durable before the snapshot does.
  */
 import { createHash } from 'node:crypto'
 import { assert } from '../base/assert.ts'
@@ -24,28 +25,28 @@ export class SnapshotFile {
   #isSaving = false
 
   /**
-   * Opens the file and returns its content, durable; undefined when nothing was ever saved. Rejects
-   * with `data-damaged` when the content is not what was saved, with `data-format-newer` when a
-   * newer Aether saved it.
+   * Opens the file, and returns its durable content, or undefined content if nothing was ever
+   * saved. Rejects with `data-damaged` if the content is corrupt, and with `data-format-newer` if a
+   * newer release saved it.
    */
   static async open(options: SnapshotFileOptions): Promise<OpenedSnapshot> {
     const { disk, path } = options
     await removeTemporary(disk, path)
     await disk.syncDirectory(parentDirectory(path))
     const bytes = (await disk.exists(path)) ? await readWhole(disk, path) : undefined
-    const content = bytes === undefined ? undefined : unwrap(bytes, path)
+    const content = bytes === undefined ? undefined : decodeFile(bytes, path)
     return { file: new SnapshotFile(options), content }
   }
 
-  /** Use `open`. */
   private constructor(options: SnapshotFileOptions) {
     this.#options = options
   }
 
   /**
-   * Replaces the content; durable when it resolves with ok. With `no-space` nothing may be built on
-   * it: a later start finds this content or the one before. Rejects with `disk-failed`, which is
-   * final. One call at a time; the bytes must not change until it resolves.
+   * Replaces the content, which is durable once the result is ok. After `no-space`, a later start
+   * may find either the new or the previous content, so nothing may depend on the save. Rejects
+   * with `disk-failed`, which is final. Calls must not overlap, and the bytes must not change until
+   * the call resolves.
    */
   async save(content: Uint8Array): Promise<Result<void, NoSpace>> {
     assert(!this.#isSaving, 'a snapshot is already being saved')
@@ -54,7 +55,7 @@ export class SnapshotFile {
     try {
       failStop.check()
       if (!(await admit(HEADER_BYTES + content.length))) return err({ kind: 'no-space' })
-      await replaceFile(disk, path, wrap(content))
+      await replaceFile(disk, path, encodeFile(content))
       return ok(undefined)
     } catch (error) {
       if (isNoSpace(error)) return err({ kind: 'no-space' })
@@ -67,10 +68,10 @@ export class SnapshotFile {
 
 export type SnapshotFileOptions = {
   readonly disk: Disk
-  /** The file's directory exists and is durable. `<path>.tmp` is used too. */
+  /** Path of the file. Its directory must exist and be durable. `<path>.tmp` is also used. */
   readonly path: string
   readonly failStop: FailStop
-  /** Whether there is room for this many bytes. */
+  /** Reports whether there is room for this many bytes. */
   readonly admit: (sizeBytes: number) => Promise<boolean>
 }
 
@@ -83,7 +84,7 @@ const FORMAT = 1
 const DIGEST_BYTES = 32
 const HEADER_BYTES = 1 + DIGEST_BYTES
 
-/** A file is read in steps of this size, since the port does not report its length. */
+/** Read size. The file is read in steps until a read comes up short. */
 const READ_BYTES = 1_024 * 1_024
 
 async function readWhole(disk: Disk, path: string): Promise<Uint8Array> {
@@ -101,12 +102,12 @@ async function readWhole(disk: Disk, path: string): Promise<Uint8Array> {
   }
 }
 
-function wrap(content: Uint8Array): Uint8Array {
+function encodeFile(content: Uint8Array): Uint8Array {
   const format = Uint8Array.of(FORMAT)
   return concat([format, digestOf(format, content), content])
 }
 
-function unwrap(bytes: Uint8Array, path: string): Uint8Array {
+function decodeFile(bytes: Uint8Array, path: string): Uint8Array {
   const format = bytes.subarray(0, 1)
   const content = bytes.subarray(HEADER_BYTES)
   const digest = bytes.subarray(1, HEADER_BYTES)

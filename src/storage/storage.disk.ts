@@ -14,38 +14,36 @@ import { openLevelEngine } from './level-engine.ts'
 import type { LevelStore } from './level-store.ts'
 
 /**
- * Everything durable of one node. `failed` resolves when the disk has failed: the node stops then.
+ * All durable storage of one node. `failed` resolves when the disk has failed, and the node must
+ * then stop.
  */
 export type Storage = {
   readonly engine: Engine
   readonly highWater: HighWater
   readonly chunks: ChunkStore
   readonly failed: Promise<AetherError>
-  /**
-   * Shared by everything that writes to the directory: its free space, and whether its disk can
-   * still be trusted.
-   */
+  /** The free space guard and the failure state, which all writers to the directory share. */
   readonly space: SpaceGuard
   readonly failStop: FailStop
-  /** Waits for operations under way, then unlocks the directory. */
+  /** Waits for operations in progress, then unlocks the directory. */
   close(): Promise<void>
 }
 
 /**
- * `directory` is made when missing; its parent exists. A node passes `localDisk` and
- * `openLevelStore`.
+ * Options of `openStorage`. `directory` is created if it is missing, but its parent must exist. A
+ * node passes `localDisk` and `openLevelStore`.
  */
 export type StorageOptions = {
   readonly disk: Disk
   readonly directory: string
   readonly openStore: (directory: string) => Promise<LevelStore>
-  /** With it an idle engine gives the space of deleted values back. */
+  /** Clock that lets an idle engine reclaim the space of deleted values. */
   readonly clock?: MonotonicClock
 }
 
 /**
- * Opens a data directory; rejects with `data-directory-in-use` before it changes anything that
- * another process uses.
+ * Opens a data directory. If another process uses it, rejects with `data-directory-in-use` before
+ * changing any of that process's files.
  */
 export async function openStorage(options: StorageOptions): Promise<Storage> {
   const { disk, directory, openStore } = options
@@ -72,7 +70,7 @@ export async function openStorage(options: StorageOptions): Promise<Storage> {
     return { engine, highWater, chunks, failed, space, failStop, close }
   } catch (error) {
     await engine.close()
-    throw openFault(directory, error)
+    throw toOpenError(directory, error)
   }
 }
 
@@ -87,11 +85,11 @@ async function makeDirectories(
     for (const child of children) await disk.makeDirectory(child)
     await disk.syncDirectory(directory)
   } catch (error) {
-    throw openFault(directory, error)
+    throw toOpenError(directory, error)
   }
 }
 
-function openFault(directory: string, error: unknown): AetherError {
+function toOpenError(directory: string, error: unknown): AetherError {
   if (error instanceof AetherError) return error
   const message = `cannot open ${directory}: ${errorMessage(error)}`
   if (isNoSpace(error)) {
@@ -102,7 +100,7 @@ function openFault(directory: string, error: unknown): AetherError {
       error,
     )
   }
-  const next =
+  const advice =
     'choose a data directory that this user can write to and whose parent directory exists'
-  return new AetherError('disk-failed', message, next, error)
+  return new AetherError('disk-failed', message, advice, error)
 }

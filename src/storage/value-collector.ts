@@ -1,4 +1,7 @@
-/** Frees the space of replaced and deleted values in the files of `value-files.ts`. */
+/**
+ * Garbage collector for the value files (`value-files.ts`): frees the space of replaced and deleted
+ * values.
+ */
 import { concat } from '../base/bytes.ts'
 import { isDamage } from '../base/fault.ts'
 import type { NoSpace } from '../base/port.ts'
@@ -13,88 +16,107 @@ export type ValueCollectorParts = {
   readonly values: ValueFiles
   readonly space: SpaceGuard
   readonly failStop: FailStop
-  /** Sealed values, as they are committed. */
+  /** Scans the committed entries, whose values are still sealed. */
   readonly scan: (range: EngineRange) => Promise<readonly EngineEntry[]>
-  /** Resolves after all commits that were made before. */
+  /** Commits moves. Resolves after all earlier commits. */
   readonly move: (moves: readonly Move[]) => Promise<Result<void, NoSpace>>
-  /** Resolves when the engine's scans that are under way have ended. */
+  /** Resolves when the engine's scans in progress have finished. */
   readonly scansEnded: () => Promise<unknown>
 }
 
-/** Stores the value of a key elsewhere, unless the key has another value by now. */
+/**
+ * An operation that rewrites a key's value to the current value file, unless the key has changed
+ * meanwhile.
+ */
 export type Move = {
   readonly kind: 'move'
   readonly key: Uint8Array
-  /** What the store has under the key. */
+  /** The sealed pointer that the key must still have. */
   readonly sealed: Uint8Array
   readonly value: Uint8Array
 }
 
-type Pointed = {
+type PointerEntry = {
   readonly key: Uint8Array
   readonly sealed: Uint8Array
   readonly pointer: ValuePointer
 }
 
-/** Entries read at a time in search of garbage: a few milliseconds. */
-const COLLECT_STEP = 500
+/** Entries read per step of a collection. A step takes a few milliseconds. */
+const STEP_ENTRIES = 500
 
 /**
- * A move needs this many times its size as free space: others write meanwhile, and a move must not
- * stop half-way.
+ * Free space that a move requires, as a multiple of its size. Other writes continue meanwhile, and
+ * a move must not stop halfway.
  */
-const MOVE_ROOM = 1.5
+const MOVE_SPACE_FACTOR = 1.5
 
-/** Values that share a sync: about a hundred POMs, and too few to delay a deploy behind them. */
+/**
+ * Bytes moved per sync: about a hundred POMs, which is too few to delay a deploy queued behind
+ * them.
+ */
 const MOVE_BATCH_BYTES = 256 * 1_024
 
 export const IDLE_CHECK_MS = 10_000
 
-/** An engine that has written fewer groups since the last check is idle: a build writes more. */
+/**
+ * Number of groups written since the last check below which the engine is idle. A build writes
+ * more.
+ */
 const IDLE_GROUPS_MAX = 50
 
-/** Each idle check allows this many steps, so collections take under 1% of an idle node's time. */
+/**
+ * Collection steps that each idle check allows, so collections take under 1% of an idle node's
+ * time.
+ */
 const IDLE_STEPS = 20
 
-/** An engine that stays busy collects after this many checks, or more if its keys take longer. */
+/**
+ * Number of checks after which an engine that stays busy collects anyway. An engine with many keys
+ * waits longer.
+ */
 const BUSY_CHECKS_MIN = 12
 
 /**
- * An idle engine rewrites a file for this share of garbage, and this many bytes. Less is not worth
- * writing all its other values again.
+ * Minimum garbage, as a share of the file and in bytes, for which an idle engine rewrites a file.
+ * Less does not justify rewriting the file's live values.
  */
 const IDLE_GARBAGE_SHARE = 0.1
 const IDLE_GARBAGE_BYTES = 256 * 1_024
 
 /**
- * A start counts as a collection, or each would read every key while the node warms up. The keys
- * are not counted yet, so the wait goes by the value files: an idle check for so many bytes, which
- * come with about `IDLE_STEPS` steps of keys. A small engine does not wait.
+ * Delay of the first idle collection, which would otherwise read every key while the node warms up.
+ * The key count is not known yet, so the delay is one idle check per `START_BYTES_PER_CHECK` of
+ * value files, which corresponds to about `IDLE_STEPS` steps of keys. The first
+ * `START_BYTES_EXEMPT` cause no delay.
  */
 const START_BYTES_PER_CHECK = 2 * 1_024 * 1_024
-const START_BYTES_FREE = 32 * 1_024 * 1_024
+const START_BYTES_EXEMPT = 32 * 1_024 * 1_024
 
 type LiveBytes = ReadonlyMap<number, number>
 
 /**
- * A collection reads every key. So the next one waits until as many groups were written as it took
- * steps, or until the engine has been idle for a corresponding time.
+ * Schedules and runs collections. A collection reads every key, so the next collection waits for
+ * one written group per step of the last, or for a corresponding idle time.
  */
 export class ValueCollector {
   readonly #parts: ValueCollectorParts
   #collecting: Promise<void> | undefined
-  /** Steps that collections have read and that are not made up for yet. */
-  #readsOwed = 0
+  /** Collection steps that writes or idle time have not yet paid off. */
+  #stepDebt = 0
   /** Groups written since the last idle check. */
   #recentGroups = 0
-  /** There were writes since the last idle collection began, or it has ended early. */
+  /**
+   * Whether there were writes since the last idle collection began, or that collection stopped
+   * early.
+   */
   #mayHaveGarbage = true
-  /** The newest value file of earlier runs. */
+  /** Number of the newest value file from earlier runs. */
   readonly #newestAtStart: number
   #idleChecks = 0
-  /** Consecutive checks that were skipped, since the engine was busy. */
+  /** Consecutive checks that were skipped because the engine was busy. */
   #busyChecks = 0
-  /** The steps of the latest collection. */
+  /** Number of steps in the latest collection. */
   #collectionSteps = 0
   #isClosed = false
 
@@ -103,38 +125,48 @@ export class ValueCollector {
     this.#newestAtStart = parts.values.newest
   }
 
-  /** A group was written. */
+  /** Records a written group, and starts a collection if one is due. */
   written(): void {
     this.#recentGroups++
     this.#mayHaveGarbage = true
-    if (this.#readsOwed > 0) this.#readsOwed--
+    if (this.#stepDebt > 0) this.#stepDebt--
     this.collectWhenDue({ isFull: false })
   }
 
-  /** No groups are written to a full disk, so each refusal counts as one. */
+  /**
+   * Records a write that was rejected for lack of space. It counts as a group, since a full disk
+   * accepts none.
+   */
   refused(): void {
-    if (this.#readsOwed > 0) this.#readsOwed--
+    if (this.#stepDebt > 0) this.#stepDebt--
     this.collectWhenDue({ isFull: true })
   }
 
-  /** Collects when half of the files may be garbage, or the disk is full. */
+  /** Starts a collection if half of the files may be garbage, or if the disk is full. */
   collectWhenDue({ isFull }: { readonly isFull: boolean }): void {
     const { values } = this.#parts
-    if (!this.#mayCollect || !(isFull || values.needsCollection)) return
+    if (!this.#mayCollect) return
+    if (!isFull && !values.needsCollection) return
     this.#collecting = this.#collect(async () => {
       if (await this.#removeSparse()) values.collected()
     })
   }
 
-  /** Call it every `IDLE_CHECK_MS`. An engine that has been busy for minutes counts as idle once. */
+  /**
+   * Starts a collection if the engine is idle, or has been busy for minutes. Call it every
+   * `IDLE_CHECK_MS`.
+   */
   collectIfIdle(): void {
     const isIdle = this.#recentGroups < IDLE_GROUPS_MAX
     this.#recentGroups = 0
     const busyChecksMax = Math.max(BUSY_CHECKS_MIN, this.#collectionSteps / IDLE_STEPS)
-    if (!isIdle && ++this.#busyChecks < busyChecksMax) return
+    if (!isIdle) {
+      this.#busyChecks++
+      if (this.#busyChecks < busyChecksMax) return
+    }
     this.#idleChecks += Math.max(1, this.#busyChecks)
     this.#busyChecks = 0
-    this.#readsOwed = Math.max(0, this.#readsOwed - IDLE_STEPS)
+    this.#stepDebt = Math.max(0, this.#stepDebt - IDLE_STEPS)
     if (!this.#mayCollect || !this.#mayHaveGarbage) return
     this.#mayHaveGarbage = false
     this.#collecting = this.#collect(async () => {
@@ -142,14 +174,14 @@ export class ValueCollector {
     })
   }
 
-  /** Resolves when no collection runs. */
+  /** Stops collecting, and waits for a running collection. */
   async close(): Promise<void> {
     this.#isClosed = true
     await this.#collecting
   }
 
   get #mayCollect(): boolean {
-    return this.#readsOwed <= 0 && !this.#isClosed && this.#collecting === undefined
+    return this.#stepDebt <= 0 && !this.#isClosed && this.#collecting === undefined
   }
 
   async #collect(work: () => Promise<void>): Promise<void> {
@@ -157,7 +189,7 @@ export class ValueCollector {
     try {
       await work()
     } catch (error) {
-      // Damage is reported to the reader of the value.
+      // Damage is reported when the value is read, not here.
       if (isDamage(error)) this.#parts.values.collected()
       else this.#parts.failStop.fail(error)
     } finally {
@@ -165,7 +197,7 @@ export class ValueCollector {
     }
   }
 
-  /** Frees the files that are mostly garbage or unused. False when it ended early. */
+  /** Frees the files that are mostly garbage or unused. Returns false if it stopped early. */
   async #removeSparse(): Promise<boolean> {
     const { values } = this.#parts
     const { newest } = values
@@ -173,7 +205,10 @@ export class ValueCollector {
     return this.#free(values.sparseBelow(newest, liveBytes), liveBytes)
   }
 
-  /** Frees the files with garbage worth mentioning, the newest too. False when it ended early. */
+  /**
+   * Frees the files with significant garbage, including the newest. Returns false if it stopped
+   * early.
+   */
   async #removeWasteful(): Promise<boolean> {
     const { values, move } = this.#parts
     const { newest } = values
@@ -182,7 +217,7 @@ export class ValueCollector {
     if (this.#isSoonAfterStart(sizes)) return false
     let liveBytes = await this.#liveBytes()
     if (wastefulFiles(sizes, liveBytes).includes(newest)) {
-      // Only once nothing more is on its way into the file is it known what lives there.
+      // Finish the newest file and wait for pending commits, so that its live bytes can be counted.
       values.endFile()
       await move([])
       liveBytes = await this.#liveBytes()
@@ -193,10 +228,10 @@ export class ValueCollector {
   #isSoonAfterStart(sizes: ReadonlyMap<number, number>): boolean {
     const earlier = [...sizes].filter(([file]) => file <= this.#newestAtStart)
     const earlierBytes = earlier.reduce((sum, [, sizeBytes]) => sum + sizeBytes, 0)
-    return earlierBytes > START_BYTES_FREE + this.#idleChecks * START_BYTES_PER_CHECK
+    return earlierBytes > START_BYTES_EXEMPT + this.#idleChecks * START_BYTES_PER_CHECK
   }
 
-  /** Keyed by the number of the file. */
+  /** Returns the live bytes of each file, by file number. */
   async #liveBytes(): Promise<LiveBytes> {
     const liveBytes = new Map<number, number>()
     for await (const { pointer } of this.#pointers()) {
@@ -206,71 +241,79 @@ export class ValueCollector {
   }
 
   /**
-   * Removes those of the files that have no live values, then moves the live values out of the
-   * others. `files` has the emptiest first. False when there was no room, or the engine closes.
+   * Removes the files that have no live values, then evacuates the others. `files` must be sorted
+   * emptiest first. Returns false if there is no room, or the engine is closing.
    */
   async #free(files: readonly number[], liveBytes: LiveBytes): Promise<boolean> {
     if (this.#isClosed) return false
     const dead = files.filter((file) => !liveBytes.has(file))
     await this.#remove(dead)
-    for (let rest = files.slice(dead.length); rest.length > 0; ) {
-      const fitting = await this.#fitting(rest, liveBytes)
-      if (fitting.length === 0 || !(await this.#empty(fitting, liveBytes))) return false
+    let rest = files.slice(dead.length)
+    while (rest.length > 0) {
+      const fitting = await this.#filesThatFit(rest, liveBytes)
+      if (fitting.length === 0 || !(await this.#evacuate(fitting, liveBytes))) return false
       rest = rest.slice(fitting.length)
     }
     return true
   }
 
   /**
-   * The first of the files, as many as have room for their live values elsewhere: their own space
-   * is freed only afterwards.
+   * Returns a prefix of `files` whose live values fit in the free space. The files' own space is
+   * only freed after the move.
    */
-  async #fitting(files: readonly number[], liveBytes: LiveBytes): Promise<readonly number[]> {
+  async #filesThatFit(files: readonly number[], liveBytes: LiveBytes): Promise<readonly number[]> {
     const sizeBytes = files.reduce((sum, file) => sum + (liveBytes.get(file) ?? 0), 0)
-    const neededBytes = MOVE_ROOM * sizeBytes
-    if (files.length === 0 || (await this.#parts.space.admit(neededBytes, 'moves'))) return files
-    return this.#fitting(files.slice(0, files.length >> 1), liveBytes)
+    const neededBytes = MOVE_SPACE_FACTOR * sizeBytes
+    if (files.length === 0) return files
+    if (await this.#parts.space.admit(neededBytes, 'moves')) return files
+    return this.#filesThatFit(files.slice(0, files.length >> 1), liveBytes)
   }
 
   /**
-   * Moves the live values of the files and removes each file as soon as it is empty. False when it
-   * ended early.
+   * Moves the live values out of the files, and removes each file as soon as it is empty. Returns
+   * false if it stopped early.
    */
-  async #empty(files: readonly number[], liveBytes: LiveBytes): Promise<boolean> {
-    const left = new Map(files.map((file) => [file, liveBytes.get(file) ?? 0]))
+  async #evacuate(files: readonly number[], liveBytes: LiveBytes): Promise<boolean> {
+    const remainingBytes = new Map(files.map((file) => [file, liveBytes.get(file) ?? 0]))
     const batch: Move[] = []
     let batchBytes = 0
     for await (const { key, sealed, pointer } of this.#pointers()) {
       const { file, sizeBytes } = pointer
-      const before = left.get(file)
-      if (before === undefined) continue
+      const bytesBefore = remainingBytes.get(file)
+      if (bytesBefore === undefined) continue
       if (this.#isClosed) return false
-      const value = await this.#loadedForMove(pointer)
+      const value = await this.#loadForMove(pointer)
       if (value === undefined) {
-        left.delete(file)
+        remainingBytes.delete(file)
         continue
       }
       batch.push({ kind: 'move', key, sealed, value })
       batchBytes += sizeBytes
-      left.set(file, before - sizeBytes)
-      const isLastOfFile = before <= sizeBytes
+      remainingBytes.set(file, bytesBefore - sizeBytes)
+      const isLastOfFile = bytesBefore <= sizeBytes
       if (!isLastOfFile && batchBytes < MOVE_BATCH_BYTES) continue
       const moved = await this.#parts.move(batch.splice(0))
       if (!moved.ok) return false
       batchBytes = 0
       if (!isLastOfFile) continue
-      left.delete(file)
+      remainingBytes.delete(file)
       await this.#remove([file])
     }
     if (this.#isClosed) return false
-    if (batch.length > 0 && !(await this.#parts.move(batch)).ok) return false
-    // The files' other values were replaced or deleted meanwhile.
-    await this.#remove([...left.keys()])
+    if (batch.length > 0) {
+      const moved = await this.#parts.move(batch)
+      if (!moved.ok) return false
+    }
+    // The remaining values of these files were replaced or deleted meanwhile.
+    await this.#remove([...remainingBytes.keys()])
     return true
   }
 
-  /** Undefined when it is damaged: its file has to stay, and readers of the value get the error. */
-  async #loadedForMove(pointer: ValuePointer): Promise<Uint8Array | undefined> {
+  /**
+   * Loads a value, or returns undefined if it is damaged. Its file must then stay, and readers of
+   * the value get the error.
+   */
+  async #loadForMove(pointer: ValuePointer): Promise<Uint8Array | undefined> {
     try {
       return await this.#parts.values.load(pointer)
     } catch (error) {
@@ -279,7 +322,10 @@ export class ValueCollector {
     }
   }
 
-  /** Nothing durable points to these files any more; scans that began before may. */
+  /**
+   * Removes files that no durable pointer refers to. Waits for earlier scans, which may still read
+   * them.
+   */
   async #remove(files: readonly number[]): Promise<void> {
     if (files.length === 0) return
     await this.#parts.scansEnded()
@@ -287,28 +333,28 @@ export class ValueCollector {
   }
 
   /**
-   * Every key whose value is in a file, as the store has it at some moment during the iteration.
-   * Ends at `close`.
+   * Yields every key whose value is in a file, as stored at some moment during the iteration. Stops
+   * at `close`.
    */
-  async *#pointers(): AsyncGenerator<Pointed> {
+  async *#pointers(): AsyncGenerator<PointerEntry> {
     let gte: Uint8Array = new Uint8Array()
     while (!this.#isClosed) {
-      const range = { ...ALL_KEYS, gte, limit: COLLECT_STEP }
+      const range = { ...ALL_KEYS, gte, limit: STEP_ENTRIES }
       const entries = await this.#parts.scan(range)
-      this.#readsOwed++
+      this.#stepDebt++
       this.#collectionSteps++
       for (const { key, value: sealed } of entries) {
         const value = openSealed(key, sealed)
         if (!(value instanceof Uint8Array)) yield { key, sealed, pointer: value }
       }
       const last = entries.at(-1)
-      if (last === undefined || entries.length < COLLECT_STEP) return
+      if (last === undefined || entries.length < STEP_ENTRIES) return
       gte = concat([last.key, Uint8Array.of(0)])
     }
   }
 }
 
-/** The files that an idle engine frees, the emptiest first. */
+/** Returns the files that an idle engine should free, emptiest first. */
 function wastefulFiles(sizes: ReadonlyMap<number, number>, liveBytes: LiveBytes): number[] {
   const liveIn = (file: number) => liveBytes.get(file) ?? 0
   return [...sizes]

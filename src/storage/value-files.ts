@@ -1,10 +1,9 @@
 /**
- * Large values beside LevelDB: `<directory>/<number>-<kept>`, each file written from front to end
- * and never again. Inside LevelDB they would be written again with every compaction, which would be
- * most of its work.
+ * Stores large values outside LevelDB, in append-only files named `<directory>/<number>-<kept>`.
+ * Inside LevelDB, every compaction would rewrite them, which would dominate its work.
  *
  * A value and its file's name are durable before LevelDB gets the pointer. Values without a pointer
- * are garbage, in files that `sparseBelow` finds and `remove` deletes.
+ * are garbage. `sparseBelow` finds the files with much garbage, and `remove` deletes them.
  */
 import { assert } from '../base/assert.ts'
 import { AetherError } from '../base/fault.ts'
@@ -13,24 +12,27 @@ import { type Disk, type DiskFile, errorCode } from './file-system.ts'
 import type { ValuePointer } from './sealed-value.ts'
 
 /**
- * Long enough that a terabyte has few files, short enough that moving what lives in one takes
- * little room.
+ * Default file size. Large enough that a terabyte needs few files, and small enough that moving a
+ * file's live values needs little space.
  */
 export const VALUE_FILE_BYTES = 128 * 1_024 * 1_024
 
 const FILE_NAME = /^([1-9][0-9]{0,14})-([0-9]{1,15})$/
 
 /**
- * Garbage is collected when there are twice as many files as the last collection kept, plus this
- * many.
+ * Slack of the collection threshold, which is twice the number of files that the last collection
+ * kept, plus this many.
  */
 const FILES_SPARE = 4
 
-/** `directory` is never removed and holds only these files; the engine's lock guards it. */
+/**
+ * Options of the value files. `directory` holds only these files, must never be removed, and is
+ * guarded by the engine's lock.
+ */
 export type ValueFilesOptions = {
   readonly disk: Disk
   readonly directory: string
-  /** A file is followed by the next one once it is this long. */
+  /** Size at which a new file is started. */
   readonly fileBytes?: number
 }
 
@@ -40,7 +42,7 @@ export async function openValueFiles(options: ValueFilesOptions): Promise<ValueF
   let last = { number: 0, keptCount: 0 }
   for (const name of await disk.list(directory)) {
     const [number = 0, keptCount = 0] = FILE_NAME.exec(name)?.slice(1).map(Number) ?? []
-    if (number === 0) throw foreign(directory, name)
+    if (number === 0) throw foreignFileError(directory, name)
     const path = `${directory}/${name}`
     files.set(number, { path, file: await disk.open(path, 'read') })
     if (number > last.number) last = { number, keptCount }
@@ -48,27 +50,30 @@ export async function openValueFiles(options: ValueFilesOptions): Promise<ValueF
   return new ValueFiles(options, files, last)
 }
 
-/** The files of one engine. One `append` at a time. */
+/** The value files of one engine. Calls to `append` must not overlap. */
 export class ValueFiles {
   readonly #disk: Disk
   readonly #directory: string
   readonly #fileBytes: number
   readonly #files: Map<number, ValueFile>
-  /** The newest number. A file of an earlier run is never continued: its end may be garbled. */
-  #number: number
   /**
-   * Files that the last garbage collection kept. The number is part of the names, so it outlives
-   * the process.
+   * Number of the newest file. A file from an earlier run is never continued, since its end may be
+   * garbled.
+   */
+  #newestNumber: number
+  /**
+   * Number of files that the last collection kept. It is part of the file names, so it survives a
+   * restart.
    */
   #keptCount: number
-  /** The file being written; undefined when the next value begins another. */
-  #current: Current | undefined
-  /** Files up to this number take no more values. */
+  /** The file being written. Undefined if the next append starts a new file. */
+  #current: ActiveFile | undefined
+  /** Highest file number that accepts no more values. */
   #endedNumber = 0
-  /** Used again, since making a buffer costs as much as filling it. */
+  /** Write buffer. It is reused, since allocating a buffer costs as much as filling it. */
   #buffer = new Uint8Array(64 * 1_024)
 
-  /** Use `openValueFiles`. */
+  /** Creates the instance for files that are already open. Use `openValueFiles` instead. */
   constructor(
     { disk, directory, fileBytes = VALUE_FILE_BYTES }: ValueFilesOptions,
     files: Map<number, ValueFile>,
@@ -78,14 +83,19 @@ export class ValueFiles {
     this.#directory = directory
     this.#fileBytes = fileBytes
     this.#files = files
-    this.#number = last.number
+    this.#newestNumber = last.number
     this.#keptCount = last.keptCount
   }
 
-  /** Resolves when the values are durable. When it rejects, none of them counts. */
+  /**
+   * Appends values, and resolves with their pointers once they are durable. On a rejection, none of
+   * them is stored.
+   */
   async append(values: readonly Uint8Array[]): Promise<ValuePointer[]> {
-    const isOpen = this.#current !== undefined && this.#current.number > this.#endedNumber
-    const current = (isOpen ? this.#current : undefined) ?? (await this.#begin())
+    let current = this.#current
+    if (current === undefined || current.number <= this.#endedNumber) {
+      current = await this.#createFile()
+    }
     this.#current = current
     let end = current.end
     const pointers = values.map((value) => {
@@ -93,8 +103,8 @@ export class ValueFiles {
       end += value.length
       return { ...pointer, checksum: crc32(value) }
     })
-    await current.file.write(this.#joined(values, end - current.end), current.end)
-    // After a failed sync the state of the file is unknown.
+    await current.file.write(this.#concatenate(values, end - current.end), current.end)
+    // Abandon the file if the sync fails, since its state is then unknown.
     this.#current = undefined
     await current.file.datasync()
     if (!current.isNamed) await this.#disk.syncDirectory(this.#directory)
@@ -103,43 +113,48 @@ export class ValueFiles {
   }
 
   /**
-   * Reads at once, as LevelDB does. Throws `data-damaged` when the value is not what was written.
+   * Reads a value synchronously, as LevelDB does. Throws `data-damaged` if the value is corrupt.
    */
   read(pointer: ValuePointer): Uint8Array {
     const value = new Uint8Array(pointer.sizeBytes)
     try {
-      return checked(value, this.#fileOf(pointer).readNow(value, pointer.position), pointer)
+      const count = this.#fileOf(pointer).readNow(value, pointer.position)
+      return verifyValue(value, count, pointer)
     } catch (error) {
-      throw readFault(error, pointer)
+      throw toReadError(error, pointer)
     }
   }
 
-  /** As `read`, but in the background. */
+  /** Reads a value like `read`, but asynchronously. */
   async load(pointer: ValuePointer): Promise<Uint8Array> {
     const value = new Uint8Array(pointer.sizeBytes)
     try {
-      return checked(value, await this.#fileOf(pointer).read(value, pointer.position), pointer)
+      const count = await this.#fileOf(pointer).read(value, pointer.position)
+      return verifyValue(value, count, pointer)
     } catch (error) {
-      throw readFault(error, pointer)
+      throw toReadError(error, pointer)
     }
   }
 
-  /** Whether there are enough new files since the last collection for half of all to be garbage. */
+  /**
+   * Whether so many files were added since the last collection that half of them all may be
+   * garbage.
+   */
   get needsCollection(): boolean {
     return this.#files.size >= 2 * this.#keptCount + FILES_SPARE
   }
 
-  /** The number of the newest file. Those with lower numbers are not written any more. */
+  /** Number of the newest file. Files with lower numbers are not written again. */
   get newest(): number {
-    return this.#number
+    return this.#newestNumber
   }
 
-  /** Appends that begin from now on go to a new file. */
+  /** Finishes the current file, so that later appends go to a new file. */
   endFile(): void {
-    this.#endedNumber = this.#number
+    this.#endedNumber = this.#newestNumber
   }
 
-  /** The bytes of each file that exists at the call. None may be removed meanwhile. */
+  /** Returns the size of each existing file. No file may be removed until the call resolves. */
   async sizes(): Promise<ReadonlyMap<number, number>> {
     const sizes = new Map<number, number>()
     for (const [number, { file }] of [...this.#files]) sizes.set(number, await file.size())
@@ -147,18 +162,19 @@ export class ValueFiles {
   }
 
   /**
-   * The files with numbers below `number` that are less than half full of living values, the
-   * emptiest first. `liveBytes` has how many bytes live in each file.
+   * Returns the files with numbers below `number` that are less than half full of live values,
+   * emptiest first. `liveBytes` maps each file to its live bytes.
    */
   sparseBelow(number: number, liveBytes: ReadonlyMap<number, number>): number[] {
     const liveIn = (file: number) => liveBytes.get(file) ?? 0
     return [...this.#files.keys()]
-      .filter((each) => each < number && liveIn(each) < this.#fileBytes / 2)
+      .filter((file) => file < number && liveIn(file) < this.#fileBytes / 2)
       .sort((a, b) => liveIn(a) - liveIn(b))
   }
 
   /**
-   * Removes files without pointers. If power loss brings one back, the next collection finds it.
+   * Removes files that no pointer refers to. If a power loss restores a file, the next collection
+   * removes it again.
    */
   async remove(numbers: Iterable<number>): Promise<void> {
     for (const number of numbers) {
@@ -174,8 +190,7 @@ export class ValueFiles {
   }
 
   /**
-   * A collection has removed all it could; the next is needed when the number of files has doubled
-   * again.
+   * Records that a collection has finished. The next is due when the number of files has doubled.
    */
   collected(): void {
     this.#keptCount = this.#files.size
@@ -185,16 +200,16 @@ export class ValueFiles {
     for (const { file } of this.#files.values()) await file.close()
   }
 
-  async #begin(): Promise<Current> {
-    const number = this.#number + 1
+  async #createFile(): Promise<ActiveFile> {
+    const number = this.#newestNumber + 1
     const path = `${this.#directory}/${number}-${this.#keptCount}`
     const file = await this.#disk.open(path, 'create')
     this.#files.set(number, { file, path })
-    this.#number = number
+    this.#newestNumber = number
     return { number, file, end: 0, isNamed: false }
   }
 
-  #joined(values: readonly Uint8Array[], sizeBytes: number): Uint8Array {
+  #concatenate(values: readonly Uint8Array[], sizeBytes: number): Uint8Array {
     const [only] = values
     if (values.length === 1 && only !== undefined) return only
     if (sizeBytes > this.#buffer.length) this.#buffer = new Uint8Array(sizeBytes)
@@ -208,33 +223,36 @@ export class ValueFiles {
 
   #fileOf(pointer: ValuePointer): DiskFile {
     const found = this.#files.get(pointer.file)
-    if (found === undefined) throw damaged(`file ${pointer.file} is missing`)
+    if (found === undefined) throw damageError(`file ${pointer.file} is missing`)
     return found.file
   }
 }
 
 type ValueFile = { readonly file: DiskFile; readonly path: string }
 
-type Current = {
+type ActiveFile = {
   readonly number: number
   readonly file: DiskFile
   readonly end: number
-  /** Whether its name is durable. */
+  /** Whether the file's directory entry is durable. */
   readonly isNamed: boolean
 }
 
-function checked(value: Uint8Array, count: number, pointer: ValuePointer): Uint8Array {
+function verifyValue(value: Uint8Array, count: number, pointer: ValuePointer): Uint8Array {
   if (count === value.length && crc32(value) === pointer.checksum) return value
-  throw damaged(`file ${pointer.file} is damaged at byte ${pointer.position}`)
+  throw damageError(`file ${pointer.file} is damaged at byte ${pointer.position}`)
 }
 
-/** An unreadable sector damages only the values in it. */
-function readFault(error: unknown, { file, position }: ValuePointer): unknown {
+/**
+ * Converts an I/O error to `data-damaged`, since an unreadable sector affects only the values in
+ * it.
+ */
+function toReadError(error: unknown, { file, position }: ValuePointer): unknown {
   if (errorCode(error) !== 'EIO') return error
-  return damaged(`the disk cannot read file ${file} at byte ${position}`)
+  return damageError(`the disk cannot read file ${file} at byte ${position}`)
 }
 
-function foreign(directory: string, name: string): AetherError {
+function foreignFileError(directory: string, name: string): AetherError {
   return new AetherError(
     'data-directory-foreign',
     `${directory} contains ${name}, which Aether did not write`,
@@ -242,7 +260,7 @@ function foreign(directory: string, name: string): AetherError {
   )
 }
 
-function damaged(detail: string): AetherError {
+function damageError(detail: string): AetherError {
   return new AetherError(
     'data-damaged',
     `a stored value cannot be read: ${detail}`,

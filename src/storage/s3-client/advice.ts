@@ -1,20 +1,20 @@
-/** What the SDK or the system says about a failed call. */
+/** The error of a failed call, from the SDK or the operating system. */
 export type S3Failure = {
-  /** S3's error code, or the class of the error. */
+  /** S3's error code, or the name of the error class. */
   readonly name: string
   readonly message: string
-  /** The system's code, such as `ECONNREFUSED`. */
+  /** The system error code, such as `ECONNREFUSED`. */
   readonly code?: string | undefined
   readonly $metadata?: { readonly httpStatusCode?: number | undefined }
 }
 
-const PERMISSIONS =
+const PERMISSIONS_ADVICE =
   'Allow s3:GetObject, s3:PutObject, s3:DeleteObject and s3:ListBucket for these credentials.'
 
-/** What mends the cause of a failed call. */
+/** Returns advice on how to fix the cause of a failed call. */
 export function adviceFor(failure: S3Failure): string {
   const { name, message } = failure
-  // S3 passes on a refusal of KMS as AccessDenied, and only the text tells them apart.
+  // S3 reports a KMS denial as AccessDenied, so only the message distinguishes the two.
   if (name.startsWith('KMS.') || /\bkms:/.test(message)) {
     return "Enable the bucket's KMS key, and allow kms:GenerateDataKey and kms:Decrypt on it."
   }
@@ -41,7 +41,7 @@ function adviceForCode(name: string): string | undefined {
     case 'NoSuchBucket':
       return 'Create the bucket: aws s3 mb s3://<bucket>'
     case 'AccessDenied':
-      return `Check the access key and its secret. ${PERMISSIONS}`
+      return `Check the access key and its secret. ${PERMISSIONS_ADVICE}`
     case 'InvalidObjectState':
       return 'Restore the object with aws s3api restore-object, and remove the lifecycle rule that archived it.'
     case 'AuthorizationHeaderMalformed':
@@ -57,8 +57,8 @@ function adviceForCode(name: string): string | undefined {
 
 function adviceForConnection({ name, code = '', $metadata }: S3Failure): string {
   const status = $metadata?.httpStatusCode ?? 0
-  // The answer to a HEAD has no body, and so no error code.
-  if (status === 403) return `Check the access key and its secret. ${PERMISSIONS}`
+  // A HEAD response has no body, and therefore no error code.
+  if (status === 403) return `Check the access key and its secret. ${PERMISSIONS_ADVICE}`
   if (status === 429 || status >= 500) return 'The store is overloaded or failing. Try again later.'
   if (/CERT|UNABLE_TO_VERIFY/.test(code)) {
     return "Check the store's certificate. For a private CA, set NODE_EXTRA_CA_CERTS to its certificate file."

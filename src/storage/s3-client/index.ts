@@ -1,61 +1,72 @@
-/** An S3 store of somebody else, as a place for chunks and backups. */
+/** Interface to an external S3 store that holds chunks and backups. */
 import { AetherError } from '../../base/fault.ts'
 
-/** Objects below one prefix of a bucket. Calls retry, and then reject with an AetherError. */
+/**
+ * The objects under one prefix of a bucket. Failed calls are retried, then reject with an
+ * AetherError.
+ */
 export interface ObjectStore {
-  /** `s3://bucket/prefix` */
+  /** The store's address, `s3://bucket/prefix`. */
   readonly url: string
-  /** Durable when it resolves. The server refuses bytes that do not have the `sha256`, in hex. */
+  /**
+   * Stores an object durably. The server rejects bytes that do not match the hex digest `sha256`.
+   */
   put(key: string, bytes: Uint8Array, sha256: string): Promise<void>
   /**
-   * Undefined when there is no such object. Rejects for one of more than `bytesMax`, and with
-   * `ObjectArchived`.
+   * Returns an object's bytes, or undefined if it does not exist. Rejects if the object is larger
+   * than `bytesMax`, and with `ObjectArchived` if it is archived.
    */
   get(key: string, bytesMax: number): Promise<Uint8Array | undefined>
-  /** Reads the first byte, so it is refused whenever `get` is. Resolves with the object's size. */
+  /**
+   * Reads only the first byte, to test whether `get` would be allowed. Returns the object's size,
+   * or undefined if it is missing or empty.
+   */
   probe(key: string): Promise<number | undefined>
-  /** Undefined when there is no such object. */
+  /** Returns an object's metadata, or undefined if it does not exist. */
   stat(key: string): Promise<StoredObject | undefined>
-  /** Also succeeds when there is no such object. */
+  /** Deletes an object. Also succeeds if it does not exist. */
   remove(key: string): Promise<void>
-  /** The objects whose keys begin with `prefix`, page by page. */
+  /** Lists the objects whose keys begin with `prefix`, fetching them page by page. */
   list(prefix: string): AsyncIterable<StoredObject>
-  /** The access key with which calls are signed. */
+  /** Returns the access key that signs the requests. */
   credentials(): Promise<Credentials>
-  /** Ends the calls under way. */
+  /** Aborts the calls in progress. */
   close(): void
 }
 
 export type Credentials = { readonly accessKeyId: string; readonly secretAccessKey: string }
 
-/** The object exists, but is in an archive such as Glacier, from which it cannot be read. */
+/**
+ * Error for an object that exists, but cannot be read because it is in an archive such as Glacier.
+ */
 export class ObjectArchived extends AetherError {}
 
 export type StoredObject = {
   readonly key: string
   readonly sizeBytes: number
-  /** The time is that of the server's clock. */
+  /** Modification time by the server's clock. */
   readonly modifiedMs: number
-  /** Whether it is in an archive. Undefined in a listing when only `stat` can tell. */
+  /** Whether the object is archived. Undefined in a listing if only `stat` can determine that. */
   readonly isArchived: boolean | undefined
 }
 
 export type S3Location = {
   readonly bucket: string
-  /** Empty, or with a slash at its end. */
+  /** Key prefix, which is empty or ends with a slash. */
   readonly prefix: string
 }
 
-/** Whether the text is meant as an address in S3 rather than a path. */
+/** Reports whether the text is an S3 URL rather than a path. */
 export function isS3Url(text: string): boolean {
   return /^s3:\/\//i.test(text)
 }
 
-/** Reads `s3://bucket/prefix`. As with `aws s3`, the prefix is taken as it is, not decoded. */
+/** Parses `s3://bucket/prefix`. As in `aws s3`, the prefix is not percent-decoded. */
 export function parseS3Url(text: string): S3Location | undefined {
   const [, bucket, path = ''] = /^s3:\/\/([\w][\w.-]{1,254})(?:\/(.*))?$/i.exec(text) ?? []
   const parts = path.split('/').filter((part) => part !== '')
-  if (bucket === undefined || parts.some((part) => /^\.\.?$|\p{Cc}/u.test(part))) return undefined
+  const hasDotSegmentOrControl = parts.some((part) => /^\.\.?$|\p{Cc}/u.test(part))
+  if (bucket === undefined || hasDotSegmentOrControl) return undefined
   return { bucket, prefix: parts.map((part) => `${part}/`).join('') }
 }
 

@@ -2,15 +2,19 @@ import { NodeHttpHandler } from '@smithy/node-http-handler'
 import { Transport } from '../../outbound/transport.ts'
 
 /**
- * A build waits for a read, so three attempts must fail before the build does. The time to connect
- * includes the DNS lookup, in which an unresponsive name server takes five seconds.
+ * Timeouts per attempt. A build waits for each read, so three attempts must time out before the
+ * build does. The connection timeout includes the DNS lookup, where an unresponsive name server
+ * costs five seconds.
  */
 const TIMEOUTS = { connectionTimeout: 8_000, socketTimeout: 15_000 }
 
-/** The default of the AWS SDK. */
+/** Connection limit, equal to the AWS SDK's default. */
 const CONNECTIONS_MAX = 50
 
-/** Selects the route for each request of the AWS SDK: a bucket and STS may need different routes. */
+/**
+ * Request handler for the AWS SDK that selects the proxy per request, since a bucket and STS may
+ * need different proxies.
+ */
 export class RequestHandler {
   readonly #transport = new Transport('s3', { pool: { maxSockets: CONNECTIONS_MAX } })
   readonly #handlersByProxy = new Map<string | undefined, NodeHttpHandler>()
@@ -21,7 +25,7 @@ export class RequestHandler {
     try {
       return await this.#handlerFor(target).handle(request, options)
     } catch (error) {
-      // The SDK retries by an error's name and code, so only the message changes.
+      // The SDK decides on retries by the error's name and code, so change only the message.
       if (error instanceof Error) error.message = this.#transport.explain(target, error)
       throw error
     }

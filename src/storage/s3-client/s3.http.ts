@@ -1,4 +1,7 @@
-/** The AWS SDK is large: import this file only when a store is configured. */
+/**
+ * `ObjectStore` on the AWS SDK. The SDK is large, so import this file only if a store is
+ * configured.
+ */
 import type { Readable } from 'node:stream'
 import {
   DeleteObjectCommand,
@@ -21,34 +24,38 @@ import {
 } from './index.ts'
 import { RequestHandler } from './request-handler.http.ts'
 
-/** Three attempts with 4 MiB over a slow link. */
-const CALL_MS = 120_000
+/** Timeout of a call. It allows three attempts to transfer 4 MiB over a slow link. */
+const CALL_TIMEOUT_MS = 120_000
 
-/** As many as the SDK makes for a request. It has returned by the time a body breaks off. */
+/**
+ * Attempts per download, as many as the SDK makes per request. The SDK does not retry an
+ * interrupted body, because its call has already returned.
+ */
 const DOWNLOAD_ATTEMPTS = 3
 
 /** The storage classes whose objects have to be restored before they can be read. */
-const ARCHIVES = ['GLACIER', 'DEEP_ARCHIVE']
+const ARCHIVE_CLASSES = ['GLACIER', 'DEEP_ARCHIVE']
 
-/** Intelligent-Tiering archives no object sooner. */
+/** Minimum age at which Intelligent-Tiering archives an object. */
 const TIERING_ARCHIVE_MS = 90 * 86_400_000
 
-/** Servers other than Amazon's accept it, unless they have a region of their own. */
+/** Fallback region. Servers other than Amazon's accept it, unless they have their own region. */
 const DEFAULT_REGION = 'us-east-1'
 
 /**
- * Credentials, region and endpoint come from the variables and files of the AWS tools. Nothing is
- * requested before the first call.
+ * Opens a store. Credentials, region and endpoint come from the standard AWS environment variables
+ * and files. No request is sent before the first call.
  */
 export async function openS3(location: S3Location): Promise<ObjectStore> {
   const { config } = new S3Client({})
-  const hasOwnEndpoint = (await config.serviceConfiguredEndpoint?.()) !== undefined
+  const hasCustomEndpoint = (await config.serviceConfiguredEndpoint?.()) !== undefined
   const client = new S3Client({
     region: await config.region().catch(() => DEFAULT_REGION),
     followRegionRedirects: true,
-    // Such a server seldom has a host name for each bucket.
-    forcePathStyle: hasOwnEndpoint,
-    // Many such servers know no checksum trailers. Callers check SHA-256 in both directions.
+    // A custom endpoint rarely has a host name for each bucket.
+    forcePathStyle: hasCustomEndpoint,
+    // Many S3-compatible servers do not support checksum trailers. Callers verify SHA-256 in both
+    // directions.
     requestChecksumCalculation: 'WHEN_REQUIRED',
     responseChecksumValidation: 'WHEN_REQUIRED',
     requestHandler: new RequestHandler(),
@@ -70,10 +77,10 @@ class S3Store implements ObjectStore {
   }
 
   async put(key: string, bytes: Uint8Array, sha256: string): Promise<void> {
-    // Object Lock demands a checksum, and this is the one that all servers know.
+    // Object Lock requires a checksum, and MD5 is the one that all servers support.
     const ContentMD5 = (await stepwiseHash('md5', bytes)).toString('base64')
     const command = new PutObjectCommand({ ...this.#address(key), Body: bytes, ContentMD5 })
-    // With this header the SDK does not hash the bytes again, on the event loop.
+    // This header keeps the SDK from hashing the bytes again on the event loop.
     command.middlewareStack.add(
       (next) => (call) => {
         const { headers } = call.request as { headers: Record<string, string> }
@@ -89,9 +96,9 @@ class S3Store implements ObjectStore {
     return this.#call('read from', async (abortSignal) => {
       for (let attempt = 1; ; attempt++) {
         const command = new GetObjectCommand(this.#address(key))
-        const found = await unless('NoSuchKey', this.#client.send(command, { abortSignal }))
+        const found = await ignoreError('NoSuchKey', this.#client.send(command, { abortSignal }))
         try {
-          return found && (await collect(found.Body as Readable, bytesMax))
+          return found && (await readBody(found.Body as Readable, bytesMax))
         } catch (cause) {
           if (cause instanceof RangeError || abortSignal.aborted) throw cause
           if (attempt < DOWNLOAD_ATTEMPTS) continue
@@ -105,9 +112,9 @@ class S3Store implements ObjectStore {
   probe(key: string): Promise<number | undefined> {
     return this.#call('read from', async (abortSignal) => {
       const command = new GetObjectCommand({ ...this.#address(key), Range: 'bytes=0-0' })
-      const sent = unless('NoSuchKey', this.#client.send(command, { abortSignal }))
+      const sent = ignoreError('NoSuchKey', this.#client.send(command, { abortSignal }))
       // An empty object has no first byte.
-      const found = await unless('InvalidRange', sent)
+      const found = await ignoreError('InvalidRange', sent)
       if (found === undefined) return undefined
       const body = found.Body as Readable
       body.on('error', () => {}).resume()
@@ -118,10 +125,10 @@ class S3Store implements ObjectStore {
   stat(key: string): Promise<StoredObject | undefined> {
     return this.#call('read from', async (abortSignal) => {
       const command = new HeadObjectCommand(this.#address(key))
-      const found = await unless('NotFound', this.#client.send(command, { abortSignal }))
+      const found = await ignoreError('NotFound', this.#client.send(command, { abortSignal }))
       if (found === undefined) return undefined
       const { ContentLength = 0, LastModified, StorageClass = '', ArchiveStatus } = found
-      const isArchived = ARCHIVES.includes(StorageClass) || ArchiveStatus !== undefined
+      const isArchived = ARCHIVE_CLASSES.includes(StorageClass) || ArchiveStatus !== undefined
       return { key, sizeBytes: ContentLength, modifiedMs: LastModified?.getTime() ?? 0, isArchived }
     })
   }
@@ -129,7 +136,7 @@ class S3Store implements ObjectStore {
   async remove(key: string): Promise<void> {
     const command = new DeleteObjectCommand(this.#address(key))
     await this.#call('delete from', (abortSignal) =>
-      unless('NoSuchKey', this.#client.send(command, { abortSignal })),
+      ignoreError('NoSuchKey', this.#client.send(command, { abortSignal })),
     )
   }
 
@@ -144,7 +151,12 @@ class S3Store implements ObjectStore {
       for (const { Key = '', Size = 0, LastModified, StorageClass = '' } of page.Contents ?? []) {
         const key = Key.slice(this.#location.prefix.length)
         const modifiedMs = LastModified?.getTime() ?? 0
-        yield { key, sizeBytes: Size, modifiedMs, isArchived: isArchive(StorageClass, modifiedMs) }
+        yield {
+          key,
+          sizeBytes: Size,
+          modifiedMs,
+          isArchived: inferArchived(StorageClass, modifiedMs),
+        }
       }
       ContinuationToken = page.NextContinuationToken
     } while (ContinuationToken !== undefined)
@@ -166,18 +178,20 @@ class S3Store implements ObjectStore {
 
   async #call<T>(verb: string, send: (signal: AbortSignal) => Promise<T>): Promise<T> {
     const call = new AbortController()
-    const timer = setTimeout(() => call.abort(), CALL_MS).unref()
+    const timer = setTimeout(() => call.abort(), CALL_TIMEOUT_MS).unref()
     this.#calls.add(call)
     if (this.#isClosed) call.abort()
     try {
       return await send(call.signal)
     } catch (cause) {
       const failure = cause as S3Failure
-      const isLate = call.signal.aborted && !this.#isClosed
-      const reason = isLate ? `no response within ${CALL_MS / 1_000} s` : reasonOf(failure)
+      const isTimedOut = call.signal.aborted && !this.#isClosed
+      const reason = isTimedOut
+        ? `no response within ${CALL_TIMEOUT_MS / 1_000} s`
+        : reasonOf(failure)
       const text = `cannot ${verb} ${this.url}: ${reason}`
-      const Fault = failure.name === 'InvalidObjectState' ? ObjectArchived : AetherError
-      throw new Fault('object-store-failed', text, adviceFor(failure), cause)
+      const ErrorClass = failure.name === 'InvalidObjectState' ? ObjectArchived : AetherError
+      throw new ErrorClass('object-store-failed', text, adviceFor(failure), cause)
     } finally {
       clearTimeout(timer)
       this.#calls.delete(call)
@@ -185,21 +199,23 @@ class S3Store implements ObjectStore {
   }
 }
 
-/** Undefined when the storage class does not tell. */
-function isArchive(storageClass: string, modifiedMs: number): boolean | undefined {
-  if (storageClass !== 'INTELLIGENT_TIERING') return ARCHIVES.includes(storageClass)
+/**
+ * Reports whether an object is archived, or returns undefined if its class and age leave that open.
+ */
+function inferArchived(storageClass: string, modifiedMs: number): boolean | undefined {
+  if (storageClass !== 'INTELLIGENT_TIERING') return ARCHIVE_CLASSES.includes(storageClass)
   return Date.now() - modifiedMs < TIERING_ARCHIVE_MS ? false : undefined
 }
 
-/** The SDK says "UnknownError" for an answer without an error code. */
+/** Describes a failure. The SDK reports "UnknownError" for a response without an error code. */
 function reasonOf({ name, message, code, $metadata }: S3Failure): string {
   const status = $metadata?.httpStatusCode
   if (message === 'UnknownError' && status !== undefined) return `it returned ${status}`
   return (message || code || name).replace(/\.$/, '')
 }
 
-/** Undefined when the call fails with the error of that name. */
-async function unless<T>(name: string, call: Promise<T>): Promise<T | undefined> {
+/** Returns the call's result, or undefined if it fails with the named error. */
+async function ignoreError<T>(name: string, call: Promise<T>): Promise<T | undefined> {
   try {
     return await call
   } catch (error) {
@@ -208,7 +224,7 @@ async function unless<T>(name: string, call: Promise<T>): Promise<T | undefined>
   }
 }
 
-async function collect(body: Readable, bytesMax: number): Promise<Uint8Array> {
+async function readBody(body: Readable, bytesMax: number): Promise<Uint8Array> {
   const pieces: Buffer[] = []
   let sizeBytes = 0
   for await (const piece of body) {

@@ -6,8 +6,9 @@ import { DamagedPlace } from '../log-scan.ts'
 import { namesIn } from './file-copy.disk.ts'
 
 /**
- * Ends a copy of a consensus log before its first damaged frame, and says whether there was one.
- * Only for a node without others, since the rest was promised to them.
+ * Truncates a copy of a consensus log before its first damaged frame, and reports whether it found
+ * such a frame. Only safe for a single node: in a cluster, the dropped entries were promised to
+ * other nodes.
  */
 export async function cutLogAtDamage(directory: string): Promise<boolean> {
   const names = await namesIn(directory)
@@ -17,9 +18,11 @@ export async function cutLogAtDamage(directory: string): Promise<boolean> {
   } catch (error) {
     if (!isDamage(error)) throw error
     if (!(error.cause instanceof DamagedPlace)) return false
-    const damaged = segmentName(error.cause.segment)
-    for (const name of names) if (name > damaged) await unlink(`${directory}/${name}`)
-    await truncate(`${directory}/${damaged}`, error.cause.offset)
+    const damagedFile = segmentName(error.cause.segment)
+    for (const name of names) {
+      if (name > damagedFile) await unlink(`${directory}/${name}`)
+    }
+    await truncate(`${directory}/${damagedFile}`, error.cause.offset)
     await localDisk.syncDirectory(directory)
     return true
   }

@@ -1,4 +1,7 @@
-/** Copies what is readable of a damaged engine into an empty one, without opening the damaged one. */
+/**
+ * Copies the readable data of a damaged engine into an empty engine, without opening the damaged
+ * engine.
+ */
 import { rm } from 'node:fs/promises'
 import { BinaryReader, encodeBinary } from '../../base/binary.ts'
 import { concat, text } from '../../base/bytes.ts'
@@ -18,29 +21,32 @@ export type EngineCopyOptions = {
   /** The damaged data directory. */
   readonly from: string
   readonly to: Engine
-  /** A path that does not exist. It is used for sorting, and removed again. */
+  /** Path of a temporary database for sorting. It must not exist, and is removed afterwards. */
   readonly scratch: string
 }
 
-/** A part of one of LevelDB's files that cannot be read. */
+/** An unreadable part of a LevelDB file. */
 export type EngineGap = {
   readonly file: string
-  /** Undefined when the whole file is missing. */
+  /** Size of the gap, or undefined if the whole file is missing. */
   readonly sizeBytes: number | undefined
-  /** In a table, the readable keys right before and after the lost ones. */
+  /** For a gap in a table, the readable keys directly before and after it. */
   readonly neighbours: Uint8Array[]
 }
 
 export type EngineCopy = {
   readonly gaps: readonly EngineGap[]
-  /** Keys that were left out, since their value is damaged. */
+  /** Keys that were skipped because their value is damaged. */
   readonly damagedKeys: readonly Uint8Array[]
 }
 
-/** Entries copied at a time; of the largest values that is 64 MiB. */
-const STEP_ENTRIES = 256
+/** Entries copied per batch. With values of the maximum size, that is 64 MiB. */
+const BATCH_ENTRIES = 256
 
-/** A key whose latest write is in a gap comes back with the write before, if that still exists. */
+/**
+ * Copies all readable entries. A key whose latest write is in a gap gets its previous value, if
+ * that still exists.
+ */
 export async function copyEngine({ from, to, scratch }: EngineCopyOptions): Promise<EngineCopy> {
   const latest = await openLevelStore(scratch)
   try {
@@ -67,17 +73,17 @@ async function collectWrites(directory: string, latest: LevelStore): Promise<Eng
     const isTable = file.endsWith('.ldb')
     const bytes = await readDespiteErrors(`${directory}/${file}`)
     let lastKey: Uint8Array | undefined
-    let open: EngineGap | undefined
+    let currentGap: EngineGap | undefined
     for (const part of isTable ? readTable(bytes) : readLog(bytes)) {
       if ('gapBytes' in part) {
-        const sizeBytes = (open?.sizeBytes ?? 0) + part.gapBytes
-        if (open !== undefined) gaps.pop()
-        open = { file, sizeBytes, neighbours: isTable && lastKey ? [lastKey] : [] }
-        gaps.push(open)
+        const sizeBytes = (currentGap?.sizeBytes ?? 0) + part.gapBytes
+        if (currentGap !== undefined) gaps.pop()
+        currentGap = { file, sizeBytes, neighbours: isTable && lastKey ? [lastKey] : [] }
+        gaps.push(currentGap)
         continue
       }
-      if (isTable && part[0] !== undefined) open?.neighbours.push(part[0].key)
-      open = undefined
+      if (isTable && part[0] !== undefined) currentGap?.neighbours.push(part[0].key)
+      currentGap = undefined
       lastKey = part.at(-1)?.key
       await keepLatest(latest, part)
     }
@@ -85,7 +91,7 @@ async function collectWrites(directory: string, latest: LevelStore): Promise<Eng
   return gaps
 }
 
-/** Undefined when the manifest cannot be read. */
+/** Returns the files that the manifest lists, or undefined if the manifest cannot be read. */
 async function liveFiles(directory: string, names: string[]): Promise<LiveFiles | undefined> {
   if (!names.includes('CURRENT')) return undefined
   const name = text(await readDespiteErrors(`${directory}/CURRENT`)).trim()
@@ -93,10 +99,14 @@ async function liveFiles(directory: string, names: string[]): Promise<LiveFiles 
   return readManifest(await readDespiteErrors(`${directory}/${name}`))
 }
 
-/** A crash leaves tables that are half written, or whose entries were deleted since. */
+/**
+ * Reports whether a file holds current data. A crash leaves tables that are half written, or whose
+ * entries have since been deleted.
+ */
 function isLive(name: string, live: LiveFiles | undefined): boolean {
   const [, number, kind] = /^(\d+)\.(ldb|log)$/.exec(name) ?? []
-  if (kind === undefined || live === undefined) return kind !== undefined
+  if (kind === undefined) return false
+  if (live === undefined) return true
   return kind === 'ldb' ? live.tables.has(Number(number)) : Number(number) >= live.firstLog
 }
 
@@ -104,8 +114,8 @@ function isLive(name: string, live: LiveFiles | undefined): boolean {
 async function keepLatest(latest: LevelStore, writes: readonly LevelWrite[]): Promise<void> {
   const oldestFirst = writes.toSorted((a, b) => a.sequence - b.sequence)
   const operations = oldestFirst.flatMap(({ key, sequence, value }): EngineOperation[] => {
-    const known = latest.get(key)
-    if (known !== undefined && new BinaryReader(known).uint48() >= sequence) return []
+    const existing = latest.get(key)
+    if (existing !== undefined && new BinaryReader(existing).uint48() >= sequence) return []
     const stored = encodeBinary((writer) => writer.uint48(sequence).bytes(value ?? DELETED))
     return [{ kind: 'put', key, value: stored }]
   })
@@ -117,8 +127,9 @@ const SEQUENCE_BYTES = 6
 
 async function copyValues(latest: LevelStore, values: ValueFiles, to: Engine) {
   const damagedKeys: Uint8Array[] = []
-  for (let gte: Uint8Array = new Uint8Array(); ; ) {
-    const entries = await latest.scan({ ...ALL_KEYS, gte, limit: STEP_ENTRIES })
+  let gte: Uint8Array = new Uint8Array()
+  for (;;) {
+    const entries = await latest.scan({ ...ALL_KEYS, gte, limit: BATCH_ENTRIES })
     const last = entries.at(-1)
     if (last === undefined) return damagedKeys
     const operations: EngineOperation[] = []
@@ -133,7 +144,7 @@ async function copyValues(latest: LevelStore, values: ValueFiles, to: Engine) {
   }
 }
 
-/** Undefined when it is damaged. */
+/** Returns the value of a sealed entry, or undefined if it is damaged. */
 async function intactValue(key: Uint8Array, sealed: Uint8Array, values: ValueFiles) {
   try {
     const found = openSealed(key, sealed)
@@ -144,12 +155,14 @@ async function intactValue(key: Uint8Array, sealed: Uint8Array, values: ValueFil
   }
 }
 
-/** Rejects with `no-space` when the new directory's disk is full. */
+/** Commits salvaged entries. Rejects with `no-space` if the new directory's disk is full. */
 export async function commitSalvaged(
   engine: Engine,
   operations: readonly EngineOperation[],
 ): Promise<void> {
-  if (operations.length === 0 || (await engine.commit(operations)).ok) return
-  const next = 'Choose a directory on a disk with enough space for all data.'
-  throw new AetherError('no-space', 'the disk of the new directory is full', next)
+  if (operations.length === 0) return
+  const committed = await engine.commit(operations)
+  if (committed.ok) return
+  const advice = 'Choose a directory on a disk with enough space for all data.'
+  throw new AetherError('no-space', 'the disk of the new directory is full', advice)
 }

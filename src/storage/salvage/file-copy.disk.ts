@@ -1,4 +1,7 @@
-/** Copies files from a disk that may have bad sectors. Copies are durable, originals only read. */
+/**
+ * Copies files from a disk that may have bad sectors. Copies are synced, and originals are never
+ * modified.
+ */
 import { createHash } from 'node:crypto'
 import { mkdir, open, readdir, readlink, stat, symlink, writeFile } from 'node:fs/promises'
 import { concurrently } from '../../base/concurrently.ts'
@@ -8,10 +11,13 @@ import { type DiskFile, errorCode, PAGE_BYTES } from '../file-system.ts'
 
 const PIECE_BYTES = 1_024 * 1_024
 
-/** Syncs take most of the time, and several share a commit of the file system. */
-const CHUNKS_AT_ONCE = 4
+/**
+ * Number of chunks copied concurrently. Syncs take most of the time, and concurrent syncs share a
+ * file system commit.
+ */
+const COPY_CONCURRENCY = 4
 
-/** The whole file, with zeros for what the disk cannot read. For files of some megabytes. */
+/** Reads a whole file of up to a few megabytes into memory, with zeros for unreadable sectors. */
 export async function readDespiteErrors(path: string): Promise<Uint8Array> {
   const file = await localDisk.open(path, 'read')
   try {
@@ -23,7 +29,7 @@ export async function readDespiteErrors(path: string): Promise<Uint8Array> {
   }
 }
 
-/** The names in a directory; none if it is missing. */
+/** Returns the names in a directory, or an empty list if the directory is missing. */
 export function namesIn(directory: string): Promise<string[]> {
   return readdir(directory).catch((error) => {
     if (errorCode(error) === 'ENOENT') return []
@@ -31,13 +37,17 @@ export function namesIn(directory: string): Promise<string[]> {
   })
 }
 
-/** Copies the chunks that match their digests, and counts them. Both paths are `chunks`. */
+/**
+ * Copies the chunks that match their digests from one `chunks` directory to another, and returns
+ * their number.
+ */
 export async function copyChunks(from: string, to: string): Promise<number> {
   let count = 0
-  for (const shard of (await namesIn(from)).filter((name) => /^[0-9a-f]{2}$/.test(name))) {
+  const shards = (await namesIn(from)).filter((name) => /^[0-9a-f]{2}$/.test(name))
+  for (const shard of shards) {
     await mkdir(`${to}/${shard}`, { recursive: true })
     const digests = (await namesIn(`${from}/${shard}`)).filter(isDigest)
-    await concurrently(digests, CHUNKS_AT_ONCE, async (digest) => {
+    await concurrently(digests, COPY_CONCURRENCY, async (digest) => {
       const bytes = await readDespiteErrors(`${from}/${shard}/${digest}`)
       if (createHash('sha256').update(bytes).digest('hex') !== digest) return
       await writeFile(`${to}/${shard}/${digest}`, bytes, { flush: true })
@@ -50,8 +60,8 @@ export async function copyChunks(from: string, to: string): Promise<number> {
 }
 
 /**
- * Copies a directory with its files and links, but for the top-level names in `except`. Resolves
- * with the files in which zeros stand for unreadable sectors.
+ * Copies a directory with its files and links, except for the top-level names in `except`. Returns
+ * the source files whose unreadable sectors were replaced with zeros.
  */
 export async function copyTree(
   from: string,
@@ -62,35 +72,44 @@ export async function copyTree(
   await mkdir(to, { recursive: true })
   for (const entry of await readdir(from, { withFileTypes: true })) {
     if (except.has(entry.name)) continue
-    const [source, target] = [`${from}/${entry.name}`, `${to}/${entry.name}`]
-    if (entry.isDirectory()) damaged.push(...(await copyTree(source, target)))
-    else if (entry.isSymbolicLink()) await symlink(await readlink(source), target)
-    else if (entry.isFile() && !(await copyFile(source, target))) damaged.push(source)
+    const source = `${from}/${entry.name}`
+    const target = `${to}/${entry.name}`
+    if (entry.isDirectory()) {
+      damaged.push(...(await copyTree(source, target)))
+    } else if (entry.isSymbolicLink()) {
+      await symlink(await readlink(source), target)
+    } else if (entry.isFile()) {
+      const isIntact = await copyFile(source, target)
+      if (!isIntact) damaged.push(source)
+    }
   }
   await localDisk.syncDirectory(to)
   return damaged
 }
 
-/** Whether all of it was readable. */
+/** Copies a file, and reports whether all of it was readable. */
 async function copyFile(from: string, to: string): Promise<boolean> {
   const { size, mode } = await stat(from)
   await using target = await open(to, 'wx', mode)
   const source = await localDisk.open(from, 'read')
   try {
-    let isWhole = true
+    let isIntact = true
     for (let position = 0; position < size; position += PIECE_BYTES) {
       const piece = new Uint8Array(Math.min(PIECE_BYTES, size - position))
-      if (!(await fill(source, piece, position))) isWhole = false
+      if (!(await fill(source, piece, position))) isIntact = false
       await target.appendFile(piece)
     }
     await target.datasync()
-    return isWhole
+    return isIntact
   } finally {
     await source.close()
   }
 }
 
-/** False when some pages could not be read; their place stays as it was. */
+/**
+ * Fills `into` from the file, and leaves the bytes of unreadable pages unchanged. Returns false if
+ * there were such pages.
+ */
 async function fill(file: DiskFile, into: Uint8Array, position: number): Promise<boolean> {
   try {
     await file.read(into, position)
@@ -99,9 +118,10 @@ async function fill(file: DiskFile, into: Uint8Array, position: number): Promise
     if (errorCode(error) !== 'EIO') throw error
   }
   if (into.length <= PAGE_BYTES) return false
-  let isWhole = true
-  for (let at = 0; at < into.length; at += PAGE_BYTES) {
-    if (!(await fill(file, into.subarray(at, at + PAGE_BYTES), position + at))) isWhole = false
+  let isIntact = true
+  for (let offset = 0; offset < into.length; offset += PAGE_BYTES) {
+    const page = into.subarray(offset, offset + PAGE_BYTES)
+    if (!(await fill(file, page, position + offset))) isIntact = false
   }
-  return isWhole
+  return isIntact
 }

@@ -1,16 +1,19 @@
 /**
- * What LevelDB's tables and logs have in common. Its own reader cannot be used on damaged files:
- * through the binding it verifies no checksums, and it does not say what it has skipped.
+ * Encodings that LevelDB's tables and logs share. LevelDB's own reader is unsuitable for damaged
+ * files: through the binding it verifies no checksums, and it does not report what it has skipped.
  */
 
-/** One version of a key. The one with the highest `sequence` counts. Without a value it is deleted. */
+/**
+ * One version of a key. The version with the highest `sequence` wins. An undefined value is a
+ * delete.
+ */
 export type LevelWrite = {
   readonly key: Uint8Array
   readonly sequence: number
   readonly value: Uint8Array | undefined
 }
 
-/** Bytes of a file that fail their checksum. */
+/** A range of a file that fails its checksum. */
 export type Gap = { readonly gapBytes: number }
 
 /** Reads LevelDB's little-endian numbers. Throws a RangeError when bytes are missing. */
@@ -45,7 +48,7 @@ export class LevelReader {
     }
   }
 
-  /** Bytes after their length. */
+  /** Reads a byte string that is prefixed with its length. */
   sized(): Uint8Array {
     return this.bytes(this.varint())
   }
@@ -53,7 +56,7 @@ export class LevelReader {
 
 export function littleEndian(bytes: Uint8Array): number {
   let value = 0
-  for (let at = bytes.length - 1; at >= 0; at--) value = value * 256 + (bytes[at] as number)
+  for (let i = bytes.length - 1; i >= 0; i--) value = value * 256 + (bytes[i] as number)
   return value
 }
 
@@ -63,16 +66,21 @@ const CRC_TABLE = Int32Array.from({ length: 256 }, (_, byte) => {
   return value
 })
 
-/** The CRC-32C of the bytes that gave `previous`, followed by `bytes`. */
+/**
+ * Returns the CRC-32C of `bytes`. Pass the CRC of the preceding bytes as `previous` to continue it.
+ */
 export function crc32c(bytes: Uint8Array, previous = 0): number {
   let crc = ~previous
-  for (let at = 0; at < bytes.length; at++) {
-    crc = (crc >>> 8) ^ (CRC_TABLE[(crc ^ (bytes[at] as number)) & 255] as number)
+  for (let i = 0; i < bytes.length; i++) {
+    crc = (crc >>> 8) ^ (CRC_TABLE[(crc ^ (bytes[i] as number)) & 255] as number)
   }
   return ~crc >>> 0
 }
 
-/** Whether the four bytes at `offset` are this CRC as LevelDB stores it: rotated and shifted. */
+/**
+ * Reports whether the four bytes at `offset` are `crc` in LevelDB's masked form: rotated, plus a
+ * constant.
+ */
 export function isStoredCrc(file: Uint8Array, offset: number, crc: number): boolean {
   const masked = (((crc >>> 15) | (crc << 17)) + 0xa282_ead8) >>> 0
   return offset + 4 <= file.length && littleEndian(file.subarray(offset, offset + 4)) === masked

@@ -1,8 +1,7 @@
 /**
- * Reads what is intact of LevelDB's log and manifest (`doc/log_format.md` of LevelDB). Their
- * records are cut into fragments that stay within blocks of 32 KiB:
- *
- *     fragment   CRC of the rest (4 bytes), length (2), kind (1), bytes
+ * Reads the intact parts of LevelDB's log and manifest (see LevelDB's `doc/log_format.md`). Their
+ * records are split into fragments that never cross a 32 KiB block boundary. A fragment consists of
+ * the CRC of its kind and payload (4 bytes), the length (2), the kind (1) and the payload.
  */
 import { concat } from '../../base/bytes.ts'
 import {
@@ -18,17 +17,17 @@ const BLOCK_BYTES = 32 * 1_024
 const HEADER_BYTES = 7
 const KIND = { whole: 1, first: 2, middle: 3, last: 4 }
 
-/** The writes of each batch, and a gap wherever the file is damaged or cut off. */
+/** Yields the writes of each batch, and a gap wherever the file is damaged or truncated. */
 export function* readLog(file: Uint8Array): Generator<readonly LevelWrite[] | Gap> {
   for (const record of recordsIn(file)) {
     yield record instanceof Uint8Array ? writesIn(record) : record
   }
 }
 
-/** The files that hold the data, by their numbers. */
+/** The numbers of the files that hold the current data. */
 export type LiveFiles = { readonly tables: ReadonlySet<number>; readonly firstLog: number }
 
-/** Undefined when the manifest is damaged. */
+/** Returns the files that a manifest lists, or undefined if the manifest is damaged. */
 export function readManifest(file: Uint8Array): LiveFiles | undefined {
   const tables = new Set<number>()
   let firstLog: number | undefined
@@ -50,7 +49,7 @@ export function readManifest(file: Uint8Array): LiveFiles | undefined {
 
 const EDIT = { log: 2, removeTable: 6, addTable: 7 }
 
-/** What follows each tag; `db/version_edit.cc` of LevelDB has their meaning. */
+/** Field types that follow each tag. See LevelDB's `db/version_edit.cc` for their meaning. */
 const EDIT_FIELDS: Readonly<Record<number, readonly ('varint' | 'sized')[]>> = {
   1: ['sized'],
   2: ['varint'],
@@ -63,27 +62,29 @@ const EDIT_FIELDS: Readonly<Record<number, readonly ('varint' | 'sized')[]>> = {
 }
 
 function* recordsIn(file: Uint8Array): Generator<Uint8Array | Gap> {
-  /** Where the last whole record has ended. */
-  let readTo = 0
-  let begun: { readonly offset: number; readonly parts: Uint8Array[] } | undefined
-  for (let offset = 0; offset < file.length; ) {
+  /** End offset of the last complete record. */
+  let lastRecordEnd = 0
+  let partialRecord: { readonly offset: number; readonly parts: Uint8Array[] } | undefined
+  let offset = 0
+  while (offset < file.length) {
     const fragment = fragmentAt(file, offset)
     if (fragment === undefined) {
-      begun = undefined
+      partialRecord = undefined
       offset++
       continue
     }
     const { kind, bytes, next } = fragment
-    if (kind === KIND.whole || kind === KIND.first) begun = { offset, parts: [] }
-    begun?.parts.push(bytes)
+    if (kind === KIND.whole || kind === KIND.first) partialRecord = { offset, parts: [] }
+    partialRecord?.parts.push(bytes)
     offset = next
-    if (begun === undefined || kind === KIND.first || kind === KIND.middle) continue
-    if (begun.offset > readTo) yield { gapBytes: begun.offset - readTo }
-    yield concat(begun.parts)
-    readTo = next
-    begun = undefined
+    if (partialRecord === undefined || kind === KIND.first || kind === KIND.middle) continue
+    const gapBytes = partialRecord.offset - lastRecordEnd
+    if (gapBytes > 0) yield { gapBytes }
+    yield concat(partialRecord.parts)
+    lastRecordEnd = next
+    partialRecord = undefined
   }
-  if (file.length > readTo) yield { gapBytes: file.length - readTo }
+  if (file.length > lastRecordEnd) yield { gapBytes: file.length - lastRecordEnd }
 }
 
 function fragmentAt(file: Uint8Array, offset: number) {
@@ -93,12 +94,12 @@ function fragmentAt(file: Uint8Array, offset: number) {
   const end = offset + HEADER_BYTES + littleEndian(file.subarray(offset + 4, offset + 6))
   if (end > Math.min(blockEnd, file.length)) return undefined
   if (!isStoredCrc(file, offset, crc32c(file.subarray(offset + 6, end)))) return undefined
-  // The rest of a block is padding when no header fits into it.
+  // The rest of a block is padding if it is too small for a header.
   const next = blockEnd - end < HEADER_BYTES ? blockEnd : end
   return { kind, bytes: file.subarray(offset + HEADER_BYTES, end), next }
 }
 
-/** A batch has the sequence number of its first write, their number, and the writes. */
+/** Decodes a batch: the sequence number of its first write, the write count, and the writes. */
 function writesIn(batch: Uint8Array): LevelWrite[] {
   const reader = new LevelReader(batch)
   const first = reader.fixed(8)

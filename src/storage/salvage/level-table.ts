@@ -1,5 +1,5 @@
 /**
- * Reads what is intact of a LevelDB table (`doc/table_format.md` of LevelDB):
+ * Reads the intact parts of a LevelDB table (see LevelDB's `doc/table_format.md`):
  *
  *     data blocks   filter and meta blocks   index block   footer
  *     block         contents, compression (1 byte), CRC of both (4 bytes)
@@ -18,64 +18,73 @@ import {
   littleEndian,
 } from './level-format.ts'
 
-type Place = { readonly offset: number; readonly size: number }
+type BlockHandle = { readonly offset: number; readonly size: number }
 
 const FOOTER_BYTES = 48
 const MAGIC = '57fb808b247547db'
 const TRAILER_BYTES = 5
 const SNAPPY = 1
 
-/** After each key: its kind (1 byte, 0 for a delete) and its sequence number (7 bytes). */
+/**
+ * Size of the suffix of each key: the kind (1 byte, 0 for a delete) and the sequence number (7
+ * bytes).
+ */
 const KEY_SUFFIX_BYTES = 8
 
-/** A block ends with the first entry beyond 4 KiB, and no entry is larger than a value of the map. */
+/**
+ * Upper bound of a block's size. A block ends with the first entry beyond 4 KiB, and no entry is
+ * larger than a map value.
+ */
 const BLOCK_BYTES_MAX = 512 * 1_024
 
-/** The writes of each block in the order of their keys, and a gap for each damaged one. */
+/** Yields the writes of each block in key order, and a gap for each damaged block. */
 export function* readTable(file: Uint8Array): Generator<readonly LevelWrite[] | Gap> {
-  const places = indexOf(file)
-  if (places === undefined) return yield* readWithoutIndex(file)
-  for (const place of places) {
-    const block = contentsOf(file, place)
-    yield block === undefined ? { gapBytes: place.size } : writesIn(block)
+  const handles = readIndex(file)
+  if (handles === undefined) return yield* readWithoutIndex(file)
+  for (const handle of handles) {
+    const block = readBlock(file, handle)
+    yield block === undefined ? { gapBytes: handle.size } : writesIn(block)
   }
 }
 
-/** The places of the data blocks; undefined when the footer or the index is damaged. */
-function indexOf(file: Uint8Array): readonly Place[] | undefined {
+/** Returns the handles of the data blocks, or undefined if the footer or the index is damaged. */
+function readIndex(file: Uint8Array): readonly BlockHandle[] | undefined {
   if (file.length < FOOTER_BYTES || hex(file.subarray(-8)) !== MAGIC) return undefined
   const footer = new LevelReader(file.subarray(-FOOTER_BYTES))
   const index = unlessMalformed(() => {
-    // The meta blocks come first.
-    placeFrom(footer)
-    return contentsOf(file, placeFrom(footer))
+    // Skip the handle of the metaindex block, which comes first.
+    readBlockHandle(footer)
+    return readBlock(file, readBlockHandle(footer))
   })
-  return index && entriesIn(index).map(({ value }) => placeFrom(new LevelReader(value)))
+  return index && entriesIn(index).map(({ value }) => readBlockHandle(new LevelReader(value)))
 }
 
-/** Finds the end of each block by its CRC, up to the first that is damaged or holds no data. */
+/**
+ * Reads blocks sequentially, finding the end of each by its CRC. Stops at the first block that is
+ * damaged or holds no data.
+ */
 function* readWithoutIndex(file: Uint8Array): Generator<readonly LevelWrite[] | Gap> {
   let offset = 0
-  for (let place = blockAt(file, 0); place !== undefined; place = blockAt(file, offset)) {
-    const block = contentsOf(file, place)
+  for (let handle = blockAt(file, 0); handle !== undefined; handle = blockAt(file, offset)) {
+    const block = readBlock(file, handle)
     const writes = block && unlessMalformed(() => writesIn(block))
     if (writes === undefined || writes.length === 0 || !writes.every(isSealed)) break
     yield writes
-    offset += place.size + TRAILER_BYTES
+    offset += handle.size + TRAILER_BYTES
   }
   yield { gapBytes: file.length - offset }
 }
 
-function blockAt(file: Uint8Array, offset: number): Place | undefined {
+function blockAt(file: Uint8Array, offset: number): BlockHandle | undefined {
   const end = Math.min(file.length, offset + BLOCK_BYTES_MAX)
-  for (let at = offset, crc = 0; at < end; at++) {
-    crc = crc32c(file.subarray(at, at + 1), crc)
-    if (isStoredCrc(file, at + 1, crc)) return { offset, size: at - offset }
+  for (let position = offset, crc = 0; position < end; position++) {
+    crc = crc32c(file.subarray(position, position + 1), crc)
+    if (isStoredCrc(file, position + 1, crc)) return { offset, size: position - offset }
   }
   return undefined
 }
 
-function contentsOf(file: Uint8Array, { offset, size }: Place): Uint8Array | undefined {
+function readBlock(file: Uint8Array, { offset, size }: BlockHandle): Uint8Array | undefined {
   const end = offset + size
   if (!isStoredCrc(file, end + 1, crc32c(file.subarray(offset, end + 1)))) return undefined
   const stored = file.subarray(offset, end)
@@ -84,22 +93,28 @@ function contentsOf(file: Uint8Array, { offset, size }: Place): Uint8Array | und
     : stored
 }
 
-function placeFrom(reader: LevelReader): Place {
+function readBlockHandle(reader: LevelReader): BlockHandle {
   return { offset: reader.varint(), size: reader.varint() }
 }
 
-/** Each key shares a prefix with the one before. The block ends with offsets, and their number. */
+/**
+ * Decodes a block. Each key shares a prefix with the previous key. The block ends with the restart
+ * offsets and their count.
+ */
 function entriesIn(block: Uint8Array): { key: Uint8Array; value: Uint8Array }[] {
   const offsetsBytes = 4 * (littleEndian(block.subarray(-4)) + 1)
   const reader = new LevelReader(block.subarray(0, Math.max(0, block.length - offsetsBytes)))
   const entries = []
   let key: Uint8Array = new Uint8Array()
   while (!reader.isAtEnd) {
-    const [sharedBytes, ownBytes, valueBytes] = [reader.varint(), reader.varint(), reader.varint()]
-    const [shared, own] = [key.subarray(0, sharedBytes), reader.bytes(ownBytes)]
-    key = transientBytes(shared.length + own.length)
+    const sharedBytes = reader.varint()
+    const unsharedBytes = reader.varint()
+    const valueBytes = reader.varint()
+    const shared = key.subarray(0, sharedBytes)
+    const unshared = reader.bytes(unsharedBytes)
+    key = transientBytes(shared.length + unshared.length)
     key.set(shared)
-    key.set(own, shared.length)
+    key.set(unshared, shared.length)
     entries.push({ key, value: reader.bytes(valueBytes) })
   }
   return entries
@@ -113,7 +128,10 @@ function writesIn(block: Uint8Array): LevelWrite[] {
   }))
 }
 
-/** Tells our data from LevelDB's own blocks. */
+/**
+ * Reports whether a write has a valid seal, which distinguishes data blocks from LevelDB's own
+ * blocks.
+ */
 function isSealed({ key, value }: LevelWrite): boolean {
   try {
     if (value !== undefined) openSealed(key, value)
