@@ -1,26 +1,29 @@
 /**
- * How a connection that begins in the clear changes to TLS. Nodes up to 0.4.0 wait for a clear
- * greeting, so every node sends one.
+ * Upgrades an unencrypted connection to TLS. Nodes up to 0.4.0 wait for an unencrypted greeting, so
+ * every node sends one.
  *
- * 1. An acceptor that can encrypt begins the nonce of that greeting with a mark.
- * 2. A dialer that finds the mark starts TLS, and the handshake begins anew inside it. An older
- *    dialer takes the mark for random bytes, and goes on in the clear.
- * 3. The proofs of the handshake cover the nonce. Whoever removes the mark on its way makes them
- *    fail, so two nodes that can encrypt never exchange a clear frame (as in RFC 8446, 4.1.3).
+ * 1. An acceptor that supports TLS puts a marker at the start of the greeting's nonce.
+ * 2. A dialer that finds the marker starts TLS and repeats the handshake inside it. An older dialer
+ *    treats the marker as random bytes and continues unencrypted.
+ * 3. The handshake proofs cover the nonce, so they fail if the marker is removed in transit. Two
+ *    nodes that support TLS therefore never exchange an unencrypted frame (as in RFC 8446, 4.1.3).
  */
 import { concat, utf8 } from '../../base/bytes.ts'
 
-const MARK = utf8('starttls')
+const OFFER_MARKER = utf8('starttls')
 
-/** The content type `handshake`. A clear piece begins with its length, whose first byte is 0. */
+/**
+ * First byte of a TLS connection: the content type `handshake`. An unencrypted message begins with
+ * its length instead, whose first byte is 0.
+ */
 export const TLS_FIRST_BYTE = 22
 
-/** The rest of the nonce has 192 random bits. */
+/** Returns the nonce with the marker in place of its first bytes. 192 random bits remain. */
 export function withTlsOffer(nonce: Uint8Array): Uint8Array {
-  return concat([MARK, nonce.subarray(MARK.length)])
+  return concat([OFFER_MARKER, nonce.subarray(OFFER_MARKER.length)])
 }
 
-/** The nonce of a greeting follows its version. */
+/** Reports whether the greeting's nonce, which follows the version byte, starts with the marker. */
 export function offersTls(greeting: Uint8Array): boolean {
-  return MARK.every((byte, at) => greeting[1 + at] === byte)
+  return OFFER_MARKER.every((byte, index) => greeting[1 + index] === byte)
 }

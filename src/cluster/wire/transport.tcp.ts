@@ -17,8 +17,8 @@ import {
 } from './transport.ts'
 
 /**
- * The transport of a node: TLS over TCP. Throws when the configured certificate and its key do not
- * fit together.
+ * A node's transport: TLS over TCP. The constructor throws if the configured certificate does not
+ * match its key.
  */
 export class TcpTransport implements Transport {
   readonly #options: TransportOptions
@@ -28,9 +28,9 @@ export class TcpTransport implements Transport {
   readonly #ticker: NodeJS.Timeout
   #peers = new Map<NodeId, Peer>()
   readonly #dialers = new Map<NodeId, Dialer>()
-  /** As they were set last; `#peers` is empty instead while this process stands back. */
-  #wanted: readonly Peer[] = []
-  #standingBack: NodeJS.Timeout | undefined
+  /** Peers from the last `setPeers` call. While connections are suspended, `#peers` is empty. */
+  #configuredPeers: readonly Peer[] = []
+  #resumeTimer: NodeJS.Timeout | undefined
 
   constructor(options: TransportOptions) {
     assert(options.secret.length >= SECRET_BYTES_MIN, 'the cluster secret is too short')
@@ -40,7 +40,7 @@ export class TcpTransport implements Transport {
     this.#acceptor = new Acceptor({
       transport: options,
       limits: this.#limits,
-      confirm: (hello) => this.#confirm(hello),
+      confirm: (hello) => this.#checkMembership(hello),
       onAdmitted: ({ node, address }, host) => this.#dialers.get(node)?.returned(address, host),
     })
     this.#ticker = setInterval(() => this.#tick(), this.#limits.pingMs)
@@ -52,27 +52,27 @@ export class TcpTransport implements Transport {
 
   async close(): Promise<void> {
     clearInterval(this.#ticker)
-    clearTimeout(this.#standingBack)
+    clearTimeout(this.#resumeTimer)
     this.#setPeers([], 'this node is shutting down')
     await this.#acceptor.close()
   }
 
   setPeers(peers: readonly Peer[]): void {
-    this.#wanted = peers
-    if (this.#standingBack === undefined) this.#setPeers(peers, 'it is no longer a member')
+    this.#configuredPeers = peers
+    if (this.#resumeTimer === undefined) this.#setPeers(peers, 'it is no longer a member')
   }
 
   /**
-   * Ends all connections for a while, because one peer hears another process of this node. If each
-   * of the two kept the peers that it has reached first, both could vote in the node's name.
+   * Closes all connections for a while, after a peer has reported a second process with this node's
+   * id. If each process kept the peers that it reached first, both could vote as this node.
    */
-  #standBack(): void {
+  #suspendConnections(): void {
     this.#setPeers([], 'another process claims to be this node')
-    // Random, so that two processes that stand back together do not return together.
+    // The jitter keeps two processes that are suspended together from resuming together.
     const pauseMs = this.#limits.backOffMaxMs * (1 + Math.random())
-    this.#standingBack = setTimeout(() => {
-      this.#standingBack = undefined
-      this.setPeers(this.#wanted)
+    this.#resumeTimer = setTimeout(() => {
+      this.#resumeTimer = undefined
+      this.setPeers(this.#configuredPeers)
     }, pauseMs)
   }
 
@@ -84,19 +84,22 @@ export class TcpTransport implements Transport {
       this.#dialers.delete(id)
       dialer.stop(reason)
     }
-    this.#acceptor.recheck((hello) => this.#confirm(hello).admit)
+    this.#acceptor.recheck((hello) => this.#checkMembership(hello).admit)
     for (const [id, peer] of this.#peers) {
       const dialer = this.#dialers.get(id)
       if (dialer) dialer.update(peer)
-      else this.#dialers.set(id, this.#dialerOf(peer))
+      else this.#dialers.set(id, this.#createDialer(peer))
     }
   }
 
   send(to: NodeId, channel: Channel, payload: Uint8Array): boolean {
     const { counts } = this.#options
-    if (payload.length > PAYLOAD_BYTES_MAX) counts.oversized++
-    else if (this.#dialers.get(to)?.send(channel, payload)) return true
-    else counts.unsent++
+    if (payload.length > PAYLOAD_BYTES_MAX) {
+      counts.oversized++
+      return false
+    }
+    if (this.#dialers.get(to)?.send(channel, payload)) return true
+    counts.unsent++
     return false
   }
 
@@ -108,16 +111,16 @@ export class TcpTransport implements Transport {
     return this.#dialers.get(peer)?.isClear ?? false
   }
 
-  #dialerOf(peer: Peer): Dialer {
+  #createDialer(peer: Peer): Dialer {
     return new Dialer(peer, {
       transport: this.#options,
       limits: this.#limits,
       dial: this.#dial,
-      onDuplicate: () => this.#standBack(),
+      onDuplicate: () => this.#suspendConnections(),
     })
   }
 
-  #confirm({ node, incarnation }: Hello): Admission {
+  #checkMembership({ node, incarnation }: Hello): Admission {
     const peer = this.#peers.get(node)
     if (peer === undefined) return { admit: false, reason: 'not-a-member' }
     return isSame(peer, incarnation)
@@ -131,24 +134,24 @@ export class TcpTransport implements Transport {
   }
 }
 
-/** The default limits. */
 export const TRANSPORT_LIMITS: TransportLimits = {
-  // Some hundred batches, more than the largest frame.
+  // A few hundred batches, and more than the largest frame.
   consensusQueueBytes: 16 * 1_024 * 1_024,
-  // Several of the largest frames of replicas (some 9 MiB). Lost ones are fetched again, which
-  // costs more than waiting.
+  // Several of the largest replica frames (about 9 MiB each). A dropped frame must be fetched
+  // again, which costs more than queueing it.
   mapQueueBytes: 32 * 1_024 * 1_024,
-  // What a fast network carries in a few milliseconds; more would only wait here.
+  // A fast network carries this much in a few milliseconds. A longer queue would only add delay.
   bulkQueueBytes: 2 * 1_024 * 1_024,
-  // Ten times the members of a large cluster, all dialing at once.
+  // Ten times the member count of a large cluster, all dialing concurrently.
   pendingHandshakes: 64,
-  // Three clusters of five nodes behind one address, all dialing at once; a quarter of all.
+  // Three five-node clusters behind one address, all dialing concurrently. A quarter of the total.
   pendingHandshakesPerHost: 16,
-  // Enough for a peer whose disk takes seconds to keep a pin.
+  // Long enough for a peer whose disk takes seconds to persist a pinned incarnation.
   handshakeMs: 5_000,
-  // A dead link is noticed after three to four of these: within three seconds.
+  // A dead link is detected after three to four intervals, so within three seconds.
   pingMs: 700,
-  // A restarted process listens again within this time; a missing one is tried every other second.
+  // A restarted process is listening again within this range. A peer that stays down is dialed
+  // every two seconds.
   backOffMs: 50,
   backOffMaxMs: 2_000,
 }

@@ -2,124 +2,135 @@ import type { NodeId } from '../../base/ids.ts'
 import type { FrameCounts } from './count.ts'
 
 /**
- * Carries payloads between the nodes of a cluster. Best effort: a payload may be lost, never
- * altered, repeated or taken from an unauthenticated peer, and those of one channel arrive in the
- * order in which they were sent.
+ * Carries payloads between the nodes of a cluster. Delivery is best effort: a payload may be lost,
+ * but is never altered, duplicated or accepted from an unauthenticated peer. Payloads on the same
+ * channel arrive in the order in which they were sent.
  *
- * Every node dials each of its peers and sends on that connection; it receives on those it has
- * accepted.
+ * Every node dials each of its peers. It sends on the connections that it has dialed, and receives
+ * on the connections that it has accepted.
  */
 export interface Transport {
   /**
-   * Opens the listener and resolves with its address, including the port that was chosen for 0.
-   * Rejects when it cannot listen.
+   * Opens the listener and resolves with its address, including the assigned port if the configured
+   * port is 0. Rejects if it cannot listen.
    */
   listen(): Promise<Address>
-  /** Ends every connection and the listener. No callback comes after it has resolved. */
+  /** Closes every connection and the listener. No callback is called after it has resolved. */
   close(): Promise<void>
   /**
-   * Sets the peers to connect to; this node itself may be among them. Ends all connections with
-   * other nodes and with other incarnations at once, then dials new peers.
+   * Sets the peers to connect to. The list may include this node. Immediately closes connections to
+   * unlisted nodes and incarnations, then dials the new peers.
    */
   setPeers(peers: readonly Peer[]): void
   /**
-   * Sends `payload`, which belongs to the transport and must never change again; it may be sent to
-   * several peers. False when there is no connection or its queue is full; in the second case
-   * `onDrain` signals when to try again.
+   * Sends `payload`. The caller must not modify it afterwards, but may send it to several peers.
+   * Returns false if there is no connection or the queue is full. After a full queue, `onDrain`
+   * signals when to retry.
    */
   send(to: NodeId, channel: Channel, payload: Uint8Array): boolean
-  /** Whether the connection that this node sends on to `peer` is up. */
+  /** Reports whether the outgoing connection to `peer` is up. */
   isConnected(peer: NodeId): boolean
-  /** Whether that connection is up and not encrypted. */
+  /** Reports whether the outgoing connection to `peer` is up and unencrypted. */
   isClear(peer: NodeId): boolean
 }
 
-/** Callbacks are called one at a time and must not throw. */
+/** Settings and callbacks of a transport. Callbacks are called one at a time and must not throw. */
 export type TransportOptions = {
-  /** Known only to the nodes of the cluster; at least `SECRET_BYTES_MIN`. */
+  /** Shared secret of the cluster's nodes, at least `SECRET_BYTES_MIN` long. */
   readonly secret: Uint8Array
-  /** While the secret changes: accepted too, and tried with peers that do not take `secret`. */
+  /**
+   * Old secret during a rotation. It is also accepted, and is tried with peers that reject
+   * `secret`.
+   */
   readonly previousSecret?: Uint8Array | undefined
   readonly listen: Address
-  /** Own certificates. Without them TLS has a pre-shared key, which is derived from the secret. */
+  /** Custom certificates. Without them, TLS uses a pre-shared key derived from the secret. */
   readonly tls?: TransportTls
   /**
-   * Whether connections without TLS are refused; asked at each handshake. A transport with neither
-   * this nor `tls` knows only those, like a node up to 0.4.0.
+   * Reports whether unencrypted connections are rejected. Called for each handshake. A transport
+   * with neither this callback nor `tls` supports only unencrypted connections, like a node up to
+   * 0.4.0.
    */
   readonly requiresTls?: (() => boolean) | undefined
   readonly invitations?: InvitationListener | undefined
   readonly limits?: Partial<TransportLimits>
   /**
-   * Counts dropped frames; `frameCounts()` makes one. Receivers count malformed payloads here too.
+   * Counters of dropped frames, from `frameCounts()`. Receivers also count malformed payloads here.
    */
   readonly counts: FrameCounts
-  /** This node's identity, asked at each handshake. */
+  /** Returns this node's identity. Called for each handshake. */
   hello(): Hello
   /**
-   * Whether to exchange frames with a node that has proved to know the secret and sent `hello`.
-   * Called for dialed and accepted connections; no frame is exchanged before the answer. `setPeers`
-   * has the last word. A rejection ends the connection. `sought` is the incarnation of this node
-   * that a dialing peer knows as a member, if any.
+   * Decides whether to exchange frames with a node that has proved that it knows the secret. Called
+   * for dialed and accepted connections, before any frame is exchanged. An admitted node must also
+   * be listed in `setPeers`. A rejected promise closes the connection. `expectedIncarnation` is the
+   * incarnation that a dialing peer has recorded for this node, if any.
    */
-  admit(hello: Hello, sought?: string): Admission | Promise<Admission>
-  /** The receiver owns `payload`, a view that keeps the memory around it alive. */
+  admit(hello: Hello, expectedIncarnation?: string): Admission | Promise<Admission>
+  /** Delivers a payload. The receiver owns `payload`, a view that keeps its whole buffer alive. */
   onMessage(from: NodeId, channel: Channel, payload: Uint8Array): void
-  /** `send` reaches `peer` from now on. */
+  /** Called when `send` can reach `peer`. */
   onConnected(peer: NodeId): void
-  /** `send` no longer reaches `peer`; `reason` is for the operator. */
+  /** Called when `send` stops reaching `peer`. `reason` is text for the operator. */
   onDisconnected(peer: NodeId, reason: string): void
   /**
-   * An attempt to reach `peer` has failed; it is repeated, at another address if there is one.
-   * Called for each attempt.
+   * Called for each failed attempt to reach `peer`. The transport retries, at another address if
+   * there is one.
    */
   onUnreachable?(peer: NodeId, reason: string, attempt: FailedAttempt): void
-  /** `peer`, authenticated and at `epoch`, does not admit this node. It is tried again even so. */
+  /**
+   * Called when the authenticated `peer`, which is at `epoch`, does not admit this node. The
+   * transport keeps retrying.
+   */
   onRefused(peer: NodeId, reason: RefusalReason, epoch: number): void
   /**
-   * A client at `host` has connected with a certificate that is not accepted; `reason` is for the
-   * operator. Called each time.
+   * Called each time a client at `host` connects with an untrusted certificate. `reason` is text
+   * for the operator.
    */
   onMistrusted?(host: string, reason: string): void
-  /** `peer` knows the secret, and was refused since it has dialed without TLS. Called each time. */
+  /** Called each time `peer`, which knows the secret, is rejected because it dialed without TLS. */
   onClear?(peer: NodeId): void
   /**
-   * A second process of `peer`, at `host`, was refused since the first answers. Called each time.
+   * Called each time a second process of `peer`, at `host`, is rejected because the first process
+   * still responds.
    */
   onDuplicate?(peer: NodeId, host: string): void
-  /** A full queue to `peer`, other than that of consensus, has room again. */
+  /** Called when a full queue to `peer` has room again. Not called for the consensus queue. */
   onDrain?(peer: NodeId): void
 }
 
 /**
- * - `no-listener`: the machine answers, but nothing listens on the port.
- * - `no-answer`: the node may be off, or cut off.
- * - `answered`: a node runs there, and the handshake with it fails.
+ * A failed attempt to connect to a peer. `kind` is one of:
+ * - `no-listener`: the host responds, but nothing listens on the port.
+ * - `no-answer`: there is no response. The node may be down or unreachable.
+ * - `answered`: a node runs at the address, but the handshake with it fails.
  */
 export type FailedAttempt = {
   readonly address: string
   readonly kind: 'no-listener' | 'no-answer' | 'answered'
 }
 
-/** Serves those who connect with an invitation instead of the secret. */
+/** Serves clients that authenticate with an invitation instead of the secret. */
 export type InvitationListener = {
-  /** The invitations that are good now. */
+  /** Returns the invitations that are currently valid. */
   open(): readonly Uint8Array[]
   /**
-   * Takes over an encrypted connection, and ends it before the transport is closed. `socket` is a
-   * `Duplex`, which a file without I/O cannot name.
+   * Takes over an encrypted connection, and must close it before the transport is closed. `socket`
+   * is a `Duplex`, a type that only I/O files may import.
    */
   serve(socket: { destroy(): void }, invitation: Uint8Array): void
 }
 
-/** A member as the transport sees it. Without an incarnation, only `admit` decides. */
+/**
+ * A member as the transport sees it. If it has no incarnation, only `admit` checks its identity.
+ */
 export type Peer = {
   readonly id: NodeId
   /** `host:port`; an IPv6 host is in brackets. */
   readonly address: string
   /**
-   * Tried when the peer is not found at `address`, which may be out of date. So is the address that
-   * it names when it dials this node.
+   * Fallback for when the peer is not found at `address`, which may be out of date. The address
+   * that the peer announces when it dials this node is also tried.
    */
   readonly otherAddress?: string | undefined
   readonly incarnation: string | undefined
@@ -128,15 +139,17 @@ export type Peer = {
 /** A node's identity in a handshake. */
 export type Hello = {
   readonly cluster: string
-  /** A hash of the declared seed peers; only of a founder whose incarnation is not bound yet. */
+  /** Hash of the declared seed peers. Set only by a founder whose incarnation is not bound yet. */
   readonly roster: string | undefined
   readonly node: NodeId
   readonly incarnation: string
-  /** Where it listens, `host:port`. */
+  /** The node's listen address, `host:port`. */
   readonly address: string
-  /** The epoch of the members that it knows; 0 when it does not know that it is a member. */
+  /** Membership epoch known to the node, or 0 if it has not learned that it is a member. */
   readonly epoch: number
-  /** This node is configured to join and was never a member: it keeps asking until it is added. */
+  /**
+   * Whether the node is configured to join and was never a member. It retries until it is added.
+   */
   readonly isJoining: boolean
 }
 
@@ -146,7 +159,7 @@ export type Admission =
 
 export type RefusalReason = (typeof REFUSAL_REASONS)[number]
 
-/** Why a node that knows the secret is not admitted. The index in this list goes over the wire. */
+/** Reasons to reject a node that knows the secret. The index in this list is sent over the wire. */
 export const REFUSAL_REASONS = [
   'not-a-member',
   'other-incarnation',
@@ -159,8 +172,8 @@ export const REFUSAL_REASONS = [
 export type Address = { readonly host: string; readonly port: number }
 
 /**
- * The parts of TLS, each PEM: nodes present the certificate and accept those that `authority` has
- * signed. They are read for each connection, and may have been renewed since the last one.
+ * TLS material in PEM format. Nodes present `certificate`, and accept certificates signed by
+ * `authority`. The fields are read for each connection, so they can be renewed at run time.
  */
 export type TransportTls = {
   readonly certificate: Uint8Array
@@ -169,8 +182,8 @@ export type TransportTls = {
 }
 
 /**
- * The subject of a message, 1 to 255. Consensus and heartbeats go first and share a queue; then
- * come replicas and the map with another; all others share a bulk queue.
+ * Message category, 1 to 255. Consensus and heartbeats share the queue with the highest priority.
+ * Replica and map messages share the second queue, and the remaining channels share a bulk queue.
  */
 export type Channel = number
 
@@ -178,47 +191,55 @@ export const CONSENSUS_CHANNEL: Channel = 1
 export const HEARTBEAT_CHANNEL: Channel = 2
 /** Messages between the replicas of partitions. */
 export const REPLICA_CHANNEL: Channel = 3
-/** Calls of the map from a node to the primary of a partition. */
+/** Map calls from a node to a partition's primary. */
 export const MAP_CHANNEL: Channel = 4
-/** Chunks of blobs. */
+/** Blob chunks. */
 export const CHUNK_CHANNEL: Channel = 5
 /** Comparison and repair of records between replicas. */
 export const REPAIR_CHANNEL: Channel = 14
-/** Calls of the map for a node that does not reach the primary itself. */
+/** Map calls relayed for a node that cannot reach the primary directly. */
 export const RELAY_CHANNEL: Channel = 6
 /** Reports about the instances that nodes run. */
 export const INSTANCE_CHANNEL: Channel = 7
 /** Calls between instances on different nodes. */
 export const CALL_CHANNEL: Channel = 8
-/** The progress of partitions that move. */
+/** Progress reports of partition moves. */
 export const MOVE_CHANNEL: Channel = 9
-/** Checks of stored data that an administrator has asked for. */
+/** Checks of stored data that an administrator has requested. */
 export const VERIFY_CHANNEL: Channel = 12
-/** The founders that an operator has said to form the cluster without. */
+/** Announcements of the founders that an operator has chosen to skip when the cluster forms. */
 export const FORMATION_CHANNEL: Channel = 20
-/** The clocks of disks. Its message is the first on each connection, so it has the first queue. */
+/**
+ * Disk clocks, which detect rollbacks. Their message must be the first on each connection, so this
+ * channel uses the queue with the highest priority.
+ */
 export const DISK_CLOCK_CHANNEL: Channel = 21
 
-/** Shorter ones could be guessed offline from one recorded handshake. */
+/** Minimum secret length. A shorter secret could be guessed offline from one recorded handshake. */
 export const SECRET_BYTES_MIN = 32
 
 export type TransportLimits = {
-  /** Payload bytes that wait for the connection to a peer, by kind of channel; more are dropped. */
+  /** Queue sizes per peer in payload bytes, by kind of channel. Further payloads are dropped. */
   readonly consensusQueueBytes: number
   readonly mapQueueBytes: number
   readonly bulkQueueBytes: number
-  /** Connections that have not proved the secret yet; one more replaces the oldest. */
+  /** Maximum number of unauthenticated connections. A further connection replaces the oldest. */
   readonly pendingHandshakes: number
-  /** The same for one remote address, so that a flooding host replaces its own connections. */
+  /**
+   * Maximum number of unauthenticated connections per remote address, so that a flooding host only
+   * displaces its own connections.
+   */
   readonly pendingHandshakesPerHost: number
-  /** From connecting to the first frame. */
+  /** Timeout from connecting to the first frame. */
   readonly handshakeMs: number
   /**
-   * How often a sign of life is sent; a connection ends after three of these without one from the
-   * other side.
+   * Ping interval. A connection is closed after three intervals without a sign of life from the
+   * peer.
    */
   readonly pingMs: number
-  /** Pause before the second attempt to reach a peer; it doubles with each, up to the longest. */
+  /**
+   * Delay before the first retry to reach a peer. It doubles with each retry, up to `backOffMaxMs`.
+   */
   readonly backOffMs: number
   readonly backOffMaxMs: number
 }

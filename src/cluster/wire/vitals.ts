@@ -13,67 +13,73 @@ import {
 } from './field.ts'
 
 /**
- * A node's report about itself, for operators and background work. Apart from the state of its
- * disk no role depends on it, and no quorum at all.
+ * A node's status report, for operators and background work. Only the disk state affects roles, and
+ * no field affects a quorum.
  */
 export type Vitals = {
-  /** Random for each start of the process. */
+  /** Random id of this run of the process. */
   readonly boot: string
-  /** When the process was started, by its own clock; milliseconds of Unix time. */
+  /** Start time of the process by its own clock, in Unix milliseconds. */
   readonly startedMs: number
-  /** The node takes requests. */
+  /** Whether the node accepts requests. */
   readonly isReady: boolean
-  /** Size and free space of the file system with its data. */
+  /** Size and free space of the file system that holds the data directory. */
   readonly diskTotalBytes: number
   readonly diskFreeBytes: number
-  /** Chunks that it should have and lacks, as far as it knows. */
+  /** Number of chunks that the node should have, but has found to be missing. */
   readonly missingChunks: number
-  /** The node has checked all chunks, and lacks none. */
+  /** Whether the node has checked all its chunks and found none missing. */
   readonly hasAllChunks: boolean
-  /** Nodes that are behind in partitions that it leads. */
+  /** Nodes that are behind in partitions that this node leads. */
   readonly lagging: readonly Lagging[]
-  /** The node's disk is full: others should lead, if they can write. */
+  /** Whether the node's disk is full. If so, nodes that can still write should lead instead. */
   readonly isFull: boolean
   /**
-   * Read only by nodes up to 0.2.0, whose sweeps wait until `oldestUpload` has passed
+   * Legacy counters for nodes up to 0.2.0, whose sweeps wait until `oldestUpload` has passed
    * `uploadsBegun`. Later nodes send 0 for all three, so nothing is swept during an upgrade.
    */
   readonly uploadsBegun: number
   readonly oldestUpload: number
   readonly removedBlobs: number
-  /** The level of its program: see `FEATURES`. */
+  /** Feature level of the node's release. See `FEATURES`. */
   readonly level: number
-  /** Absent from nodes up to 0.2.0. */
+  /** State of the node's records and chunks. Not sent by nodes up to 0.2.0. */
   readonly storage?: StorageVitals | undefined
-  /** The node's wall clock when it made this report. Absent from nodes up to 0.3.0. */
+  /** The node's wall clock when it made this report. Not sent by nodes up to 0.3.0. */
   readonly clockMs?: number | undefined
-  /** How old `chunksByCopies` is. Absent when that is empty, and from nodes up to 0.3.0. */
+  /** Age of `chunksByCopies`. Absent if that list is empty, and not sent by nodes up to 0.3.0. */
   readonly censusAgeMs?: number | undefined
-  /** As `DiskProgress.waitMs`. This and the next two are absent from nodes up to 0.3.0. */
+  /** The node's `DiskProgress.waitMs`. Not sent by nodes up to 0.3.0. */
   readonly diskWaitMs?: number | undefined
-  /** The node takes no part while its disk is stalled: see `Withdrawal`. */
+  /**
+   * Whether the node has withdrawn because its disk is stalled. See `Withdrawal`. Not sent by nodes
+   * up to 0.3.0.
+   */
   readonly isWithdrawn?: boolean | undefined
-  /** The processes that it has refused lately, since another one speaks for their node. */
+  /**
+   * Processes that this node has recently rejected because another process has the same node id.
+   * Not sent by nodes up to 0.3.0.
+   */
   readonly duplicates?: readonly Duplicate[] | undefined
-  /** The version of its program. Absent from nodes up to 0.3.0. */
+  /** The node's release version. Not sent by nodes up to 0.3.0. */
   readonly version?: string | undefined
-  /** Absent from nodes up to 0.3.0. */
+  /** Fingerprints of the node's keys. Not sent by nodes up to 0.3.0. */
   readonly keys?: KeyVitals | undefined
-  /** The last slot of the control state that it has applied. Absent from nodes up to 0.3.0. */
+  /** Last control state slot that the node has applied. Not sent by nodes up to 0.3.0. */
   readonly slot?: number | undefined
-  /** The settings that must agree on all nodes. Absent from nodes up to 0.5.0. */
+  /** Digests of the settings that must match on all nodes. Not sent by nodes up to 0.5.0. */
   readonly settings?: readonly SettingDigest[] | undefined
 }
 
 export type SettingDigest = { readonly name: string; readonly digest: string }
 
-/** The keys in a node's settings, by their fingerprints. */
+/** Fingerprints of the keys in a node's settings. */
 export type KeyVitals = {
   readonly encryptionKey: string | undefined
   readonly hasPreviousEncryptionKey: boolean
-  /** The key under which all values in the node's log and snapshot are, if there is one. */
+  /** The key that encrypts all values in the node's log and snapshot, if there is such a key. */
   readonly keyOnDisk: string | undefined
-  /** The cluster's secret; undefined on a single node. */
+  /** The cluster secret. Undefined on a single node. */
   readonly secret: string | undefined
   readonly hasPreviousSecret: boolean
 }
@@ -96,7 +102,8 @@ export type StorageVitals = {
 type LastCopies = { readonly node: NodeId; readonly chunks: number }
 
 /**
- * The number of partitions led by the sender in which `node` lacks writes for more than a moment.
+ * The number of partitions led by the sender in which `node` has been missing writes for more than
+ * a moment.
  */
 export type Lagging = { readonly node: NodeId; readonly partitions: number }
 
@@ -121,7 +128,7 @@ const keys = record<KeyVitals>({
   hasPreviousSecret: flag,
 })
 
-const known = record<Vitals>({
+const knownFields = record<Vitals>({
   boot: word(1, 64),
   startedMs: whole(0),
   isReady: flag,
@@ -150,24 +157,26 @@ const known = record<Vitals>({
   ),
 })
 
-/** Nodes of the first release send this many values. */
-const FIRST_LENGTH = 12
+/** Number of fields that nodes of the first release send. */
+const FIRST_FIELD_COUNT = 12
 
-/** What stands for each later value when a node does not send it. */
-const LATER_DEFAULTS = [FIRST_LEVEL, null, null, null, null, null, null, null, null, null, null]
+/** Defaults for the fields added after the first release, used when a node does not send them. */
+const ADDED_DEFAULTS = [FIRST_LEVEL, null, null, null, null, null, null, null, null, null, null]
 
 /**
- * Undefined when the sender does not know them yet, and for what cannot be read: whether a node is
- * heard must not depend on its vitals. Values that a newer node appends are ignored, so that nodes
- * of two versions understand each other.
+ * Codec for the vitals in a heartbeat. It decodes absent or malformed vitals as undefined, because
+ * failure detection must not depend on them. Fields that a newer node appends are ignored, so that
+ * nodes of different versions stay compatible.
  */
 export const vitals: Field<Vitals | undefined> = {
-  pack: (value) => value && known.pack(value),
+  pack: (value) => value && knownFields.pack(value),
   unpack(packed) {
     if (!Array.isArray(packed)) return undefined
     try {
-      const later = LATER_DEFAULTS.map((absent, at) => packed[FIRST_LENGTH + at] ?? absent)
-      return known.unpack([...packed.slice(0, FIRST_LENGTH), ...later])
+      const added = ADDED_DEFAULTS.map(
+        (fallback, index) => packed[FIRST_FIELD_COUNT + index] ?? fallback,
+      )
+      return knownFields.unpack([...packed.slice(0, FIRST_FIELD_COUNT), ...added])
     } catch (error) {
       if (error instanceof MalformedError) return undefined
       throw error
