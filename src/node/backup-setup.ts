@@ -1,4 +1,7 @@
-/** `aether backup setup` on the node's machine: the destination, the key and `[backup]`. */
+/**
+ * Implements `aether backup setup`: prepares the destination and the key on the node's machine, and
+ * writes the `[backup]` section.
+ */
 import { randomUUID } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
@@ -23,12 +26,14 @@ import { replaceContent } from './joining/settings-file.ts'
 export type BackupTarget = {
   /** A path, or `s3://bucket/prefix`. */
   readonly destination: string
-  /** The default is the configured key, or else a new key beside the settings file. */
+  /**
+   * Key file path. Defaults to the configured key file, or to a new key beside the settings file.
+   */
   readonly keyFile: string | undefined
 }
 
 export type BackupSetup = {
-  /** The settings file. */
+  /** Path of the settings file. */
   readonly config: string
   readonly schedule: BackupSchedule
   readonly key: { readonly id: string; readonly isNew: boolean }
@@ -37,49 +42,59 @@ export type BackupSetup = {
 }
 
 /**
- * Writes `[backup]` once the node's user has written to the destination and read the key. Under
- * the systemd unit, this process becomes that user. Rejects with an AetherError or a system error.
+ * Writes `[backup]` after checking that the node's user can write to the destination and read the
+ * key. Under the systemd unit, this process switches to that user. Rejects with an AetherError or a
+ * system error.
  */
-export async function setUpBackups(target: BackupTarget, given: LocalNode): Promise<BackupSetup> {
+export async function setUpBackups(
+  target: BackupTarget,
+  localNode: LocalNode,
+): Promise<BackupSetup> {
   const { destination } = target
-  const directory = isS3Url(destination) ? destination : resolve(given.cwd, destination)
-  const node = enterUnit(given, { prepare: (user) => handOverIfUnused(directory, user) })
+  const directory = isS3Url(destination) ? destination : resolve(localNode.cwd, destination)
+  const node = enterUnit(localNode, { prepare: (user) => chownIfEmpty(directory, user) })
   const config = settingsPathOf(node)
   const data = dataDirectoryOf(node)
   requireNode(node, config, data)
-  const configuredKey = existsSync(config) ? scheduleIn(config, node.cwd)?.keyFile : undefined
-  const namedKey = target.keyFile && resolve(given.cwd, target.keyFile)
+  const configuredKey = existsSync(config) ? readSchedule(config, node.cwd)?.keyFile : undefined
+  const namedKey = target.keyFile && resolve(localNode.cwd, target.keyFile)
   const keyFile = namedKey || configuredKey || join(dirname(config), 'backup.key')
   await requireSeparate(directory, keyFile, data)
 
-  // Root may also set up a node that another user runs by hand.
+  // Root may also set up a node that another user starts manually, without systemd.
   const owner = node.unitUser ?? ownerOf(data, dirname(config))
-  if (owner !== undefined) handOverIfUnused(directory, owner)
+  if (owner !== undefined) chownIfEmpty(directory, owner)
   const { key, hadBackups } = await asOwner(owner, async () => {
     using backups = await openBackups(directory, node.cwd)
-    await testWriting(backups)
-    return { key: await keyFor(backups, keyFile), hadBackups: (await backups.ids()).length > 0 }
+    await requireWritable(backups)
+    return {
+      key: await readOrCreateKey(backups, keyFile),
+      hadBackups: (await backups.ids()).length > 0,
+    }
   })
   writeSection(config, { directory, key_file: keyFile }, owner)
-  const schedule = scheduleIn(config, node.cwd)
+  const schedule = readSchedule(config, node.cwd)
   if (schedule === undefined) throw new Error(`${config} has no [backup] after it was written`)
   const isOnDataDisk =
     !isS3Url(directory) && existsSync(data) && statSync(directory).dev === statSync(data).dev
   return { config, schedule, key, hadBackups, isOnDataDisk }
 }
 
-/** Gives a new or empty directory to the node's user. One with content keeps its owner. */
-function handOverIfUnused(directory: string, owner: Owner): void {
+/** Transfers a new or empty directory to the node's user. A non-empty directory keeps its owner. */
+function chownIfEmpty(directory: string, owner: Owner): void {
   if (isS3Url(directory) || process.getuid?.() !== 0) return
   try {
     const names = existsSync(directory) ? readdirSync(directory) : []
     if (names.every((name) => name === 'lost+found')) makeOwnedDirectory(directory, owner)
   } catch {
-    // A share may deny root, and still admit the node's user. The write test decides.
+    // A network share may deny root but allow the node's user. The later write test checks that.
   }
 }
 
-/** A new settings file in any other directory would never be read. */
+/**
+ * Throws unless the command identifies a node. A settings file created elsewhere would never be
+ * read.
+ */
 function requireNode({ flags, env, cwd, unitUser }: LocalNode, config: string, data: string): void {
   const isNamed = flags.config || env['AETHER_CONFIG'] || unitUser !== undefined
   if (isNamed || existsSync(config) || containsData(data)) return
@@ -90,7 +105,7 @@ function requireNode({ flags, env, cwd, unitUser }: LocalNode, config: string, d
   )
 }
 
-function scheduleIn(config: string, cwd: string): BackupSchedule | undefined {
+function readSchedule(config: string, cwd: string): BackupSchedule | undefined {
   const read = readBackupSection(config, cwd)
   if (read.ok) return read.value
   throw new AetherError('settings-refused', read.error.detail, '')
@@ -113,7 +128,7 @@ async function requireSeparate(directory: string, keyFile: string, data: string)
   }
 }
 
-async function testWriting(backups: BackupDirectory): Promise<void> {
+async function requireWritable(backups: BackupDirectory): Promise<void> {
   const probe = `${PARTIAL}/${randomUUID()}`
   try {
     await backups.prepare()
@@ -121,23 +136,26 @@ async function testWriting(backups: BackupDirectory): Promise<void> {
     await backups.storage.remove(probe)
   } catch (cause) {
     if (!isDenial(cause)) throw cause
-    const folder = [backups.path, join(backups.path, PARTIAL)].map(writeProblem).find(Boolean)
+    const problem = [backups.path, join(backups.path, PARTIAL)].map(writeProblem).find(Boolean)
     throw backupFailure(
-      folder ?? `${ownUser()} cannot write to ${backups.path}`,
+      problem ?? `${ownUser()} cannot write to ${backups.path}`,
       'The settings were not changed. A directory that already has backups must belong to that user with all its files.',
     )
   }
 }
 
-/** Reads or creates the key. All backups in a directory must have the same key. */
-async function keyFor(backups: BackupDirectory, keyFile: string): Promise<BackupSetup['key']> {
+/** Reads or creates the key. All backups in a directory must use the same key. */
+async function readOrCreateKey(
+  backups: BackupDirectory,
+  keyFile: string,
+): Promise<BackupSetup['key']> {
   const found = await BackupKey.read(keyFile)
   const newestId = (await backups.ids()).at(-1)
   const newest = newestId === undefined ? undefined : await backups.readBackup(newestId)
   if (newest?.ok && newest.value.keyId !== found?.id) {
-    const has = found === undefined ? 'does not exist' : `has the key ${found.id}`
+    const keyState = found === undefined ? 'does not exist' : `has the key ${found.id}`
     throw backupFailure(
-      `the backups in ${backups.path} require the key ${newest.value.keyId}, but ${keyFile} ${has}`,
+      `the backups in ${backups.path} require the key ${newest.value.keyId}, but ${keyFile} ${keyState}`,
       'Specify the matching key file with --key <file>, or use a new directory.',
     )
   }
@@ -145,7 +163,7 @@ async function keyFor(backups: BackupDirectory, keyFile: string): Promise<Backup
   return { id, isNew: found === undefined }
 }
 
-/** Keeps the rest of the file, and the section's other keys. */
+/** Sets `paths` in `[backup]`, preserving the section's other keys and the rest of the file. */
 function writeSection(
   config: string,
   paths: Readonly<Record<string, string>>,
@@ -154,12 +172,14 @@ function writeSection(
   const read = existsSync(config) ? TomlFile.read(readFileSync(config)) : undefined
   if (read?.ok === false) throw new AetherError('settings-refused', read.error.detail, '')
   const isBackup = (key: string) => isSameName(key, 'backup')
-  const [, before] = Object.entries(read?.value.table ?? {}).find(([key]) => isBackup(key)) ?? []
-  const kept = Object.entries(before ?? {}).filter(
+  const sections = Object.entries(read?.value.table ?? {})
+  const [, oldSection] = sections.find(([key]) => isBackup(key)) ?? []
+  const kept = Object.entries(oldSection ?? {}).filter(
     ([key]) => !Object.keys(paths).some((name) => isSameName(key, name)),
   )
   const section = formatToml({ backup: { ...paths, ...Object.fromEntries(kept) } })
-  const text = `${read?.value.textWithout(isBackup).trim() ?? ''}\n\n${section}\n`.trimStart()
+  const otherText = read?.value.textWithout(isBackup).trim() ?? ''
+  const text = `${otherText}\n\n${section}\n`.trimStart()
   try {
     const isRoot = process.getuid?.() === 0
     if (read !== undefined) replaceContent(config, text)

@@ -21,7 +21,7 @@ export type BringUpParts = {
   /** The setting `admin_token_file`. */
   readonly adminTokenFile: AdminTokenFile | undefined
   readonly loaded: LoadedSlices
-  /** There is no other node. */
+  /** Whether this is the only node. */
   readonly isAlone: boolean
   readonly slicePlatform: SlicePlatform
   readonly platform: Platform
@@ -29,13 +29,16 @@ export type BringUpParts = {
   readonly audit: AuditRecorder
   readonly log: Logger
   readonly newRequestId: () => RequestId
-  /** The random name of this process; each start has another. */
+  /** Random id of this process. It changes on every start. */
   readonly boot: string
 }
 
-/** The part of the start that needs the control state, and so the other nodes: tokens, slices. */
+/**
+ * The startup phase that loads tokens and starts slices. It needs the control state, and therefore
+ * the other nodes.
+ */
 export class BringUp {
-  /** Followed from the moment at which the control state answers. */
+  /** Restart requests for this node, which are watched once the control state is available. */
   readonly restarts: RestartRequests
   readonly access: AccessControl
   readonly backups: NodeBackups
@@ -51,7 +54,7 @@ export class BringUp {
     this.#parts = parts
     this.backups = parts.backups
     const { cluster, http, newRequestId, boot } = parts
-    const waitUntilAvailable = () => this.#untilAnswering()
+    const waitUntilAvailable = () => this.#waitUntilAvailable()
     const survivor = new Survivor(cluster)
     this.#survivor = survivor
     this.access = new AccessControl({
@@ -61,7 +64,7 @@ export class BringUp {
         control: survivor.control,
         newRequestId,
         waitUntilAvailable: () =>
-          this.#until(() => survivor.isReadingLocally || this.#isAnswering()),
+          this.#waitUntil(() => survivor.isReadingLocally || this.#isAvailable()),
       },
       map: cluster.map,
       reachedMs: () => cluster.deletionClock.reachedMs(),
@@ -92,14 +95,15 @@ export class BringUp {
     })
   }
 
-  /** Whether this node has started without a quorum, and has not read the current state yet. */
+  /** Reports whether this node started without a quorum and has not read the current state yet. */
   get isOutdated(): boolean {
     return this.#isOutdated
   }
 
   /**
-   * Resolves when the node serves, with the administrator's token if this node has made one (always
-   * with `newAdminToken`). Never settles when it was stopped before. Rejects when no slice starts.
+   * Resolves when the node is serving. The result has the admin token if this node created one,
+   * which it always does with `newAdminToken`. Rejects if no slice starts. Never settles if `stop`
+   * is called first.
    */
   async run(newAdminToken: boolean): Promise<{ readonly freshToken: string | undefined }> {
     void this.restarts.follow()
@@ -112,11 +116,11 @@ export class BringUp {
       )
       await this.#slicesStart
     }
-    await this.#until(() => (cluster.catchUpReason() ?? slices.notReadyReason()) === undefined)
-    if (!this.#isStopped) await platform.open(() => this.#untilAnswering())
+    await this.#waitUntil(() => (cluster.catchUpReason() ?? slices.notReadyReason()) === undefined)
+    if (!this.#isStopped) await platform.open(() => this.#waitUntilAvailable())
     this.#isOutdated = false
     await this.restarts.ready()
-    // Last, since the token is shown only once, and a node that fails to start could not show it.
+    // Create the token last: it is shown only once, and would be lost if a later step failed.
     const freshToken = await (newAdminToken ? this.#renewAdminToken() : this.#claimAdminToken())
     if (this.#isStopped) return new Promise(() => {})
     this.#settled = this.#versions.settle(loaded.repository)
@@ -124,7 +128,7 @@ export class BringUp {
     return { freshToken }
   }
 
-  /** Stops the start; resolves when no slice is being started and no service is being stored. */
+  /** Aborts the startup. Resolves when no slice is being started and no service is being stored. */
   async stop(): Promise<void> {
     this.#isStopped = true
     this.#parts.cluster.progress.notify()
@@ -137,25 +141,28 @@ export class BringUp {
     await this.backups.close()
   }
 
-  /** Resolves when the tokens are known and the control state has answered. */
+  /** Resolves when the tokens are loaded and the control state is available. */
   async #openAccess(): Promise<void> {
     let isOpen = false
     const opened = this.access.open().then(() => {
       isOpen = true
     })
-    await Promise.race([opened, this.#until(() => isOpen || this.#survivor.isDue())])
+    await Promise.race([opened, this.#waitUntil(() => isOpen || this.#survivor.isDue())])
     if (isOpen || this.#isStopped) return opened
     this.#isOutdated = true
     this.#slicesStart = this.#survivor.readLocally(async () => {
       await opened
-      const message = (await this.#startRepository()) ? SURVIVES : SURVIVES_WITHOUT_RELEASES
+      const message = (await this.#startRepository()) ? NO_QUORUM : NO_QUORUM_NO_RELEASES
       this.#parts.log.warn({ reason: this.#parts.cluster.unavailableReason() }, message)
     })
     await this.#slicesStart
-    await this.#untilAnswering()
+    await this.#waitUntilAvailable()
   }
 
-  /** Starts the version that ran last, without a quorum. False when its state is too old. */
+  /**
+   * Starts the repository version that ran last, without a quorum. Returns false if the local state
+   * is too old.
+   */
   async #startRepository(): Promise<boolean> {
     const { cluster, loaded, slicePlatform } = this.#parts
     if (this.#isStopped || !(await cluster.lastQuorum.useForReads())) return false
@@ -167,7 +174,10 @@ export class BringUp {
     return true
   }
 
-  /** A token from a file is never shown, since logs are kept. */
+  /**
+   * Registers the initial admin token, and returns it if it was generated. A token from a file is
+   * never returned, because it would be printed to logs.
+   */
   async #claimAdminToken(): Promise<string | undefined> {
     const { adminTokenFile: file, log } = this.#parts
     const { tokens } = this.access
@@ -188,27 +198,29 @@ export class BringUp {
     return this.#parts.audit.record({ by: 'aether', action, subject })
   }
 
-  #untilAnswering(): Promise<void> {
-    return this.#until(() => this.#isAnswering())
+  #waitUntilAvailable(): Promise<void> {
+    return this.#waitUntil(() => this.#isAvailable())
   }
 
-  #isAnswering(): boolean {
+  #isAvailable(): boolean {
     return this.#parts.cluster.unavailableReason() === undefined
   }
 
-  async #until(holds: () => boolean): Promise<void> {
-    while (!this.#isStopped && !holds()) await this.#parts.cluster.progress.next(RECHECK_MS)
+  async #waitUntil(condition: () => boolean): Promise<void> {
+    while (!this.#isStopped && !condition()) await this.#parts.cluster.progress.next(RECHECK_MS)
   }
 }
 
 const TOKEN_FILE_UNUSED =
   'the token in admin_token_file was not registered because the cluster already has an ' +
   'administrator; create a token with `aether token create`, and put it in the file'
-const SURVIVES =
+const NO_QUORUM =
   'this node has no quorum: it serves only its status, its metrics and some releases. These are the releases that it already knows to be completely deployed'
-const SURVIVES_WITHOUT_RELEASES =
+const NO_QUORUM_NO_RELEASES =
   'this node has no quorum: it serves its status and metrics, but no releases. ' +
   'Serving releases requires that the node had a quorum within the last day'
 
-/** Some conditions depend on time, or on connections that end. */
+/**
+ * Poll interval for conditions that change without notification: timeouts and closed connections.
+ */
 const RECHECK_MS = 250

@@ -3,15 +3,21 @@ import { machineMemoryBytes } from '../platform/agent/host.process.ts'
 
 const MiB = 1_024 ** 2
 
-/** Fits into the quarter of the memory that `memoryForInstances` never gives to applications. */
+/**
+ * Default share of the machine's memory. It fits within the quarter that `memoryForInstances` never
+ * gives to applications.
+ */
 const DEFAULT_SHARE = 1 / 16
 
-/** Holds the libraries of several large projects. The page cache holds the rest. */
+/** Cap on the default size, enough for several large projects. The OS page cache holds the rest. */
 const DEFAULT_BYTES_MAX = 1_024 * MiB
 
 const ENTRY_SHARE = 1 / 4
 
-/** About 35,000 records. They are on the V8 heap, so more would lengthen each full collection. */
+/**
+ * Cap on the record cache: about 35,000 records. They live on the V8 heap, so a larger cache would
+ * slow down every full garbage collection.
+ */
 const ENTRY_BYTES_MAX = 48 * MiB
 
 /** Divides `cache_bytes_max`, or the default for this machine, between the caches. */

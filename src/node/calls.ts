@@ -14,8 +14,8 @@ import { repositoryMethods } from './artifacts.ts'
 import type { LoadedSlices } from './slices.ts'
 
 /**
- * The calls of this node's instances and administrators: to each other, to services, and to the
- * repository inside the node.
+ * Creates the dispatcher for method calls from this node's instances and administrators. Calls go
+ * to other instances, to services, or to the repository inside the node.
  */
 export function callsOf(
   cluster: Cluster,
@@ -33,7 +33,7 @@ export function callsOf(
     changes: platform.changes,
     inside(service, caller) {
       if (service !== repository.name) return undefined
-      return targetOf((method, input) => ask(repository, method, input, caller))
+      return targetOf((method, input) => callRepository(repository, method, input, caller))
     },
     perBlueprint(service) {
       const { descriptor, version } = platform.services.versionHere(service) ?? {}
@@ -44,9 +44,9 @@ export function callsOf(
           )
       }
       const newest = bundled.find(({ name }) => name === service)?.descriptor
-      // A service of 0.2.0 has no descriptor, and gets its admin calls on its port.
+      // A 0.2.0 service has no descriptor, and receives admin calls on its port.
       if (descriptor === undefined || !newest?.blueprintMethods) return undefined
-      // A process that an older node has started would report success for any call.
+      // Reject the call here: a process started by an older node would report success for any call.
       const detail = `${service} ${version} is too old to support method calls. Upgrade it: aether infra upgrade ${shellWord(service)}`
       return () => targetOf(async () => unsent('unknown', detail))
     },
@@ -62,7 +62,7 @@ function targetOf(
   }
 }
 
-async function ask(
+async function callRepository(
   repository: HostedSlice,
   method: string,
   body: string,
@@ -70,11 +70,11 @@ async function ask(
 ): Promise<Outcome> {
   try {
     const input = JSON.parse(body || '{}')
-    const answered = await repositoryMethods(repository).answer({ method, input, caller })
-    if (answered.ok) return { ok: true, value: JSON.stringify(answered.value), mayRepeat: true }
-    const { kind, detail } = answered.error
+    const response = await repositoryMethods(repository).answer({ method, input, caller })
+    if (response.ok) return { ok: true, value: JSON.stringify(response.value), mayRepeat: true }
+    const { kind, detail } = response.error
     const hint = kind === 'forbidden' ? grantHint(caller.instanceOf) : ''
-    const error = { kind: KINDS[kind] ?? 'refused-input', detail: detail + hint }
+    const error = { kind: FAILURE_KINDS[kind] ?? 'refused-input', detail: detail + hint }
     return { ok: false, error, mayRepeat: false }
   } catch (cause) {
     if (cause instanceof SyntaxError) return unsent('refused-input', 'the input is not JSON')
@@ -82,8 +82,8 @@ async function ask(
   }
 }
 
-/** What a refusal of the repository means for a caller, unless its input was at fault. */
-const KINDS: Readonly<Record<string, CallFailure['kind']>> = {
+/** Maps repository errors to call failures. Unlisted errors are reported as invalid input. */
+const FAILURE_KINDS: Readonly<Record<string, CallFailure['kind']>> = {
   forbidden: 'forbidden',
   unavailable: 'overloaded',
   'outcome-unknown': 'outcome-unknown',

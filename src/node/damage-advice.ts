@@ -3,9 +3,9 @@ import { shellWord } from '../base/shell-word.ts'
 import { replacement } from '../cluster/index.ts'
 import type { Config } from './config/config.ts'
 
-/** Damage that has stopped a node, with the commands that bring it back. Other faults as they are. */
-export function withDamageAdvice(fault: unknown, { data, cluster }: Config): unknown {
-  if (!isDamage(fault)) return fault
+/** Adds recovery instructions to a data corruption error. Returns other errors unchanged. */
+export function withDamageAdvice(error: unknown, { data, cluster }: Config): unknown {
+  if (!isDamage(error)) return error
   const salvage = [
     `  aether salvage <new directory> --data ${shellWord(data)}${cluster ? ' --config <file>' : ''}`,
     'aether salvage copies the readable data to <new directory>, and lists what is lost. Alternatively, restore a backup: aether backup restore',
@@ -19,6 +19,6 @@ export function withDamageAdvice(fault: unknown, { data, cluster }: Config): unk
     `  aether stop --data ${shellWord(data)}`,
     ...steps,
   ].join('\n')
-  const message = `the data directory ${data} is damaged: ${fault.message}`
-  return new AetherError('data-damaged', message, next, fault)
+  const message = `the data directory ${data} is damaged: ${error.message}`
+  return new AetherError('data-damaged', message, next, error)
 }

@@ -1,4 +1,4 @@
-/** What a node tells `aether doctor` about itself. */
+/** Diagnostics that a node reports to `aether doctor`. */
 import { X509Certificate } from 'node:crypto'
 import { statSync } from 'node:fs'
 import type { NodeDiagnostics } from '../api-types/diagnostics.ts'
@@ -10,7 +10,10 @@ import { openFilesMax } from './http/connection-limit.ts'
 import { VERSION } from './program-version.ts'
 import { isForThisMachine } from './stop-delay.ts'
 
-/** `certificateEndsMs` is of the certificate that clients get now. */
+/**
+ * Collects the diagnostics. `certificateEndsMs` is the expiry time of the current HTTPS
+ * certificate.
+ */
 export async function diagnosticsOf(
   config: Config,
   certificateEndsMs: number | undefined,
@@ -25,37 +28,39 @@ export async function diagnosticsOf(
     config.adminTokenFile?.path,
     ...(cluster?.keyFiles ?? []),
   ]
+  const isExposed = (file: string) => deviceOf(file) !== undefined && isOpenToOthers(file)
   return {
     version: VERSION,
     runtime: `Node ${process.version} on ${process.platform} ${process.arch}`,
     isLocalOnly: isForThisMachine(config),
 
     certificateEndsMs,
-    clusterCertificateEndsMs: endOf(cluster?.tls?.certificate),
+    clusterCertificateEndsMs: expiryMsOf(cluster?.tls?.certificate),
     openFilesMax: openFilesMax(),
-    openKeyFiles: keyFiles.flatMap((file) =>
-      file && deviceOf(file) !== undefined && isOpenToOthers(file) ? file : [],
-    ),
+    openKeyFiles: keyFiles.flatMap((file) => (file && isExposed(file) ? file : [])),
     foundsAlone:
       cluster !== undefined &&
       !cluster.needsEnrollment &&
       cluster.peers.size === 1 &&
       !cluster.join,
-    backup: await backupOf(config),
-    settings: settingsOf(config),
+    backup: await backupDiagnostics(config),
+    settings: redactedSettings(config),
     log: redact(log) as string[],
   }
 }
 
-/** The authors of services name their own settings, so no name tells which of those are secret. */
-function settingsOf({ given }: Config): NodeDiagnostics['settings'] {
+/**
+ * Returns the settings with secrets redacted. Service strings are all redacted: service authors
+ * choose the names, so a name does not reveal whether a value is secret.
+ */
+function redactedSettings({ given }: Config): NodeDiagnostics['settings'] {
   const entries = Object.entries(given.all())
   return Object.fromEntries(
     entries.map(([name, value]) => [name, redact(value, /^services$/i.test(name), name)]),
   )
 }
 
-async function backupOf({ backup, data }: Config): Promise<NodeDiagnostics['backup']> {
+async function backupDiagnostics({ backup, data }: Config): Promise<NodeDiagnostics['backup']> {
   if (backup === undefined) return undefined
   const { directory, keyFile } = backup
   const key = await BackupKey.read(keyFile).catch(() => undefined)
@@ -68,13 +73,15 @@ async function backupOf({ backup, data }: Config): Promise<NodeDiagnostics['back
   }
 }
 
-function endOf(certificate: Uint8Array | string | undefined): number | undefined {
+function expiryMsOf(certificate: Uint8Array | string | undefined): number | undefined {
   return certificate === undefined
     ? undefined
     : new X509Certificate(certificate).validToDate.getTime()
 }
 
-/** Undefined for what is not there, such as the URL of a bucket. */
+/**
+ * Returns the device id of a path, or undefined if the path does not exist, as with a bucket URL.
+ */
 function deviceOf(path: string): number | undefined {
   try {
     return statSync(path).dev

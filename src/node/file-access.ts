@@ -1,4 +1,4 @@
-/** Checks whether the node's user can access its files, and says how to permit that. */
+/** Checks whether the node's user can access its files, and explains how to fix the permissions. */
 import { accessSync, constants, existsSync, readdirSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { AetherError } from '../base/fault.ts'
@@ -8,39 +8,42 @@ import { ownUser } from './config/file-owner.ts'
 
 const { R_OK, W_OK } = constants
 
-/** The directories whose files a start opens. Others, such as `lost+found`, may belong to anyone. */
+/** Directories that the node opens at startup. Others, such as `lost+found`, may have any owner. */
 const STORE_DIRECTORIES = ['engine', 'values', 'chunks', 'consensus']
 
-/** Returns why this user cannot use or create the data directory, if that is so. */
+/** Returns an error if this user cannot use or create the data directory. */
 export function dataAccessError(data: string): AetherError | undefined {
   const stores = STORE_DIRECTORIES.map((name) => join(data, name))
-  const denial = existsSync(data)
-    ? firstDenial([data, ...stores, ...stores.flatMap(entriesOf)], R_OK | W_OK)
-    : creationDenial(data)
-  if (denial === undefined) return undefined
-  const message = `${ownUser()} cannot use the data directory ${data}: ${denial.message}`
-  return new AetherError('disk-failed', message, adviceOnDirectory(data, denial), denial)
+  const accessError = existsSync(data)
+    ? firstAccessError([data, ...stores, ...stores.flatMap(entriesOf)], R_OK | W_OK)
+    : creationAccessError(data)
+  if (accessError === undefined) return undefined
+  const message = `${ownUser()} cannot use the data directory ${data}: ${accessError.message}`
+  return new AetherError('disk-failed', message, adviceOnDirectory(data, accessError), accessError)
 }
 
-/** Returns why this user cannot write to a directory or create it, with the remedy. */
+/** Returns a message with advice if this user cannot write to the directory or create it. */
 export function writeProblem(directory: string): string | undefined {
-  const denial = existsSync(directory) ? firstDenial([directory], W_OK) : creationDenial(directory)
-  if (denial === undefined) return undefined
+  const accessError = existsSync(directory)
+    ? firstAccessError([directory], W_OK)
+    : creationAccessError(directory)
+  if (accessError === undefined) return undefined
   const remedy =
-    denial.code === 'EROFS' ? READ_ONLY : `As root, run: ${chownCommand(directory, '')}`
+    accessError.code === 'EROFS' ? READ_ONLY_HINT : `As root, run: ${chownCommand(directory, '')}`
   return `${ownUser()} cannot write to ${directory}. ${remedy}`
 }
 
-/** Checks whether a file exists, or may exist in a directory that is closed to this user. */
+/** Reports whether reading `path` is denied, by the file itself or by a parent directory. */
 export function isUnreadable(path: string): boolean {
-  return firstDenial([path], R_OK) !== undefined
+  return firstAccessError([path], R_OK) !== undefined
 }
 
-const READ_ONLY = 'The file system is read-only for the node: choose another directory.'
+const READ_ONLY_HINT = 'The file system is read-only for the node: choose another directory.'
 
 function adviceOnDirectory(data: string, { code }: NodeJS.ErrnoException): string {
-  if (code === 'EROFS') return READ_ONLY
-  // Any other directory may hold unrelated files, whose owners must not change.
+  if (code === 'EROFS') return READ_ONLY_HINT
+  // Use `-R` only on a node's data. Another directory may hold unrelated files, whose owners must
+  // not change.
   const command = chownCommand(data, containsData(data) ? ' -R' : '')
   return (
     `Choose another directory with --data or the data setting, or run as root: ${command}\n` +
@@ -54,13 +57,16 @@ function chownCommand(directory: string, quotedOption: '' | ' -R'): string {
   return existsSync(directory) ? quotedChown : `mkdir -p ${shellWord(directory)} && ${quotedChown}`
 }
 
-function creationDenial(path: string): NodeJS.ErrnoException | undefined {
+function creationAccessError(path: string): NodeJS.ErrnoException | undefined {
   let existing = dirname(path)
   while (!existsSync(existing)) existing = dirname(existing)
-  return firstDenial([existing], W_OK)
+  return firstAccessError([existing], W_OK)
 }
 
-function firstDenial(paths: readonly string[], mode: number): NodeJS.ErrnoException | undefined {
+function firstAccessError(
+  paths: readonly string[],
+  mode: number,
+): NodeJS.ErrnoException | undefined {
   for (const path of paths) {
     try {
       accessSync(path, mode)

@@ -1,4 +1,7 @@
-/** `aether cluster form` on the data directory of a founder that waits for the others. */
+/**
+ * Implements `aether cluster form`, which signals a waiting founding node through its data
+ * directory.
+ */
 import { existsSync } from 'node:fs'
 import { rm, writeFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
@@ -11,14 +14,17 @@ import { quorum } from '../cluster/rabia/index.ts'
 import { readConfig } from './config/config.ts'
 import type { Flags, Variables } from './config/given.ts'
 
-/** A waiting node looks five times a second, unless its machine is very busy. */
-const TAKEN_WITHIN_MS = 5_000
+/**
+ * Time allowed for the node to pick up the request. It polls five times a second, unless its
+ * machine is very busy.
+ */
+const PICKUP_TIMEOUT_MS = 5_000
 const POLL_MS = 50
 
 /**
- * Tells the running node to form its cluster without these founders, and resolves with its id when
- * it has taken that. Leaves nothing behind that a later start could take. Rejects with an
- * AetherError or a system error.
+ * Tells the running node to form its cluster without `founders`, and resolves with the node's id
+ * once it has picked up the request. Always removes the request files, so that they cannot affect a
+ * later start. Rejects with an AetherError or a system error.
  */
 export async function formWithout(
   founders: readonly NodeId[],
@@ -32,7 +38,7 @@ export async function formWithout(
   const files = founders.map((id) => skipFile(data, id))
   try {
     await Promise.all(files.map((file) => writeFile(file, '')))
-    for (let waitedMs = 0; waitedMs < TAKEN_WITHIN_MS; waitedMs += POLL_MS) {
+    for (let waitedMs = 0; waitedMs < PICKUP_TIMEOUT_MS; waitedMs += POLL_MS) {
       await sleep(POLL_MS)
       if (!files.some((file) => existsSync(file))) return peering.id
     }

@@ -6,31 +6,38 @@ import { compareVersions } from './services/bundled.ts'
 
 type Control = Cluster['control']
 
-/** As `Hosting.generation`. Each request may ask, so it is derived once for each revision. */
+/**
+ * Implements `Hosting.generation`. It may be called for every request, so the result is cached per
+ * control state revision.
+ */
 export function generationOf(
   service: string,
   { control, isKnownByAll }: Pick<Cluster, 'control' | 'isKnownByAll'>,
 ): NonNullable<Hosting['generation']> {
-  let last: { revision: number; version: string; generation: string | undefined } | undefined
+  let cached: { revision: number; version: string; generation: string | undefined } | undefined
   let areNodesUpgraded = false
   return (version) => {
     areNodesUpgraded ||= isKnownByAll('artifact-locations')
     if (!areNodesUpgraded) return undefined
     const { revision } = control
-    if (last?.revision !== revision || last.version !== version) {
-      last = { revision, version, generation: derive(control, service, version) }
+    if (cached?.revision !== revision || cached.version !== version) {
+      cached = { revision, version, generation: computeGeneration(control, service, version) }
     }
-    return last.generation
+    return cached.generation
   }
 }
 
-function derive({ applied }: Control, service: string, version: string): string | undefined {
+function computeGeneration(
+  { applied }: Control,
+  service: string,
+  version: string,
+): string | undefined {
   const entry = applied.get(SERVICES + service)
   const restore = applied.get(RESTORE)
   if (entry === undefined || restore?.value.endsWith(' running')) return undefined
   const record = decodeRecord<ServiceRecord>(entry.value)
   if (record === undefined) return undefined
   const { current, next = current } = record
-  const hasOlder = [current, next].some((it) => compareVersions(it.version, version) < 0)
-  return hasOlder ? undefined : `${entry.revision} ${restore?.value ?? 'not restored'}`
+  const hasOlderVersion = [current, next].some((it) => compareVersions(it.version, version) < 0)
+  return hasOlderVersion ? undefined : `${entry.revision} ${restore?.value ?? 'not restored'}`
 }

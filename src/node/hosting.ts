@@ -21,7 +21,7 @@ type HostingParts = {
     Cluster,
     'control' | 'blobs' | 'isKnownByAll' | 'members' | 'transfer' | 'offloadStatus'
   >
-  /** The data directory. */
+  /** Path of the data directory. */
   readonly data: string
   readonly newRequestId: () => RequestId
 }
@@ -39,7 +39,10 @@ export function hostingFor(
   const { control } = cluster
   const isKnownByAll = () => cluster.isKnownByAll('min-version')
   return {
-    freeSpace: async () => majorityDisk((await disksOf(cluster, data)).map(({ space }) => space)),
+    async freeSpace() {
+      const disks = await disksOf(cluster, data)
+      return majorityDisk(disks.map(({ space }) => space))
+    },
     disks: () => disksOf(cluster, data),
     reclaim: reclaimOf(cluster),
     artifactsInUse: () => artifactsInUse(control, cluster.blobs),
@@ -59,11 +62,11 @@ export function hostingFor(
 }
 
 async function disksOf(cluster: HostingParts['cluster'], data: string): Promise<MemberDisk[]> {
-  const own = await localDisk.freeSpace(data)
+  const ownSpace = await localDisk.freeSpace(data)
   const { self, members } = cluster.members.status()
   return members.map(({ id: node, state, vitals }) => {
-    if (node === self) return { node, space: own }
-    // The report of a member that is out of reach may be old.
+    if (node === self) return { node, space: ownSpace }
+    // Ignore the last report of an unreachable member, because it may be stale.
     if (state !== 'up' || !vitals?.diskTotalBytes) return { node, space: undefined }
     return { node, space: { freeBytes: vitals.diskFreeBytes, totalBytes: vitals.diskTotalBytes } }
   })

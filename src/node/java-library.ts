@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises'
 import type { JavaLibrary } from '../base/java-library.ts'
 import { VERSION } from './program-version.ts'
 
-/** The files that `scripts/build-java.ts` has made. */
+/** The Java library files that `scripts/build-java.ts` generates. */
 export const BUNDLED_JAVA_LIBRARY: JavaLibrary = {
   version: VERSION,
   read: (name) =>

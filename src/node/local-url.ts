@@ -1,8 +1,9 @@
 import { isWildcard } from './access/guard.ts'
 
 /**
- * Where programs on this machine reach the node that listens on `host` and is known as `url`. Its
- * names may lead to a proxy, or to another node behind a load balancer.
+ * Returns the URL at which local programs reach a node that listens on `host` and is known as
+ * `url`. Loopback replaces the host name for a wildcard listener, because the name may lead to a
+ * proxy, or to another node behind a load balancer.
  */
 export function localUrl(host: string, url: string): string {
   const local = new URL(url)

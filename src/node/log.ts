@@ -2,64 +2,73 @@ import { type DestinationStream, destination, type Logger, pino } from 'pino'
 import type { RequestLog } from './http/request-log.ts'
 
 /**
- * Lines are written when this many characters have gathered, or once a second: a request does not
- * wait for its log line. Each write wakes a thread, which costs as much as a dozen lines.
+ * Batch size in characters. Lines are written when a batch is full or once a second, so requests
+ * never wait for logging. Each write wakes a thread, which costs as much as a dozen lines.
  */
 const BATCH_LENGTH = 64 * 1_024
 const FLUSH_INTERVAL_MS = 1_000
 
 /**
- * Lines that wait for a disk or a reader; further ones are dropped. Enough for minutes of requests.
+ * Buffer limit for a slow disk or reader, enough for minutes of requests. Further lines are
+ * dropped.
  */
-const WAITING_BYTES_MAX = 1_024 * 1_024
+const BUFFER_BYTES_MAX = 1_024 * 1_024
 
-/** When a log is closed, a reader that accepts nothing for this long has stopped for good. */
+/**
+ * Timeout while closing the log. A reader that accepts nothing for this long is considered stuck.
+ */
 const STALLED_MS = 1_000
 
-/** Kept for `aether doctor --bundle`: a start and some trouble after it, in under a megabyte. */
+/**
+ * Limits on the lines kept for `aether doctor --bundle`: a startup and some later errors, in under
+ * 1 MB.
+ */
 const RECENT_LINES_MAX = 500
 const RECENT_LINE_LENGTH_MAX = 2_000
 
-/** Turns a JSON line into the text that a person sees, or into nothing. */
+/** Formats a JSON line as human-readable text. An empty result hides the line. */
 export type LineFormat = (line: string) => string
 
 export type NodeLog = {
   readonly logger: Logger
   readonly requests: RequestLog
-  /** The latest lines, oldest first, without those of requests, which would push all others out. */
+  /**
+   * The latest lines, oldest first. Request lines are excluded, since they would displace all
+   * others.
+   */
   readonly recentLines: readonly string[]
   /** Resolves when every line is written, or the reader is gone or stuck. */
   close(): Promise<void>
 }
 
 /**
- * JSON lines on standard error; standard output is for people. If they cannot be written, to a full
- * disk or a closed terminal, the node goes on without them. With `format`, a person is reading, so
- * each line is written immediately.
+ * Opens a log that writes JSON lines to standard error, leaving standard output for user messages.
+ * Write failures, such as a full disk or a closed terminal, do not stop the node. With `format`,
+ * the log is interactive, so each line is written immediately.
  */
 export function openLog(level: string, format?: LineFormat): NodeLog {
   let isClosing = false
-  let movedMs = 0
+  let lastProgressMs = 0
   const stream = destination({
     dest: 2,
     sync: false,
-    // With 0 the stream would ignore `flush`.
+    // With 0, the stream would ignore `flush`.
     minLength: 1,
-    maxLength: WAITING_BYTES_MAX,
-    // Asked whenever a full pipe has refused a write.
-    retryEAGAIN: () => !isClosing || performance.now() - movedMs < STALLED_MS,
+    maxLength: BUFFER_BYTES_MAX,
+    // Called whenever a write fails because the pipe is full.
+    retryEAGAIN: () => !isClosing || performance.now() - lastProgressMs < STALLED_MS,
   })
-  // Unwritten lines stay in the stream, which tries again with the next flush.
+  // Ignore errors. Unwritten lines stay in the stream, which retries on the next flush.
   stream.on('error', () => {})
-  // Pino calls it when the process exits, and it would try for ever. `close` has written everything
-  // possible by then.
+  // Pino calls `flushSync` on exit, where it could retry forever. By then, `close` has written
+  // everything that it can.
   stream.flushSync = () => {}
   let writtenBytes = 0
   stream.on('write', (sizeBytes) => {
     writtenBytes += sizeBytes
-    movedMs = performance.now()
+    lastProgressMs = performance.now()
   })
-  // The stream could gather lines too, but measures all that it holds again for each one.
+  // Batch here rather than in the stream, which remeasures its whole buffer for each line.
   let batch = ''
   const writeBatch = () => {
     if (batch !== '') stream.write(batch)
@@ -80,7 +89,7 @@ export function openLog(level: string, format?: LineFormat): NodeLog {
     recentLines.push(line.slice(0, RECENT_LINE_LENGTH_MAX).trimEnd())
     if (recentLines.length > RECENT_LINES_MAX) recentLines.shift()
   }
-  // Without `flushSync`, which pino would use and which tries for ever when the reader is gone.
+  // Pass only `write`. Pino would use `flushSync`, which retries forever if the reader is gone.
   const logger = newLogger(level, { write })
   return {
     recentLines,
@@ -89,8 +98,8 @@ export function openLog(level: string, format?: LineFormat): NodeLog {
     async close() {
       clearInterval(flush)
       isClosing = true
-      movedMs = performance.now()
-      // One flush may leave lines that came during the write it waits for.
+      lastProgressMs = performance.now()
+      // Repeat until a flush makes no progress, since lines may arrive while a write is pending.
       for (let before = -1; writtenBytes > before; ) {
         before = writtenBytes
         writeBatch()
@@ -112,7 +121,7 @@ function newLogger(level: string, stream: DestinationStream): Logger {
   )
 }
 
-/** Writes lines like those of `logger`, if that has their level. */
+/** Returns a request logger with the same format and level as `logger`. */
 function newRequestLog(logger: Logger, append: (line: string) => void): RequestLog {
   const isEnabled = { debug: logger.isLevelEnabled('debug'), info: logger.isLevelEnabled('info') }
   const timeMember = isoTimeMember()
@@ -122,16 +131,16 @@ function newRequestLog(logger: Logger, append: (line: string) => void): RequestL
 }
 
 /**
- * The time in pino's format, a member with its comma. Cached, since under load many lines share a
- * millisecond.
+ * Returns a function that formats the time as pino expects: a JSON member with a leading comma. The
+ * text is cached, since under load many lines share a millisecond.
  */
 function isoTimeMember(): () => string {
-  let writtenMs = 0
+  let cachedMs = 0
   let member = ''
   return () => {
     const nowMs = Date.now()
-    if (nowMs !== writtenMs) {
-      writtenMs = nowMs
+    if (nowMs !== cachedMs) {
+      cachedMs = nowMs
       member = `,"time":"${new Date(nowMs).toISOString()}"`
     }
     return member

@@ -61,74 +61,81 @@ export type NodeOptions = {
   readonly config: Config
   readonly logger: Logger
   readonly requestLog?: RequestLog
-  /** The latest lines of the log, which the logger keeps current. */
+  /** The latest log lines. The logger updates the array in place. */
   readonly recentLog?: readonly string[]
-  /** Instead of the bundled jars: for tests of altered ones. */
+  /** Directory of jars to run instead of the bundled jars. Used by tests. */
   readonly slices?: string
-  /** Replace the administrator's token by a new one. */
+  /** Whether to replace the admin token with a new token. */
   readonly newAdminToken?: boolean | undefined
-  /** Called when the administrator `by` asks the node to stop; closing it is up to the caller. */
+  /**
+   * Called when the administrator `by` requests a stop. The caller is responsible for closing the
+   * node.
+   */
   readonly onStopRequest?: (by: string) => void
   readonly restart?: Restart | undefined
-  /** Returns the URL of Maven Central that this machine's Maven uses, unless that is `ownUrl`. */
+  /** Returns the Maven Central URL that this machine's Maven uses, unless that URL is `ownUrl`. */
   readonly findCentral?: ((ownUrl: string) => Promise<string | undefined>) | undefined
-  /** Where root finds a token for this node; only under the systemd unit. */
+  /** Directory in which the node publishes a token for root. Set only under the systemd unit. */
   readonly runtimeDirectory?: string | undefined
 }
 
-const STOP_DELAY =
+const STOP_DELAY_MESSAGE =
   'waiting for load balancers to notice that this node is not ready; ' +
   'send another signal to stop immediately'
 
-const OPEN_SECRET =
+const READABLE_SECRET_MESSAGE =
   "other users of this machine can read the cluster secret: restrict the file's permissions"
 
-/** The bundled program is as deep below the root as this file. */
-const CONSOLE = new URL('../../dist/console/', import.meta.url)
+/**
+ * The built console. The path also works in the bundled program, which is at the same directory
+ * depth.
+ */
+const CONSOLE_DIRECTORY = new URL('../../dist/console/', import.meta.url)
 
 /** A running node. */
 export type AetherNode = {
-  /** Where clients reach it; it answers, though perhaps only that it is not ready. */
+  /** URL at which the node is listening. It may not be ready yet. */
   readonly url: string
-  /** The URL to show: `public_url`, or with the first name in `hosts`, if there is one. */
+  /** URL to show to users: `public_url`, or else `url` with the first name in `hosts`, if any. */
   readonly publicUrl: string
   /** The principal of direct requests without a token. */
   readonly anonymous: Principal
   readonly publicProxies: () => Promise<PublicProxies>
   /**
-   * Resolves when the node serves. Pending while it waits for other nodes, and for ever when it is
-   * closed before.
+   * Resolves when the node is serving. Stays pending while the node waits for other nodes, and
+   * never settles if the node is closed first.
    */
   readonly ready: Promise<Readiness>
   /**
-   * Resolves with the reason when the node has to stop, because it cannot become ready or its data
-   * is no longer safe.
+   * Resolves with the cause when the node must stop, because it cannot become ready or its data is
+   * at risk.
    */
   readonly failed: Promise<unknown>
-  /** Returns why the node is not ready now, if that is so. */
+  /** Returns why the node is not ready, or undefined if it is ready. */
   readonly notReadyReason: () => string | undefined
   /** Returns how long `close` may wait for load balancers and for applications. */
-  readonly closeWaitMs: (endsInstances: boolean) => number
+  readonly closeWaitMs: (stopsInstances: boolean) => number
   /** Resolves when the node should be closed and started again. */
   readonly restart: Promise<void>
   /**
-   * Reports that the node is not ready, hands its roles over while it still serves, finishes
-   * requests in flight, then closes everything. Call it once. Instances keep running unless
-   * `endsInstances`.
+   * Reports the node as not ready, hands over its roles while still serving, finishes in-flight
+   * requests, and then closes everything. Call it only once. Instances keep running unless
+   * `stopsInstances` is set.
    */
-  close(endsInstances?: boolean): Promise<void>
+  close(stopsInstances?: boolean): Promise<void>
 }
 
 export type Readiness = {
-  /** The administrator's token if this node has made it: show it once. */
+  /** The admin token, if this node has just created it. Show it only once. */
   readonly freshToken: string | undefined
 }
 
 /**
- * The composition root of a node; `Cluster` and `Platform` wire their own parts. Acquires in order:
- * data directory, port, the other nodes; and, once the control state answers, tokens and slices.
- * Closing releases them in the opposite order. Rejects with an AetherError for faults that an
- * operator can fix, and with the system's error when the port is taken.
+ * Opens a node. This is the composition root, although `Cluster` and `Platform` wire their own
+ * parts. It acquires the data directory, the port and the connections to other nodes, and then
+ * tokens and slices once the control state is available. Closing releases them in reverse order.
+ * Rejects with an AetherError for errors that an operator can fix, and with a system error if the
+ * port is in use.
  */
 export async function openNode(options: NodeOptions): Promise<AetherNode> {
   const { config, logger } = options
@@ -143,7 +150,7 @@ export async function openNode(options: NodeOptions): Promise<AetherNode> {
     report,
   })
   const { openSecretFile } = config.cluster ?? {}
-  if (openSecretFile !== undefined) logger.warn({ file: openSecretFile }, OPEN_SECRET)
+  if (openSecretFile !== undefined) logger.warn({ file: openSecretFile }, READABLE_SECRET_MESSAGE)
   const invitations = new Invitations({ config, version: VERSION, newRequestId, report })
   const cluster = await openCluster({
     directory: config.data,
@@ -168,8 +175,11 @@ export async function openNode(options: NodeOptions): Promise<AetherNode> {
     showCopies(metrics.registry, () => cluster.members.status())
     showObjectStorage(metrics.registry, cluster)
     const auditor = auditorOf(cluster, newRequestId, logger)
-    const tls = await tlsOf(config, report)
-    return await openOn({ cluster, metrics, loaded, services, auditor, invitations, tls }, options)
+    const tls = await openCertificates(config, report)
+    return await assembleNode(
+      { cluster, metrics, loaded, services, auditor, invitations, tls },
+      options,
+    )
   } catch (cause) {
     await services.close()
     await cluster.close()
@@ -187,29 +197,30 @@ type NodeParts = {
   readonly tls: Certificates | undefined
 }
 
-async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNode> {
+async function assembleNode(parts: NodeParts, options: NodeOptions): Promise<AetherNode> {
   const { cluster, metrics, loaded } = parts
   const { slices } = loaded
   const { config, logger, newAdminToken = false } = options
   const authenticator = new Authenticator(anonymousAccess(config), accessFromElsewhere(config))
   const publicProxies = (reader?: Principal) => publicProxiesOf(loaded.repository, reader)
-  const http = httpOf(options, parts.tls, {
+  const http = createHttpServer(options, parts.tls, {
     metrics,
     authenticator,
     publicProxies,
-    // The other members still count a draining node as ready.
+    // The drain reason applies only to HTTP probes. Other members still count a draining node as
+    // ready.
     notReady: () => notReady() ?? cluster.readiness.drainReason(),
   })
   const notReady = (): string | undefined => reasonNotReady(http, cluster, slices, bringUp)
   const isReady = () => notReady() === undefined
-  const vitals = vitalSigns(cluster, config, isReady)
+  const vitals = createVitalSigns(cluster, config, isReady)
   const backupParts: BackupParts = backupPartsOf(cluster, () => applications.localData())
-  const backups = backupsOf(backupParts, parts, options)
+  const backups = createBackups(backupParts, parts, options)
   const node = {
     http,
     authenticator,
-    // The platform needs the tokens only once the bring-up, which needs the platform, has read
-    // them.
+    // Lazy to break a cycle: `bringUp` needs the platform, and the platform needs the tokens only
+    // after `bringUp` has loaded them.
     tokens: () => bringUp.access.tokens,
     url: () => urlOf(config, http.port),
     newRequestId,
@@ -222,12 +233,12 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
       'restart-check': () => checkRestart(config, cluster, options.restart),
       diagnostics: async (): Promise<NodeDiagnostics> => {
         const { diagnosticsOf } = await import('./diagnostics.ts')
-        const own = await diagnosticsOf(
+        const diagnostics = await diagnosticsOf(
           { ...config, backup: backups.schedule },
           http.tls?.current[0]?.untilMs,
           options.recentLog ?? [],
         )
-        return { ...own, anonymous: bringUp.access.anonymous }
+        return { ...diagnostics, anonymous: bringUp.access.anonymous }
       },
     },
   }
@@ -246,7 +257,7 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
       platform,
       access: bringUp.access,
       bundleKeys: config.mirror,
-      address: placeOf(config),
+      address: publicAddressOf(config),
     })
   const bringUp = new BringUp({
     cluster,
@@ -284,9 +295,9 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
     authenticator,
     platform,
     calls,
-    ...metricsOfInstances(metrics, () => platform.own()),
+    ...setUpInstanceMetrics(metrics, () => platform.own()),
     repository: loaded.repository,
-    publicUrlFor: (request) => config.publicUrl && rootUrlOf(request, placeOf(config)),
+    publicUrlFor: (request) => config.publicUrl && rootUrlOf(request, publicAddressOf(config)),
   }
   http.mount(
     '/api/',
@@ -300,7 +311,7 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
       () => import('./ui/console.ts'),
       ({ createConsole }) =>
         createConsole({
-          directory: CONSOLE,
+          directory: CONSOLE_DIRECTORY,
           pathPrefix: publicPathOf(config) || config.pathPrefix,
         }),
     ),
@@ -326,21 +337,21 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
     },
     publicProxies,
     ready,
-    failed: Promise.race([applications.clusterFailed, failureOf(ready, url, options)]),
+    failed: Promise.race([applications.clusterFailed, watchStartup(ready, url, options)]),
     notReadyReason: notReady,
-    closeWaitMs: (endsInstances) =>
-      (config.stopDelaySeconds ?? 0) * 1_000 + (endsInstances ? platform.stopTimeoutMs : 0),
+    closeWaitMs: (stopsInstances) =>
+      (config.stopDelaySeconds ?? 0) * 1_000 + (stopsInstances ? platform.stopTimeoutMs : 0),
     restart: bringUp.restarts.granted,
-    close: (endsInstances = false) =>
+    close: (stopsInstances = false) =>
       closeInOrder([
         () => drain({ http, platform, vitals }, stopDelay(), logger),
         () => parts.invitations.close(),
         () => cluster.handOver(),
-        async () => endsInstances && platform.stopApplications(),
+        async () => stopsInstances && platform.stopApplications(),
         () => applications.disconnect(),
         () => http.close(),
         () => bringUp.stop(),
-        () => platform.close(endsInstances),
+        () => platform.close(stopsInstances),
         () => parts.services.close(),
         () => slices.stop(),
         () => parts.auditor.close(),
@@ -350,8 +361,12 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
   }
 }
 
-/** Logs when the node is ready, or resolves with the reason why it cannot be. */
-function failureOf(ready: Promise<unknown>, url: string, options: NodeOptions): Promise<unknown> {
+/** Logs when the node becomes ready. Resolves only if startup fails, with the cause. */
+function watchStartup(
+  ready: Promise<unknown>,
+  url: string,
+  options: NodeOptions,
+): Promise<unknown> {
   const { config, logger } = options
   return new Promise((resolve) => {
     ready.then(() => logger.info({ url, version: VERSION, data: config.data }, 'ready'), resolve)
@@ -374,7 +389,7 @@ function backupPartsOf(
   }
 }
 
-function backupsOf(
+function createBackups(
   parts: BackupParts,
   { cluster, metrics: { registry }, auditor }: NodeParts,
   { config, logger: log }: NodeOptions,
@@ -391,16 +406,16 @@ function backupsOf(
   })
 }
 
-/** The metrics that the runner measures, and those that instances report. */
-function metricsOfInstances(metrics: NodeMetrics, own: Platform['own']) {
-  showInstances(metrics.registry, own)
+/** Registers the metrics that the runner measures and the metrics that instances report. */
+function setUpInstanceMetrics(metrics: NodeMetrics, ownInstances: Platform['own']) {
+  showInstances(metrics.registry, ownInstances)
   return {
-    sliceMetrics: metrics.show(new SliceMetrics(own)),
-    routeMetrics: metrics.show(new RouteMetrics(own)),
+    sliceMetrics: metrics.show(new SliceMetrics(ownInstances)),
+    routeMetrics: metrics.show(new RouteMetrics(ownInstances)),
   }
 }
 
-function httpOf(
+function createHttpServer(
   { config, logger, requestLog }: NodeOptions,
   tls: Certificates | undefined,
   parts: Omit<OperationParts, 'knows' | 'pathPrefix'>,
@@ -419,17 +434,17 @@ function httpOf(
     requestLog: config.requestLog ? requestLog : undefined,
     tls,
     idleMs: config.idleSeconds * 1_000,
-    fallback: operationListener({ ...parts, ...placeOf(config) }),
+    fallback: operationListener({ ...parts, ...publicAddressOf(config) }),
   })
 }
 
-/** Under which addresses readers know the node. */
-function placeOf({ host, hosts, pathPrefix, publicUrl }: Config): PublicAddress {
+/** Returns the addresses at which clients reach the node. */
+function publicAddressOf({ host, hosts, pathPrefix, publicUrl }: Config): PublicAddress {
   const guard = new Guard(host, hosts)
   return { knows: (name) => guard.knows(name), pathPrefix, publicUrl, hosts }
 }
 
-/** Takes the port, then connects to the other nodes. */
+/** Binds the HTTP port, and then connects to the other nodes. */
 async function listen(
   http: HttpServer,
   vitals: VitalSigns,
@@ -449,7 +464,7 @@ async function listen(
   }
 }
 
-function vitalSigns(cluster: Cluster, config: Config, isReady: () => boolean): VitalSigns {
+function createVitalSigns(cluster: Cluster, config: Config, isReady: () => boolean): VitalSigns {
   return new VitalSigns({
     version: VERSION,
     settings: settingDigestsOf(config),
@@ -471,11 +486,11 @@ async function drain(
   platform.drain()
   vitals.say()
   if (delaySeconds === 0) return
-  logger.info({ delaySeconds }, STOP_DELAY)
+  logger.info({ delaySeconds }, STOP_DELAY_MESSAGE)
   await sleep(delaySeconds * 1_000)
 }
 
-async function tlsOf({ tlsCertificate, tlsKey }: Config, report: Report) {
+async function openCertificates({ tlsCertificate, tlsKey }: Config, report: Report) {
   if (tlsCertificate === undefined || tlsKey === undefined) return undefined
   return Certificates.openPair(tlsCertificate, tlsKey, report)
 }

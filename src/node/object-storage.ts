@@ -5,7 +5,10 @@ import { unwrap } from './backup/cluster-access.ts'
 import { requireOutsideStore } from './backup/outside-store.ts'
 import type { StorageSettings } from './config/storage-section.ts'
 
-/** The store that `[storage]` names. Only then is the client library loaded. */
+/**
+ * Opens the object store configured in `[storage]`, if any. The S3 client is loaded only when
+ * needed.
+ */
 export async function objectStorageOf(
   settings: StorageSettings | undefined,
 ): Promise<ClusterOptions['objectStorage']> {
@@ -21,7 +24,7 @@ export async function objectStorageOf(
   }
 }
 
-/** This node's part of `aether storage`. */
+/** Returns this node's part of the `aether storage` report. */
 export async function storageReportOf(cluster: Cluster): Promise<StorageReport> {
   const storage = await cluster.checkedOffloadStatus()
   if (storage !== undefined) return { storage }
@@ -29,7 +32,9 @@ export async function storageReportOf(cluster: Cluster): Promise<StorageReport> 
   return { missingStore: failure, isCounting: !isCounted }
 }
 
-/** The metrics have values only on a node that has `[storage]`, or needs it. */
+/**
+ * Registers the object storage metrics. They have values only if the node has or needs `[storage]`.
+ */
 export function showObjectStorage(registry: Registry, cluster: Cluster): void {
   new Gauge({
     name: 'aether_storage_failing',
@@ -56,7 +61,7 @@ export function showObjectStorage(registry: Registry, cluster: Cluster): void {
   })
 }
 
-/** Undefined while nothing was checked. */
+/** Reports whether the object store is failing. Returns undefined until it has been checked. */
 function isStorageFailing(cluster: Cluster): boolean | undefined {
   const status = cluster.offloadStatus()
   const failure =

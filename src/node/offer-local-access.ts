@@ -12,10 +12,14 @@ type ListeningNode = {
   readonly logger: Logger
 }
 
-/** Lets those who can read `directory` administer the node. A failure does not stop the node. */
+/**
+ * Writes an admin token to `directory`, so that users who can read it can administer the node. A
+ * failure is only logged.
+ */
 export async function offerLocalAccess(directory: string, node: ListeningNode): Promise<void> {
   const { url, host, authenticator, logger } = node
-  // Commands such as rolling-restart keep using the token after a restart.
+  // Reuse the existing token, because commands such as rolling-restart keep using it after a
+  // restart.
   const token = readLocalAccess(directory)?.token ?? makeTokenText()
   authenticator.useLocalToken(token, localUserName())
   try {

@@ -1,4 +1,4 @@
-/** `aether cluster recover` on the data directory of a stopped node. */
+/** Implements `aether cluster recover`, which works on the data directory of a stopped node. */
 
 import { once } from 'node:events'
 import { connect } from 'node:net'
@@ -12,16 +12,24 @@ import type { Flags, Variables } from './config/given.ts'
 export type RecoverOptions = {
   readonly flags: Flags
   readonly env: Variables
-  /** The operator has confirmed that the other members are off. Otherwise nothing is changed. */
+  /**
+   * Whether the operator has confirmed that the other members are stopped. If not, nothing is
+   * changed.
+   */
   readonly areOthersOff: boolean
-  /** Called before anything is changed; not when an interrupted recovery is finished. */
+  /** Called before anything is changed. Not called when resuming an interrupted recovery. */
   readonly onPlan: (plan: RecoveryPlan) => void
 }
 
-/** A machine that is gone answers nothing; one that runs answers within this time. */
-const CONNECT_MS = 3_000
+/**
+ * Timeout for checking whether another member is running. A live machine responds within this time.
+ */
+const CONNECT_TIMEOUT_MS = 3_000
 
-/** Resolves with whether the node was recovered. Rejects with an AetherError or a system error. */
+/**
+ * Recovers the node, and resolves with whether it did. Rejects with an AetherError or a system
+ * error.
+ */
 export async function recoverNode(options: RecoverOptions): Promise<boolean> {
   const config = readConfig(options.flags, options.env)
   if (!config.ok) throw new AetherError('settings-refused', config.error.detail, '')
@@ -42,8 +50,8 @@ async function confirm(plan: RecoveryPlan, options: RecoverOptions): Promise<boo
   }
   options.onPlan(plan)
   if (!options.areOthersOff) return false
-  const answers = await Promise.all(plan.others.map(({ address }) => isListening(address)))
-  const running = plan.others.find((_, at) => answers[at])
+  const listening = await Promise.all(plan.others.map(({ address }) => isListening(address)))
+  const running = plan.others.find((_, index) => listening[index])
   if (running === undefined) return true
   throw new AetherError(
     'data-directory-in-use',
@@ -58,7 +66,7 @@ async function isListening(address: string): Promise<boolean> {
   if (parsed === undefined) return false
   const socket = connect(parsed)
   try {
-    await once(socket, 'connect', { signal: AbortSignal.timeout(CONNECT_MS) })
+    await once(socket, 'connect', { signal: AbortSignal.timeout(CONNECT_TIMEOUT_MS) })
     return true
   } catch {
     return false

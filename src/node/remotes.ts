@@ -11,49 +11,55 @@ import { LOOKUP_TIMEOUT_MS, Transport } from '../outbound/transport.ts'
 import { TUNNEL_DENIED } from '../outbound/tunnel-agent.ts'
 import type { Remote, RemoteAnswer, RemoteFailure, Remotes } from '../slice/index.ts'
 
-/** Enough for the 16 parallel downloads of a build and their checksum files. */
+/**
+ * Connection limit per remote, enough for a build's 16 parallel downloads and their checksum files.
+ */
 const CONNECTIONS_MAX = 32
 
-/** Gradle gives up after 30 s without an answer, and there may be a second attempt. */
+/** Connection timeouts. They leave room for a retry within Gradle's response timeout of 30 s. */
 const TIMEOUT = { lookup: LOOKUP_TIMEOUT_MS, connect: 5_000, secureConnect: 5_000 }
-const ANSWER_MS_MAX = 10_000
+const RESPONSE_MS_MAX = 10_000
 
 /**
- * Between two pieces of a body. There is no limit for the whole, since a large file may take long.
+ * Timeout between two chunks of a body. The total time is not limited, since a large file may take
+ * long.
  */
 const IDLE_MS_MAX = 20_000
 
 /**
- * For a free connection and all redirects, on top of the time for the answer. It is long because
- * large files of a healthy remote may occupy all connections.
+ * Time allowed for getting a free connection and following redirects, in addition to the response
+ * timeout. It is long because large downloads from a healthy remote may occupy all connections.
  */
 const QUEUE_MS_MAX = 2 * 60_000
 
 /**
- * A body that brings less than this would never end. The time is long because virus scanners send
- * single bytes while they check a file.
+ * Minimum download rate, below which a body counts as stalled. The window is long because virus
+ * scanners trickle single bytes while they check a file.
  */
 const PROGRESS_MIN = { bytes: 64 * 1_024, withinMs: 10 * 60_000 }
 
 const REDIRECTS_MAX = 5
 
-const SET_AUTHORITY = 'To trust that CA for this repository only, set certificate_authority'
+const SET_AUTHORITY_HINT = 'To trust that CA for this repository only, set certificate_authority'
 
-/** The page of an error is shorter, and a new connection takes longer than to read this much. */
+/**
+ * Limit for draining an unwanted body. Error pages are shorter, and reading this much is faster
+ * than opening a new connection.
+ */
 const DISCARDED_BYTES_MAX = 64 * 1_024
 const DISCARD_MS_MAX = 5_000
 
 type Connections = { readonly client: Got; readonly transport: Transport }
 
-/** The remotes as a node reaches them. Connections are kept and belong to one remote each. */
+/** The node's HTTP client for remote repositories. Each remote has its own connection pool. */
 export class HttpRemotes implements Remotes {
   readonly #version: string
   readonly #env: NodeJS.ProcessEnv
   readonly #connections = new Map<string, Connections>()
 
   /**
-   * `version` is this program's: some repositories refuse requests that do not say whose they are.
-   * `env` names the HTTP proxies.
+   * `version` goes into the User-Agent header, without which some repositories reject requests.
+   * `env` supplies the HTTP proxy variables.
    */
   constructor(version: string, env: NodeJS.ProcessEnv = process.env) {
     this.#env = env
@@ -78,7 +84,7 @@ export class HttpRemotes implements Remotes {
       headers: { ...headers, ...authorization.value },
       hooks: { beforeRedirect: [(options) => checkRedirect(remote, String(options.url))] },
     })
-    const waitMs = QUEUE_MS_MAX + (remote.timeoutMs ?? ANSWER_MS_MAX)
+    const waitMs = QUEUE_MS_MAX + (remote.timeoutMs ?? RESPONSE_MS_MAX)
     const deadline = setTimeout(() => {
       const message = `timeout after ${waitMs / 1_000} s while waiting for a free connection or a response`
       stream.destroy(new RequestError(message, {}, stream))
@@ -94,42 +100,48 @@ export class HttpRemotes implements Remotes {
         headers: Object.fromEntries(
           Object.entries(headers).map(([name, value]) => [name, [value].flat()[0]]),
         ),
-        body: whileAdvancing(hasLength ? stream : untilClosed(stream, response.socket)),
+        body: withMinimumRate(hasLength ? stream : readUntilClosed(stream, response.socket)),
         discard: () => discard(stream, response),
       })
     } catch (cause) {
       stream.destroy()
       if (!(cause instanceof RequestError)) throw cause
       if (stream.reusedSocket && (cause.code === 'ECONNRESET' || cause.code === 'EPIPE')) {
-        // A pooled connection that was dropped while idle says nothing about the remote.
+        // The pooled connection was closed while idle. That is not a failure of the remote, so
+        // retry once.
         transport.closeIdle()
         if (!isRetry) return this.get(remote, path, headers, method, true)
       }
       const reason = transport.explain(stream.options.url ?? url, cause)
-      // Only a repository has a name, and settings in which to configure a CA.
+      // Only repositories have a `name`, and only they have a setting for a CA.
       const canSetAuthority = isUnknownAuthority(cause.code) && 'name' in remote
-      return noAnswer(canSetAuthority ? `${reason}. ${SET_AUTHORITY}` : reason, causeOf(cause))
+      const message = canSetAuthority ? `${reason}. ${SET_AUTHORITY_HINT}` : reason
+      return noResponse(message, causeOf(cause))
     } finally {
       clearTimeout(deadline)
     }
   }
 
-  /** The way to a remote changes with its settings. */
+  /**
+   * Returns the connection pool for a remote. Pools are keyed by settings, so changed settings get
+   * a new pool.
+   */
   async #connectionsOf(remote: Remote): Promise<Result<Connections, RemoteFailure>> {
     const { url, certificateAuthority, httpProxy, timeoutMs, header } = remote
     const key = JSON.stringify([url, certificateAuthority, httpProxy, timeoutMs, header])
-    const known = this.#connections.get(key)
-    if (known !== undefined) return ok(known)
+    const cached = this.#connections.get(key)
+    if (cached !== undefined) return ok(cached)
     const authority = await authorityOf(certificateAuthority)
     if (!authority.ok) return authority
     const transport = new Transport('upstream', {
       env: this.#env,
       httpProxy,
       authority: authority.value,
-      tunnelTimeoutMs: timeoutMs ?? ANSWER_MS_MAX,
+      tunnelTimeoutMs: timeoutMs ?? RESPONSE_MS_MAX,
       pool: { maxSockets: CONNECTIONS_MAX },
     })
-    // Requests that begin together must share their connections, or the limit does not hold.
+    // Check again after the await: concurrent requests must share one pool, or its limit would not
+    // hold.
     const connections = this.#connections.get(key) ?? {
       client: createClient(remote, transport, this.#version),
       transport,
@@ -140,17 +152,17 @@ export class HttpRemotes implements Remotes {
 }
 
 function createClient(
-  { url, header, timeoutMs = ANSWER_MS_MAX }: Remote,
+  { url, header, timeoutMs = RESPONSE_MS_MAX }: Remote,
   transport: Transport,
   version: string,
 ): Got {
-  const home = new URL(url)
-  const gate = new RedirectGate(home, new Set(listProxyHosts(transport.rules)))
+  const baseUrl = new URL(url)
+  const gate = new RedirectGate(baseUrl, new Set(listProxyHosts(transport.rules)))
   return got.extend({
     headers: { 'user-agent': `Aether/${version}` },
-    // Otherwise the whole page of an error is read into memory.
+    // Otherwise got reads the whole error page into memory.
     throwHttpErrors: false,
-    // Checksums are those of the file as it is, so no compressed form of it is asked for.
+    // Do not request compression, because checksums refer to the file's exact bytes.
     decompress: false,
     retry: { limit: 0 },
     timeout: { ...TIMEOUT, response: timeoutMs, socket: Math.max(IDLE_MS_MAX, timeoutMs) },
@@ -162,8 +174,8 @@ function createClient(
         (options) => {
           const target = new URL(options.url as URL | string)
           gate.check(target)
-          // got removes only the credentials that it knows, such as `Authorization`.
-          if (header !== undefined && target.origin !== home.origin) {
+          // got strips only the credential headers that it knows, such as `Authorization`.
+          if (header !== undefined && target.origin !== baseUrl.origin) {
             delete options.headers[header.toLowerCase()]
           }
         },
@@ -183,24 +195,30 @@ async function authorityOf(
   try {
     return ok(await trustAuthority(given))
   } catch (cause) {
-    return noAnswer(`its certificate_authority cannot be read: ${errorMessage(cause)}`)
+    return noResponse(`its certificate_authority cannot be read: ${errorMessage(cause)}`)
   }
 }
 
-/** Reads a body that ends with its connection. got would treat a reset as a normal end. */
-async function* untilClosed(stream: Request, socket: Socket): AsyncGenerator<Uint8Array> {
+/**
+ * Reads a body that is delimited by the end of the connection. Throws on a reset, which got would
+ * treat as a normal end.
+ */
+async function* readUntilClosed(stream: Request, socket: Socket): AsyncGenerator<Uint8Array> {
   yield* stream
   if (socket.errored) throw socket.errored
 }
 
-/** Throws when `body` falls below `PROGRESS_MIN`. The time that its reader takes does not count. */
-async function* whileAdvancing(body: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+/**
+ * Yields `body`, and throws if its rate falls below `PROGRESS_MIN`. Time spent in the consumer does
+ * not count.
+ */
+async function* withMinimumRate(body: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   let receivedBytes = 0
   let waitedMs = 0
-  let askedMs = performance.now()
-  for await (const piece of body) {
-    receivedBytes += piece.length
-    waitedMs += performance.now() - askedMs
+  let waitStartMs = performance.now()
+  for await (const chunk of body) {
+    receivedBytes += chunk.length
+    waitedMs += performance.now() - waitStartMs
     if (receivedBytes >= PROGRESS_MIN.bytes) {
       receivedBytes = 0
       waitedMs = 0
@@ -210,16 +228,19 @@ async function* whileAdvancing(body: AsyncIterable<Uint8Array>): AsyncGenerator<
         `only ${receivedBytes} bytes were received within the timeout of ${seconds} s`,
       )
     }
-    yield piece
-    askedMs = performance.now()
+    yield chunk
+    waitStartMs = performance.now()
   }
 }
 
-/** Reads a short rest, so that the connection can be used again, and closes it for a long one. */
+/**
+ * Drains a short body so that the connection can be reused. Closes the connection if the body is
+ * long.
+ */
 function discard(stream: Request, response: Response): void {
   let discardedBytes = 0
-  stream.on('data', (piece: Uint8Array) => {
-    discardedBytes += piece.length
+  stream.on('data', (chunk: Uint8Array) => {
+    discardedBytes += chunk.length
     if (discardedBytes > DISCARDED_BYTES_MAX) response.destroy()
   })
   if (response.complete || response.destroyed) return
@@ -227,7 +248,9 @@ function discard(stream: Request, response: Response): void {
   response.once('close', () => clearTimeout(deadline))
 }
 
-/** The answer once its head is there. Later failures reach the reader of the body. */
+/**
+ * Resolves with the response once its headers arrive. Later errors go to the reader of the body.
+ */
 function responseOf(stream: Request): Promise<Response> {
   return new Promise((resolve, reject) => {
     stream.on('error', reject)
@@ -235,7 +258,7 @@ function responseOf(stream: Request): Promise<Response> {
   })
 }
 
-/** The header that carries the password or the token. */
+/** Returns the header that carries the password or token, if any. */
 async function authorizationOf(
   remote: Remote,
 ): Promise<Result<Record<string, string>, RemoteFailure>> {
@@ -248,8 +271,9 @@ async function authorizationOf(
     return ok({ authorization: `Basic ${credentials}` })
   }
   const token = password.value.trim()
-  if (!/^[\x20-\x7e]+$/.test(token))
-    return noAnswer('the configured upstream token must be a single line of ASCII characters')
+  if (!/^[\x20-\x7e]+$/.test(token)) {
+    return noResponse('the configured upstream token must be a single line of ASCII characters')
+  }
   return ok(header === undefined ? { authorization: `Bearer ${token}` } : { [header]: token })
 }
 
@@ -261,13 +285,13 @@ async function passwordOf(
     const password = process.env[variable]
     return password
       ? ok(password)
-      : noAnswer(`the password variable ${variable} is empty or not set`)
+      : noResponse(`the password variable ${variable} is empty or not set`)
   }
   try {
-    // Editors end a file with a new line, and some begin it with a byte order mark.
+    // Strip the trailing newline and the byte order mark that editors may add.
     return ok((await readFile(file, 'utf8')).replace(/^\uFEFF|[\r\n]+$/g, ''))
   } catch (cause) {
-    return noAnswer(`the configured upstream password cannot be read: ${errorMessage(cause)}`)
+    return noResponse(`the configured upstream password cannot be read: ${errorMessage(cause)}`)
   }
 }
 
@@ -277,6 +301,6 @@ function causeOf(error: RequestError): RemoteFailure['cause'] {
   return isSlow ? 'slow' : undefined
 }
 
-function noAnswer(reason: string, cause?: RemoteFailure['cause']): Result<never, RemoteFailure> {
+function noResponse(reason: string, cause?: RemoteFailure['cause']): Result<never, RemoteFailure> {
   return err({ kind: 'no-answer', reason, ...(cause && { cause }) })
 }

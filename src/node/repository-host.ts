@@ -17,7 +17,7 @@ type HostParts = {
   readonly address: PublicAddress
 }
 
-/** What the admin methods of the repository get from the node. */
+/** Creates the node services that the repository's admin methods use. */
 export function repositoryHost({
   cluster,
   platform,
@@ -44,58 +44,59 @@ export function repositoryHost({
     rootUrlOf: (request) => rootUrlOf(request, address),
     rightsOn: async (repository) => {
       const rights = await rightsOn(repository, access)
-      return rights.ok
-        ? rights
-        : err({
-            kind: 'unavailable',
-            detail: `The permissions on '${repository}' cannot be read right now. Try again.`,
-          })
+      if (rights.ok) return rights
+      return err({
+        kind: 'unavailable',
+        detail: `The permissions on '${repository}' cannot be read right now. Try again.`,
+      })
     },
-    recordings: recordingsIn(access.tokens, cluster),
+    recordings: createRecordings(access.tokens, cluster),
     bundleKeys,
   }
 }
 
-/** A newer jar may ask for a feature that this node does not know itself. */
+/**
+ * Reports whether this node knows the feature. A newer jar may query a feature that it does not
+ * know.
+ */
 function isFeature(name: string): name is Feature {
   return Object.hasOwn(FEATURES, name)
 }
 
 /**
- * A recording gets a token of the cluster, which must not outlive its creator's rights for long.
+ * Lifetime of a recording's token. It is short so that the token cannot long outlive its creator's
+ * permissions.
  */
 const RECORDING_MS_MAX = 86_400_000
 
-function recordingsIn(
+function createRecordings(
   tokens: TokenStore,
   cluster: HostParts['cluster'],
 ): RepositoryHost['recordings'] {
-  const retry = (error: Parameters<typeof unanswered>[0]) =>
+  const retryableError = (error: Parameters<typeof unanswered>[0]) =>
     err(unanswered(error, 'Try again.').problem)
   return {
     async createToken(name, site) {
       const expiresMs = cluster.isKnownByAll('access') ? Date.now() + RECORDING_MS_MAX : undefined
       const created = await tokens.create({ name, role: 'read', records: site, expiresMs })
       if (created.ok) return ok(created.value.token)
-      if (created.error.kind !== 'name-taken') return retry(created.error)
-      return retry({
+      if (created.error.kind !== 'name-taken') return retryableError(created.error)
+      return retryableError({
         kind: 'unavailable',
         reason:
           'Other requests are starting to record downloads for air-gapped sites at the same time',
       })
     },
     async revokeToken(name) {
-      const known = await tokens.list()
-      if (!known.ok) return retry(known.error)
-      const site = known.value.find((token) => token.name === name)?.records
-      if (site === undefined)
-        return err({
-          kind: 'not-found',
-          detail: 'There is no recording with that name.',
-        })
+      const listed = await tokens.list()
+      if (!listed.ok) return retryableError(listed.error)
+      const site = listed.value.find((token) => token.name === name)?.records
+      if (site === undefined) {
+        return err({ kind: 'not-found', detail: 'There is no recording with that name.' })
+      }
       const revoked = await tokens.revoke(name)
       if (revoked.ok || revoked.error.kind === 'unknown-token') return ok(site)
-      return retry({
+      return retryableError({
         kind: 'unavailable',
         reason:
           'The token that records downloads for the air-gapped site cannot be revoked right now',

@@ -1,7 +1,9 @@
 import { randomUUID } from 'node:crypto'
 import type { RequestId } from '../base/ids.ts'
 
-/** 122 random bits of this process and a count, which is unique without coordination. */
+/**
+ * Returns an id that is unique without coordination: 122 random bits per process, and a counter.
+ */
 export function newRequestId(): RequestId {
   requestCount += 1
   return `${PROCESS_ID}/${requestCount.toString(36)}` as RequestId

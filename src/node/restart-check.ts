@@ -1,6 +1,6 @@
 /**
- * Finds out whether a node would come back from a restart. The program that would replace it does
- * the check, since it may be another version with other settings.
+ * Checks whether a node would start again after a restart. The check runs in the program that would
+ * replace this process, since that may be another version with different settings.
  */
 
 import { type ExecFileException, execFile } from 'node:child_process'
@@ -17,57 +17,69 @@ import type { Flags, Variables } from './config/given.ts'
 import { VERSION } from './program-version.ts'
 import { identityOf, NodeIdentity } from './start-check.ts'
 
-/** How this process would be replaced. */
+/** The program, flags and environment that would replace this process. */
 export type Restart = {
   readonly program: () => { readonly node: string; readonly launcher: string }
   readonly flags: Flags
   readonly env: Variables
 }
 
-/** The node as it runs. */
+/** The identity and state of the running node. */
 export type RunningNode = NodeIdentity & {
   readonly hasPeers: boolean
-  /** The key with which the cluster's secrets are encrypted now. */
+  /** Id of the key that currently encrypts the cluster's secrets. */
   readonly encryptionKey: string | undefined
 }
 
-/** `problem` says in words why the node would not come back. `version` is what it would run. */
+/**
+ * Result of a restart check: why the node would not start, if so, and the version that it would
+ * run.
+ */
 export type RestartCheck = { readonly problem?: string | undefined; readonly version?: string }
 
-/** The feature levels of the releases that do not report theirs. Earlier ones count as the first. */
+/**
+ * Feature levels of the releases that do not report a level. Releases before 0.2 count as level 1.
+ */
 const RELEASE_LEVELS: Readonly<Record<string, number>> = { '0.2': 4, '0.3': 5, '0.4': 6, '0.5': 7 }
 
-/** A check takes a second or two, and far longer on a busy machine. */
-const CHECK_MS = 40_000
+/** Check timeout. A check takes a second or two, but far longer on a busy machine. */
+const CHECK_TIMEOUT_MS = 40_000
 
-/** Enough for the answer that the check has not ended. */
-const ANSWER_MS = CHECK_MS + 5_000
+/** Response timeout, long enough to receive the report that the check timed out. */
+const RESPONSE_TIMEOUT_MS = CHECK_TIMEOUT_MS + 5_000
 
-/** Nodes of earlier releases cannot be asked, so while there is one, only this node is checked. */
+/**
+ * Asks `node` to run the check. Older releases do not support this request, so other nodes are left
+ * unchecked until all members support it.
+ */
 export async function askForRestartCheck(
   node: NodeId,
   { cluster, platform }: { readonly cluster: Cluster; readonly platform: Platform },
 ): CheckOutcome {
   const isSelf = node === cluster.members.status().self
   if (!isSelf && !cluster.isKnownByAll('restart-check')) return ok({ isChecked: false })
-  const answer = await platform.ask<RestartCheck>(node, 'restart-check', ANSWER_MS)
-  if (!answer.ok) return err({ kind: 'unavailable', reason: answer.error.reason })
-  const { problem: reason, version } = answer.value
+  const response = await platform.ask<RestartCheck>(node, 'restart-check', RESPONSE_TIMEOUT_MS)
+  if (!response.ok) return err({ kind: 'unavailable', reason: response.error.reason })
+  const { problem: reason, version } = response.value
   return reason === undefined
     ? ok({ isChecked: true, version })
     : err({ kind: 'would-not-start', reason })
 }
 
-/** Checks this node. Without `restart` it runs inside another program, and nothing is known. */
+/**
+ * Checks this node. Without `restart`, the node is embedded in another program and cannot be
+ * checked.
+ */
 export async function checkRestart(
   config: Config,
   cluster: Cluster,
   restart: Restart | undefined,
 ): Promise<RestartCheck> {
   if (restart === undefined) return {}
-  const next = await checkedBySuccessor(restart)
-  const program = (next.ok && next.value?.program) || (await earlierRelease(restart))
-  // A downgrade comes first, since it also explains settings that the older version rejects.
+  const next = await runSuccessorCheck(restart)
+  const reportedProgram = next.ok ? next.value?.program : undefined
+  const program = reportedProgram ?? (await detectOldRelease(restart))
+  // Report a downgrade first, since it also explains why the older version rejects some settings.
   if (program !== undefined && usesFeatureAbove(program.level, cluster)) {
     const problem = `after a restart, the node would run ${program.version}. That version is too old for the data and features that this cluster already uses: install ${VERSION} or later`
     return { problem }
@@ -84,24 +96,30 @@ export async function checkRestart(
 
 function usesFeatureAbove(level: number, { isKnownByAll }: Cluster): boolean {
   return Object.entries(FEATURES).some(
-    ([name, its]) => its > level && isKnownByAll(name as Feature),
+    ([name, featureLevel]) => featureLevel > level && isKnownByAll(name as Feature),
   )
 }
 
-/** Asks the successor for its version. Resolves with undefined unless that is 0.5 or earlier. */
-async function earlierRelease({ program, env }: Restart): Promise<NodeIdentity['program']> {
+/**
+ * Queries the successor's version. Resolves with undefined unless the version is 0.5 or earlier.
+ */
+async function detectOldRelease({ program, env }: Restart): Promise<NodeIdentity['program']> {
   const { node, launcher } = program()
-  const options = { env, timeout: CHECK_MS, killSignal: 'SIGKILL' } as const
-  const ran = await promisify(execFile)(node, [launcher, '--version'], options).catch(() => {})
-  const [version, release = ''] = /(?<![\d.])(0\.[0-5])\.\d+/.exec(ran?.stdout ?? '') ?? []
+  const options = { env, timeout: CHECK_TIMEOUT_MS, killSignal: 'SIGKILL' } as const
+  const output = await promisify(execFile)(node, [launcher, '--version'], options).catch(() => {})
+  const [version, release = ''] = /(?<![\d.])(0\.[0-5])\.\d+/.exec(output?.stdout ?? '') ?? []
   return version === undefined ? undefined : { version, level: RELEASE_LEVELS[release] ?? 1 }
 }
 
-/** Settings that are valid, but with which the node would lose its data or its cluster. */
+/**
+ * Returns why valid new settings would cut the node off from its data or its cluster, if they
+ * would.
+ */
 export function changeProblem(running: RunningNode, next: NodeIdentity): string | undefined {
   const { data, id, secrets, encryptionKey, hasPeers } = running
-  if (next.data !== data)
+  if (next.data !== data) {
     return `the node's data is in ${data}, but the settings now specify the data directory ${next.data}`
+  }
   if (encryptionKey !== undefined && !next.encryptionKeys.includes(encryptionKey)) {
     return (
       `the node uses the encryption key ${encryptionKey}, which is missing from the new settings: ` +
@@ -109,8 +127,9 @@ export function changeProblem(running: RunningNode, next: NodeIdentity): string 
     )
   }
   if (!hasPeers) return undefined
-  if (next.id !== id)
+  if (next.id !== id) {
     return `the node is running with cluster.id ${id}, but the new settings specify another cluster.id`
+  }
   if (next.secrets.some((secret) => secrets.includes(secret))) return undefined
   return (
     'the new settings are missing the secret that the other nodes still use: ' +
@@ -118,8 +137,8 @@ export function changeProblem(running: RunningNode, next: NodeIdentity): string 
   )
 }
 
-/** Runs `aether start --check`. The identity is undefined if the program does not tell it. */
-async function checkedBySuccessor({
+/** Runs `aether start --check`. The identity is undefined if the program does not report it. */
+async function runSuccessorCheck({
   program,
   flags,
   env,
@@ -128,16 +147,17 @@ async function checkedBySuccessor({
   const given = Object.entries(flags).filter(([, value]) => value !== undefined)
   const args = ['start', '--check', '--json', ...given.map(([name, value]) => `--${name}=${value}`)]
   try {
-    const options = { env, timeout: CHECK_MS, killSignal: 'SIGKILL' } as const
+    const options = { env, timeout: CHECK_TIMEOUT_MS, killSignal: 'SIGKILL' } as const
     const { stdout } = await promisify(execFile)(node, [launcher, ...args], options)
     return ok(NodeIdentity.safeParse(parseJson(stdout)).data)
   } catch (cause) {
     const { killed, stderr = '', message } = cause as ExecFileException
-    if (killed)
+    if (killed) {
       return err(
-        `the settings check before the restart did not finish within ${CHECK_MS / 1_000} s`,
+        `the settings check before the restart did not finish within ${CHECK_TIMEOUT_MS / 1_000} s`,
       )
-    // Releases up to 0.4.0, to which an operator may go back, have no check.
+    }
+    // The operator may be downgrading to 0.4.0 or earlier, which has no `--check`.
     if (stderr.includes("unknown option '--check'")) return ok(undefined)
     const lastMessage = `${stderr}`.split(/^aether: /m).at(-1) ?? ''
     return err(lastMessage.trim().replaceAll('\n', ' ') || message)

@@ -1,4 +1,4 @@
-/** `aether salvage` on the data directory of a stopped node. */
+/** Implements `aether salvage`, which works on the data directory of a stopped node. */
 
 import { mkdir, realpath, rename, rm, rmdir } from 'node:fs/promises'
 import { basename, dirname, join, resolve, sep } from 'node:path'
@@ -19,14 +19,20 @@ import type { Flags, Variables } from './config/given.ts'
 export type NodeSalvageOptions = Pick<SalvageOptions, 'onStep' | 'check'> & {
   readonly flags: Flags
   readonly env: Variables
-  /** The new data directory: missing or empty. */
+  /** The new data directory, which must be missing or empty. */
   readonly to: string
 }
 
-/** The copy is made in here and then moved up, so an interrupted one is never taken for data. */
+/**
+ * Staging subdirectory. The copy is moved up when complete, so a partial copy is never mistaken for
+ * data.
+ */
 const UNFINISHED = 'salvage-unfinished'
 
-/** Rejects with an AetherError or a system error, and then leaves nothing in `to`. */
+/**
+ * Copies the readable data to `to`. Rejects with an AetherError or a system error, and then leaves
+ * nothing in `to`.
+ */
 export async function salvageNode(
   options: NodeSalvageOptions,
 ): Promise<Salvage & { readonly from: string; readonly to: string }> {
@@ -37,7 +43,7 @@ export async function salvageNode(
   await checkSource(from)
   await checkTarget(to, from)
   const unfinished = join(to, UNFINISHED)
-  // As for a running node: only this user may read the data.
+  // Only this user may read the data, as with a running node.
   const umask = process.umask(0o077)
   try {
     await rm(unfinished, { recursive: true, force: true })
@@ -57,7 +63,7 @@ export async function salvageNode(
   }
 }
 
-/** Returns the command that serves the copy of a diverged member beside its cluster. */
+/** Returns the command that starts the copy of a diverged member alongside its cluster. */
 export function startOfDivergedCopy(directory: string): string {
   const cluster = `AETHER_CLUSTER_NAME=${shellWord(SALVAGED_CLUSTER)} AETHER_CLUSTER_LISTEN=127.0.0.1:8190`
   return `${cluster} aether start --port 8180 --data ${shellWord(directory)}`
@@ -75,7 +81,7 @@ async function checkSource(from: string): Promise<void> {
     const next = `Stop it first: aether stop --data ${shellWord(from)}`
     throw new AetherError('data-directory-in-use', `a node is running on ${from}`, next)
   }
-  // They would write while their files are copied, and keep their ports from the new node.
+  // Running instances would write to files during the copy, and hold ports that the new node needs.
   if (await hasRunningInstances(from)) {
     const next = `Stop them first: aether stop --data ${shellWord(from)}`
     throw new AetherError(
@@ -88,11 +94,13 @@ async function checkSource(from: string): Promise<void> {
 
 async function checkTarget(to: string, from: string): Promise<void> {
   const next = 'Specify a new directory, preferably on another disk.'
-  const real = await realpath(to).catch(async () => join(await realpath(dirname(to)), basename(to)))
-  if ((real + sep).startsWith((await realpath(from)) + sep)) {
+  const resolveViaParent = async () => join(await realpath(dirname(to)), basename(to))
+  const realTo = await realpath(to).catch(resolveViaParent)
+  const realFrom = await realpath(from)
+  if ((realTo + sep).startsWith(realFrom + sep)) {
     throw new AetherError('data-directory-foreign', `${to} is inside the damaged directory`, next)
   }
-  // The top of a file system has `lost+found`.
+  // Allow `lost+found`, which exists at the root of a file system.
   if ((await namesIn(to)).some((name) => name !== UNFINISHED && name !== 'lost+found')) {
     throw new AetherError('data-directory-foreign', `${to} is not empty`, next)
   }

@@ -18,7 +18,10 @@ export type ServiceContextParts = {
   readonly log: Logger
 }
 
-/** Serves the contexts of services in their own processes, and shows their load in `/metrics`. */
+/**
+ * Serves the context API to services that run in separate processes, and registers their load
+ * metric.
+ */
 export function serveContexts(parts: ServiceContextParts): ServiceConnections {
   const { cluster, feed, authenticator, http, registry, audit, log } = parts
   const connections = new ServiceConnections({

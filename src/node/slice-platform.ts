@@ -11,16 +11,16 @@ import { VERSION } from './program-version.ts'
 import { newRequestId } from './request-id.ts'
 import type { LoadedSlices } from './slices.ts'
 
-type Opened = {
+type SlicePlatformParts = {
   readonly cluster: Cluster
   readonly metrics: NodeMetrics
   readonly loaded: LoadedSlices
   readonly auditor: Auditor
 }
 
-/** Makes the context of each slice that runs inside the node. */
+/** Returns the factories for the contexts and mounts of slices that run inside the node. */
 export function slicePlatform(
-  { cluster, metrics, loaded: { configurations }, auditor }: Opened,
+  { cluster, metrics, loaded: { configurations }, auditor }: SlicePlatformParts,
   server: HttpServer,
   { config: { data }, logger }: { readonly config: { data: string }; readonly logger: Logger },
   host: () => RepositoryHost,
@@ -49,13 +49,13 @@ export function slicePlatform(
 }
 
 /**
- * The HTTP client is loaded with the first request: it takes 4 MB, and most nodes ask no other
- * server.
+ * Client for remote repositories. It is loaded on the first request, because it takes 4 MB and most
+ * nodes never contact another server.
  */
 const REMOTES: Remotes = {
-  get: async (...asked) => {
+  get: async (...args) => {
     remotes ??= import('./remotes.ts').then(({ HttpRemotes }) => new HttpRemotes(VERSION))
-    return (await remotes).get(...asked)
+    return (await remotes).get(...args)
   },
 }
 let remotes: Promise<Remotes> | undefined

@@ -12,35 +12,38 @@ import type { Slice } from '../slice/index.ts'
 import { type Config, configureSlices } from './config/config.ts'
 import { bundledServices } from './services/bundled.ts'
 
-/** The jars that came with this distribution. */
+/** Directory of the jars that ship with this distribution. */
 export const BUNDLED_SLICES = fileURLToPath(new URL('../../lib/infra', import.meta.url))
 
-/** The slices that run inside every node from its start. */
+/** Slices that run inside every node from startup. */
 const INLINE_SLICES = [REPOSITORY_SERVICE]
 
-/** What this node knows of the versions of a slice before it reaches the control state. */
+/**
+ * A slice's version history on this node. It is stored locally, for use before the control state is
+ * available.
+ */
 export type SliceMemory = {
-  /** The digest of the jar that was ACTIVE last. */
+  /** Digest of the last jar that reached ACTIVE. */
   readonly good?: string | undefined
-  /** A jar that was being started for the first time, and how often. */
+  /** A new jar that has not started successfully yet, and the number of attempts. */
   readonly trial?: { readonly digest: string; readonly count: number } | undefined
 }
 
 /**
- * The slices inside this node, each loaded in the version that ran last, with its settings checked.
+ * The slices inside this node, each loaded in the version that ran last, with validated settings.
  */
 export class LoadedSlices {
   readonly slices: HostedSlices
-  /** The checked settings of each slice, by its name. */
+  /** Validated settings, keyed by slice name. */
   readonly configurations = new Map<string, unknown>()
-  /** The given jars run, whatever the cluster runs. */
+  /** Whether custom jars were given, which run regardless of the cluster's versions. */
   readonly isPinned: boolean
-  /** The services that came with this program, as they were at its start. */
+  /** The services bundled with this program, as read at startup. */
   readonly bundled: readonly Bundled[]
   readonly #config: Config
   readonly #sources: SliceSources
 
-  /** Rejects with `settings-refused` when the settings are wrong. */
+  /** Loads the slices. Rejects with `settings-refused` if the settings are invalid. */
   static async load(config: Config, log: Logger, bundled = BUNDLED_SLICES): Promise<LoadedSlices> {
     const loaded = new LoadedSlices(config, log, bundled, await bundledServices(bundled))
     await loaded.slices.load((slice) => loaded.#loadLast(slice))
@@ -60,43 +63,46 @@ export class LoadedSlices {
     return this.slices.named(REPOSITORY_SERVICE)
   }
 
-  /** Where the bundled jars are. */
+  /** Directory of the bundled jars. */
   get directory(): string {
     return this.#sources.bundled
   }
 
-  /** Has loaded slices check their settings; rejects with `settings-refused`. */
+  /** Validates the settings of the loaded slices. Rejects with `settings-refused`. */
   async configure(loaded: readonly HostedSlice[]): Promise<void> {
     const configurable = loaded.map(async (slice) => {
       if (slice.settings !== undefined) return slice
-      // A jar from before slices had their own settings expects those of the bundled jar.
-      const own = new HostedSlice({ ...this.#sources, bundled: BUNDLED_SLICES }, slice.name)
-      await own.load().catch(() => {})
-      return own
+      // An old jar that declares no settings uses the settings of the bundled jar.
+      const bundledSlice = new HostedSlice(
+        { ...this.#sources, bundled: BUNDLED_SLICES },
+        slice.name,
+      )
+      await bundledSlice.load().catch(() => {})
+      return bundledSlice
     })
-    const areAllKnown = loaded.length === INLINE_SLICES.length
+    const areAllLoaded = loaded.length === INLINE_SLICES.length
     const { given } = this.#config
     const sections = this.bundled.flatMap(({ descriptor }) => descriptor?.section ?? [])
     const slices = await Promise.all(configurable)
-    const found = await configureSlices(given, slices, areAllKnown, sections)
+    const found = await configureSlices(given, slices, areAllLoaded, sections)
     if (!found.ok) throw new AetherError('settings-refused', found.error.detail, '')
     for (const [name, configuration] of found.value) this.configurations.set(name, configuration)
   }
 
   recall(name: string): SliceMemory {
     try {
-      return JSON.parse(readFileSync(this.#memoryOf(name), 'utf8'))
+      return JSON.parse(readFileSync(this.#historyPath(name), 'utf8'))
     } catch {
-      // The service has never run here, or the file was cut off.
+      // The service has never run on this node, or the file is truncated.
       return {}
     }
   }
 
-  remember(name: string, memory: SliceMemory): Promise<void> {
-    return writeDurably(this.#memoryOf(name), JSON.stringify(memory))
+  remember(name: string, history: SliceMemory): Promise<void> {
+    return writeDurably(this.#historyPath(name), JSON.stringify(history))
   }
 
-  #memoryOf(name: string): string {
+  #historyPath(name: string): string {
     return join(this.#sources.modules, `${name}.json`)
   }
 

@@ -1,4 +1,6 @@
-/** `aether start --check`: reads the settings and the files that they name, as a start does. */
+/**
+ * Implements `aether start --check`, which reads the settings and their files as a real start does.
+ */
 
 import { X509Certificate } from 'node:crypto'
 import { existsSync, mkdtempSync, realpathSync, rmSync } from 'node:fs'
@@ -23,14 +25,17 @@ import { NodeServices } from './services/node-services.ts'
 import { LoadedSlices } from './slices.ts'
 import { isForThisMachine } from './stop-delay.ts'
 
-/** What ties a node to its data and its cluster. Secrets and keys are fingerprints. */
+/**
+ * The settings that tie a node to its data and its cluster. Secrets and keys appear as
+ * fingerprints.
+ */
 export const NodeIdentity = z.object({
   data: z.string(),
-  /** Absent without `[cluster]`. */
+  /** The node id. Absent without `[cluster]`. */
   id: z.string().optional(),
   secrets: z.array(z.string()),
   encryptionKeys: z.array(z.string()),
-  /** The version of the program and its feature level. Absent up to 0.5.0. */
+  /** The program's version and feature level. Absent up to 0.5.0. */
   program: z.object({ version: z.string(), level: z.number() }).optional(),
 })
 
@@ -49,15 +54,15 @@ export function identityOf({ data, cluster, encryptionKeys }: Config): NodeIdent
 }
 
 /**
- * Rejects with the fault at which a start would end. It takes no port and leaves the data directory
- * alone, so the node may be running. `slices` is as in `NodeOptions`.
+ * Rejects with the error that would stop a real start. It binds no port and does not modify the
+ * data directory, so the node may be running. `slices` is as in `NodeOptions`.
  */
 export async function checkStart(config: Config, slices: string | undefined): Promise<void> {
   const report = () => {}
   const { tlsCertificate, tlsKey } = config
-  const denial = dataAccessError(config.data)
-  if (denial !== undefined) throw denial
-  checkLaterKeys(config)
+  const accessError = dataAccessError(config.data)
+  if (accessError !== undefined) throw accessError
+  checkLazilyReadKeys(config)
   if (tlsCertificate !== undefined && tlsKey !== undefined) {
     const certificates = await Certificates.openPair(tlsCertificate, tlsKey, report)
     certificates.close()
@@ -79,7 +84,7 @@ export async function checkStart(config: Config, slices: string | undefined): Pr
   }
 }
 
-/** Lists the settings that are valid, but will not have the effect that their author expects. */
+/** Returns warnings for settings that are valid, but will not have the intended effect. */
 export function settingsWarnings({ given }: Config): string[] {
   const unexpanded = findUnexpanded(given.all())
   return [
@@ -88,18 +93,23 @@ export function settingsWarnings({ given }: Config): string[] {
   ]
 }
 
-/** Lists why scheduled backups would fail. A start does not check it, since a share may hang. */
+/**
+ * Returns reasons why scheduled backups would fail. A real start skips this, since a network share
+ * may hang.
+ */
 export function backupWarnings({ backup }: Config): string[] {
   if (backup === undefined) return []
-  const written = [
+  const directories = [
     ...(isS3Url(backup.directory) ? [] : [backup.directory]),
     ...(existsSync(backup.keyFile) ? [] : [dirname(backup.keyFile)]),
   ]
-  return written.flatMap((it) => writeProblem(it) ?? []).map((it) => `backups would fail: ${it}`)
+  return directories
+    .flatMap((it) => writeProblem(it) ?? [])
+    .map((it) => `backups would fail: ${it}`)
 }
 
-/** Checks the keys that a node reads only when it needs them. */
-function checkLaterKeys({ backup, mirror }: Config): void {
+/** Checks that key files are readable that a node would otherwise open only on first use. */
+function checkLazilyReadKeys({ backup, mirror }: Config): void {
   const keys = { 'backup.key_file': backup?.keyFile, 'mirror.signing_key': mirror.signingKey }
   for (const [setting, path] of Object.entries(keys)) {
     if (path === undefined || !isUnreadable(path)) continue
@@ -108,17 +118,21 @@ function checkLaterKeys({ backup, mirror }: Config): void {
   }
 }
 
-/** With an expired certificate a node starts, but no other node admits it. */
+/**
+ * Validates the cluster certificate. A node starts with an expired certificate, but other nodes
+ * reject it.
+ */
 function checkClusterTls({ cluster }: Config): void {
   if (cluster?.tls === undefined) return
   const cert = Buffer.from(cluster.tls.certificate)
   try {
     createSecureContext({ cert, key: Buffer.from(cluster.tls.key) })
     const { validToDate } = new X509Certificate(cert)
-    if (validToDate.getTime() < Date.now())
+    if (validToDate.getTime() < Date.now()) {
       throw new Error(`expired on ${validToDate.toISOString()}`)
+    }
   } catch (cause) {
-    const fault = `cluster.tls_certificate and cluster.tls_key cannot be used: ${errorMessage(cause)}`
-    throw new AetherError('tls-refused', fault, 'Specify a valid certificate and its key.', cause)
+    const problem = `cluster.tls_certificate and cluster.tls_key cannot be used: ${errorMessage(cause)}`
+    throw new AetherError('tls-refused', problem, 'Specify a valid certificate and its key.', cause)
   }
 }

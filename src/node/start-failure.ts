@@ -1,18 +1,18 @@
-/** Turns the failure of a node into a message and an exit code. */
+/** Turns a node failure into a message and an exit code. */
 import { AetherError, type FaultCode } from '../base/fault.ts'
 import type { Config } from './config/config.ts'
 import type { Variables } from './config/given.ts'
 import { withDamageAdvice } from './damage-advice.ts'
 import { dataAccessError, isDenial } from './file-access.ts'
 
-/** Exit codes: the node failed, or its settings are wrong. */
+/** Exit codes for a node failure and for invalid settings. */
 const EXIT_FAILED = 1
 export const EXIT_BAD_USAGE = 2
 
-/** EX_CONFIG of sysexits.h, after which the systemd unit does not restart the node. */
+/** EX_CONFIG from sysexits.h. The systemd unit does not restart the node after this code. */
 const EXIT_NEEDS_OPERATOR = 78
 
-/** A start that fails with one of these would fail again. */
+/** Startup errors that a restart cannot fix. */
 const PERMANENT_FAULTS: readonly FaultCode[] = [
   'data-damaged',
   'data-directory-foreign',
@@ -35,7 +35,7 @@ export function exitCodeOfRun(cause: unknown, env: Variables): number {
 }
 
 function operatorCode(env: Variables): number {
-  // systemd sets the variable for the shipped unit. Other callers expect 1.
+  // systemd sets this variable for the shipped unit. Other callers expect exit code 1.
   return env['STATE_DIRECTORY'] ? EXIT_NEEDS_OPERATOR : EXIT_FAILED
 }
 
@@ -47,10 +47,14 @@ function isPermanent(cause: unknown): boolean {
   return isDenial(cause) || PERMANENT_SYSTEM_ERRORS.includes(code)
 }
 
-/** Replaces a symptom with its cause: LevelDB reports a denied access as a disk failure. */
+/**
+ * Returns the root cause with advice, where known. For example, LevelDB reports a permission error
+ * as a disk failure.
+ */
 export function diagnose(cause: unknown, config: Config): unknown {
-  const isOfDisk = cause instanceof AetherError ? cause.code === 'disk-failed' : isDenial(cause)
-  return (isOfDisk && dataAccessError(config.data)) || withDamageAdvice(cause, config)
+  const isDiskError = cause instanceof AetherError ? cause.code === 'disk-failed' : isDenial(cause)
+  const accessError = isDiskError ? dataAccessError(config.data) : undefined
+  return accessError ?? withDamageAdvice(cause, config)
 }
 
 /** Returns the error and the remedy, in a line or two and without a stack trace. */
@@ -61,7 +65,7 @@ export function explain(cause: unknown): string {
   return `${message}\n${advice}`.trimEnd()
 }
 
-/** By the failed system call, with its error where that matters. */
+/** Advice keyed by the failed system call, followed by its error code where that matters. */
 const ADVICE: Readonly<Record<string, string>> = {
   'listen EADDRINUSE': 'Stop the other program, or choose a port with --port or the port setting.',
   'listen EACCES':

@@ -37,30 +37,33 @@ import { greeting } from './ui/greeting.ts'
 
 export type StartOptions = {
   readonly flags: Flags
-  /** Replace the administrator's token by a new one, and show it. */
+  /** Whether to replace the admin token with a new token, and print it. */
   readonly newAdminToken?: boolean | undefined
-  /** Only find out whether the node would start. */
+  /** Whether to only check that the node would start. */
   readonly check?: boolean | undefined
-  /** The program that replaces this process in a restart. */
+  /** The program that replaces this process on a restart. */
   readonly successor?: Restart['program']
   readonly env: Readonly<Record<string, string | undefined>>
   readonly stdout: NodeJS.WritableStream
   readonly stderr: NodeJS.WritableStream
-  /** Instead of the text for people, one line of JSON with `url` and, if it was made, `token`. */
-  readonly json: boolean
-  /** Formats the log for a terminal. `showsAll`: the settings ask for every request. */
-  readonly terminalLine?: ((line: string, showsAll: boolean) => string) | undefined
-  /** How users call this program. */
-  readonly command?: string | undefined
   /**
-   * Stores the administrator's token for the user who has started the node, where the command line
-   * finds it.
+   * Whether to print one JSON line, with `url` and any newly created `token`, instead of the
+   * greeting.
    */
+  readonly json: boolean
+  /**
+   * Formats a log line for a terminal. `showsAll` is true if the settings require logging every
+   * request.
+   */
+  readonly terminalLine?: ((line: string, showsAll: boolean) => string) | undefined
+  /** The command with which users invoke this program. */
+  readonly command?: string | undefined
+  /** Saves the admin token where the command line finds it, for the user who started the node. */
   readonly keepToken?: (url: string, token: string) => void
   readonly findCentral?: NodeOptions['findCentral']
 }
 
-/** A signal, or the name of the administrator who has asked over HTTP. */
+/** The cause of a stop: a signal, or the administrator who requested it over HTTP. */
 type StopCause = { readonly signal?: NodeJS.Signals; readonly by?: string }
 
 type Running = {
@@ -73,22 +76,26 @@ type Running = {
 }
 
 /**
- * How long `systemctl start` waits for a member's cluster. The other members may be started only
- * after it has returned.
+ * Time that `systemctl start` waits for a member's cluster. It is limited because the other members
+ * may be started only after the command returns.
  */
 const CLUSTER_WAIT_MS = 10_000
 
-/** What a stop may take besides its delay and the applications: requests have 30 s of it. */
+/**
+ * Shutdown time in addition to the stop delay and the applications' time. Requests get 30 s of it.
+ */
 const CLOSE_MS = 90_000
 
-/** A repeated signal within this time is the same one, and not a request to stop at once. */
+/**
+ * Window in which a repeated signal counts as a duplicate, not as a request to exit immediately.
+ */
 const SAME_SIGNAL_MS = 1_000
 
-/** How long the last message may take, since there may be no reader. */
+/** Time allowed for writing the final message, since standard error may have no reader. */
 const CLOSE_GRACE_MS = 1_000
 
 /**
- * Runs a node in this process until a signal, until it is asked to stop or to restart, or until its
+ * Runs a node in this process until it receives a signal, a stop or restart is requested, or its
  * disk fails. `stopped` resolves with the exit code when everything is closed.
  */
 export async function startNode(options: StartOptions): Promise<{ stopped: Promise<number> }> {
@@ -102,12 +109,13 @@ export async function startNode(options: StartOptions): Promise<{ stopped: Promi
   const slices = env['AETHER_INFRA']
   if (options.check) return { stopped: check(config.value, slices, options) }
   retainModules(import.meta.url)
-  if (await awaitsEnrollment(config.value))
+  if (await awaitsEnrollment(config.value)) {
     return { stopped: startOnceEnrolled(config.value, systemd, options) }
+  }
   countBuffersAsHeap()
   keepNextTickFast()
   releaseMemoryWhenIdle({ isHeapSmall: true })
-  // Only this user may read the data, even in an existing directory that is open to others.
+  // Only this user may read the data, even if the data directory is accessible to others.
   process.umask(0o077)
   const log = openLogFor(config.value, options)
   for (const warning of settingsWarnings(config.value)) log.logger.warn(warning)
@@ -128,13 +136,13 @@ export async function startNode(options: StartOptions): Promise<{ stopped: Promi
     })
     const stop = Promise.race([stopSignal(), request.promise])
     const running = { node, log, stop, systemd, data: config.value.data, config: config.value }
-    void noteProcess(running)
+    void recordProcess(running)
     return { stopped: run(running, options).finally(() => log.close()) }
   } catch (cause) {
     await log.close()
-    const fault = diagnose(cause, config.value)
-    stderr.write(`aether: ${explain(fault)}\n`)
-    return { stopped: systemd.show(explain(fault)).then(() => exitCodeOfStart(fault, env)) }
+    const diagnosed = diagnose(cause, config.value)
+    stderr.write(`aether: ${explain(diagnosed)}\n`)
+    return { stopped: systemd.show(explain(diagnosed)).then(() => exitCodeOfStart(diagnosed, env)) }
   }
 }
 
@@ -147,7 +155,10 @@ function openLogFor({ logLevel, given }: Config, { terminalLine }: StartOptions)
   return openLog(logLevel, terminalLine && ((line) => terminalLine(line, showsAll)))
 }
 
-/** Reads the settings again, since the commands that end the wait rewrite them. */
+/**
+ * Waits for enrollment, and then starts again from the settings, which the enrolling commands
+ * rewrite.
+ */
 async function startOnceEnrolled(
   config: Config,
   systemd: SystemdNotifier,
@@ -162,7 +173,7 @@ async function startOnceEnrolled(
   return (await startNode(options)).stopped
 }
 
-/** `aether start --check`. Resolves with the exit code. */
+/** Runs `aether start --check`, and resolves with the exit code. */
 async function check(
   config: Config,
   slices: string | undefined,
@@ -173,11 +184,11 @@ async function check(
     await checkStart(config, slices)
     for (const text of [...settingsWarnings(config), ...backupWarnings(config)]) warn(text, options)
     const path = resolve(config.given.path)
-    const words = existsSync(path)
+    const message = existsSync(path)
       ? `the settings in ${path}, and the files that they refer to, are valid`
       : 'the settings and the files that they refer to are valid. The settings come from defaults, options and environment variables ' +
         `(no configuration file was found at ${path})`
-    stdout.write(`${json ? JSON.stringify(identityOf(config)) : words}\n`)
+    stdout.write(`${json ? JSON.stringify(identityOf(config)) : message}\n`)
     return 0
   } catch (cause) {
     stderr.write(`aether: ${explain(cause)}\n`)
@@ -185,25 +196,29 @@ async function check(
   }
 }
 
-/** A failure is harmless, since the token is shown too. */
-function keep(
+/**
+ * Saves the admin token for the current user. A failure is only logged, since the token is also
+ * printed.
+ */
+function saveToken(
   { node, config, log }: Running,
   token: string,
   { keepToken, env }: StartOptions,
 ): void {
   try {
-    // Commands without --server ask at loopback.
+    // Also save it for the loopback URL, which commands use without --server.
     for (const url of new Set([node.url, localUrl(config.host, node.url)])) keepToken?.(url, token)
   } catch (cause) {
-    // A service's user often has no home directory.
-    log.logger[env['STATE_DIRECTORY'] ? 'debug' : 'warn'](
+    // A service user often has no home directory, so under systemd the failure is expected.
+    const level = env['STATE_DIRECTORY'] ? 'debug' : 'warn'
+    log.logger[level](
       { reason: errorMessage(cause) },
       'the token could not be saved for the current operating system user',
     )
   }
 }
 
-/** A failed output does not stop the node. */
+/** Prints the startup message. A write failure does not stop the node. */
 async function greet(
   { url, publicUrl, anonymous, publicProxies }: AetherNode,
   freshToken: string | undefined,
@@ -211,10 +226,10 @@ async function greet(
   logger: Logger,
 ): Promise<void> {
   const { hasCentral } = await publicProxies()
-  const words = json
+  const message = json
     ? `${JSON.stringify({ url, token: freshToken })}\n`
     : greeting({ baseUrl: publicUrl, homeUrl: url, anonymous, hasCentral, freshToken, command })
-  stdout.write(words, (error) => {
+  stdout.write(message, (error) => {
     if (!error) return
     const next =
       freshToken === undefined ? '' : '; start with --new-admin-token to print a new token'
@@ -223,8 +238,8 @@ async function greet(
 }
 
 /**
- * Resolves with the first signal to stop. The terminal, npm and the launcher may each pass on the
- * same one; another one after that ends the process at once, as the system would.
+ * Resolves with the first stop signal. The terminal, npm and the launcher may each forward that
+ * signal, so duplicates are ignored briefly. A later signal terminates the process immediately.
  */
 function stopSignal(): Promise<StopCause> {
   return new Promise((resolve) => {
@@ -242,17 +257,18 @@ function stopSignal(): Promise<StopCause> {
   })
 }
 
-/** Notes the process for `aether stop`, which finds the node by its data directory. */
-async function noteProcess({ node, data, stop }: Running): Promise<void> {
-  const noted = { ...(await ownIdentity()), url: node.url }
-  recordNode(data, { ...noted, isStopping: false })
+/** Records the process in the data directory, where `aether stop` looks for it. */
+async function recordProcess({ node, data, stop }: Running): Promise<void> {
+  const identity = { ...(await ownIdentity()), url: node.url }
+  recordNode(data, { ...identity, isStopping: false })
   const cause = await stop
-  recordNode(data, { ...noted, isStopping: true, stopMs: stopMsOf(node, cause) })
+  recordNode(data, { ...identity, isStopping: true, stopMs: stopMsOf(node, cause) })
 }
 
 /**
- * Ctrl-C and `aether stop` end all instances. A service that is restarted leaves them to their
- * runner, except as process 1, with which everything in its container ends.
+ * Reports whether instances keep running after the node exits. Ctrl-C and `aether stop` stop all
+ * instances. A service restart leaves them to their runner, unless the node is process 1, whose
+ * exit stops its whole container.
  */
 function keepsInstances(cause: StopCause | 'restart'): boolean {
   if (cause === 'restart') return true
@@ -264,11 +280,19 @@ function stopMsOf(node: AetherNode, cause: StopCause): number {
   return node.closeWaitMs(!keepsInstances(cause)) + CLOSE_MS
 }
 
-/** Lets `systemctl start` return once the node serves, or is only waiting for other members. */
+/**
+ * Notifies systemd, so that `systemctl start` returns, once the node is serving or is only waiting
+ * for other members.
+ */
 async function reportStart(running: Running, greeted: Promise<unknown>, end: Promise<unknown>) {
   const { node, config, systemd } = running
-  const waits = config.cluster === undefined ? [] : [sleep(CLUSTER_WAIT_MS, false, { ref: false })]
-  const hasEnded = await Promise.race([end.then(() => true), greeted.then(() => false), ...waits])
+  const timeouts =
+    config.cluster === undefined ? [] : [sleep(CLUSTER_WAIT_MS, false, { ref: false })]
+  const hasEnded = await Promise.race([
+    end.then(() => true),
+    greeted.then(() => false),
+    ...timeouts,
+  ])
   if (hasEnded) return
   systemd.started(() => {
     const reason = node.notReadyReason()
@@ -277,25 +301,28 @@ async function reportStart(running: Running, greeted: Promise<unknown>, end: Pro
   })
 }
 
-/** Closes the node in order, and resolves with the exit code. */
+/** Shuts the node down gracefully, and resolves with the exit code. */
 async function close(running: Running, cause: StopCause | 'restart'): Promise<number> {
   const { node, data, stop, systemd } = running
   const { logger } = running.log
-  // A restart keeps this process, so for systemd the service stays active.
-  if (cause === 'restart') void systemd.show('Restarting')
-  else systemd.stopping('Stopping', stopMsOf(node, cause))
+  // A restart keeps this process, so the service stays active for systemd.
   if (cause === 'restart') {
+    void systemd.show('Restarting')
     logger.info("restarting at an administrator's request; requests in flight can finish")
-  } else logger.info(cause, 'stopping; requests in flight can finish')
+  } else {
+    systemd.stopping('Stopping', stopMsOf(node, cause))
+    logger.info(cause, 'stopping; requests in flight can finish')
+  }
   await node.close(!keepsInstances(cause))
-  // A stop that was asked for meanwhile overrides the restart.
-  const last = (await Promise.race([stop, undefined])) ?? cause
-  // A node that never had a quorum has not connected to the runner of its previous process.
-  if (keepsInstances(last)) releaseCgroup()
+  // A stop that was requested during the shutdown overrides the restart.
+  const finalCause = (await Promise.race([stop, undefined])) ?? cause
+  // Stop the runner directly: a node that never had a quorum is not connected to the runner that
+  // its previous process left.
+  if (keepsInstances(finalCause)) releaseCgroup()
   else await stopRunner(data)
   logger.info('stopped')
-  await systemd.show(last === 'restart' ? 'Restarting' : '')
-  return last === 'restart' ? EXIT_RESTART : 0
+  await systemd.show(finalCause === 'restart' ? 'Restarting' : '')
+  return finalCause === 'restart' ? EXIT_RESTART : 0
 }
 
 async function run(running: Running, options: StartOptions): Promise<number> {
@@ -308,10 +335,10 @@ async function run(running: Running, options: StartOptions): Promise<number> {
   const greeted = node.ready.then(
     ({ freshToken }) => {
       isUp = true
-      if (freshToken !== undefined) keep(running, freshToken, options)
+      if (freshToken !== undefined) saveToken(running, freshToken, options)
       return greet(node, freshToken, options, logger)
     },
-    // The node has failed, then.
+    // A failed startup is reported through `node.failed`.
     () => new Promise(() => {}),
   )
   const restart = node.restart.then(() => 'restart' as const)
@@ -319,19 +346,23 @@ async function run(running: Running, options: StartOptions): Promise<number> {
   void reportStart(running, greeted, ended)
   const end = await ended
   if (end === 'restart' || !('cause' in end)) return close(running, end)
-  // Data in memory may no longer reach the disk: nothing is closed in an orderly way, nothing more
-  // is acknowledged, and everything acknowledged is synced already.
-  const fault = diagnose(end.cause, running.config)
-  const exitCode = (isUp ? exitCodeOfRun : exitCodeOfStart)(fault, options.env)
-  if (!(end.cause instanceof AetherError))
+  // Skip the graceful shutdown, because the disk may be failing. Nothing more is acknowledged, and
+  // all acknowledged writes are already synced.
+  const diagnosed = diagnose(end.cause, running.config)
+  const exitCode = isUp
+    ? exitCodeOfRun(diagnosed, options.env)
+    : exitCodeOfStart(diagnosed, options.env)
+  if (!(end.cause instanceof AetherError)) {
     logger.fatal({ err: end.cause }, 'the node is stopping because of a fatal error')
-  else if (exitCode === 0) logger.info({ reason: end.cause.message }, 'stopped')
-  else if (isUp)
+  } else if (exitCode === 0) {
+    logger.info({ reason: end.cause.message }, 'stopped')
+  } else if (isUp) {
     logger.fatal({ reason: end.cause.message }, 'the node is stopping because of a fatal error')
+  }
   await log.close()
   setTimeout(() => process.exit(exitCode), CLOSE_GRACE_MS)
-  const shown = systemd.show(explain(fault))
-  options.stderr.write(`aether: ${explain(fault)}\n`, () => {
+  const shown = systemd.show(explain(diagnosed))
+  options.stderr.write(`aether: ${explain(diagnosed)}\n`, () => {
     void shown.then(() => process.exit(exitCode))
   })
   return new Promise(() => {})

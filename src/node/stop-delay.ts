@@ -2,21 +2,24 @@ import { isLoopback } from './access/guard.ts'
 import type { Config } from './config/config.ts'
 
 /**
- * HAProxy removes a server after three checks in six seconds; Kubernetes removes an ending pod
- * faster. Docker kills after ten.
+ * Default stop delay. HAProxy removes a server after three checks in six seconds, and Kubernetes
+ * removes a terminating pod sooner. Docker kills a container after ten seconds.
  */
 const DEFAULT_SECONDS = 7
 
 /**
- * Returns how long a stopping node still serves, so that load balancers notice that it is not ready.
- * With one member, they have no other node to send requests to.
+ * Returns how long a stopping node keeps serving, so that load balancers notice that it is not
+ * ready. The default is 0 with a single member, since requests have nowhere else to go.
  */
 export function stopDelaySeconds(config: Config, memberCount: number): number {
   const mayBeBalanced = memberCount > 1 && !isForThisMachine(config)
   return config.stopDelaySeconds ?? (mayBeBalanced ? DEFAULT_SECONDS : 0)
 }
 
-/** Whether the node is only for this machine, and not reached through a proxy, for instance. */
+/**
+ * Reports whether the node serves only this machine: it listens on loopback, and has no `hosts`
+ * through which a proxy could reach it.
+ */
 export function isForThisMachine({ host, hosts }: Pick<Config, 'host' | 'hosts'>): boolean {
   return isLoopback(host) && hosts.length === 0
 }

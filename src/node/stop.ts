@@ -16,17 +16,28 @@ import { enterUnit } from './config/unit-user.ts'
 export type StopTarget = {
   readonly flags: Pick<Flags, 'data' | 'config'>
   readonly env: Variables
-  /** The node may be that of the systemd unit, whose user this process then becomes. */
+  /**
+   * Whether the target may be the systemd unit's node, in which case this process switches to its
+   * user.
+   */
   readonly mayEnterUnit?: boolean
-  /** Nothing is stopped unless the latest node of the data directory had this address. */
+  /**
+   * Expected node URL. If set, nothing is stopped unless the data directory's latest node had this
+   * URL.
+   */
   readonly url?: string | undefined
 }
 
 export type Stopped = {
   readonly data: string
-  /** `instances`: there was no node, but what one had left running. */
+  /**
+   * The kind of thing that was stopped. `instances` means that only leftover instances were
+   * running.
+   */
   readonly ended: 'node' | 'instances' | 'nothing'
-  /** No node has noted its process there, which those of 0.2.0 and before do not. */
+  /**
+   * Whether no node has recorded its process in the data directory. Versions up to 0.2.0 never do.
+   */
   readonly isNodeUnknown?: boolean
 }
 
@@ -35,20 +46,23 @@ export type StopFailure =
   | { readonly kind: 'unreadable'; readonly data: string; readonly cause: unknown }
   | { readonly kind: 'not-permitted' | 'still-running'; readonly pid: number }
 
-/** A stop takes a minute at most with the default settings: delay, requests, then instances. */
+/**
+ * Stop timeout. With default settings, the stop delay, requests and instances take at most a
+ * minute.
+ */
 export const STOP_TIMEOUT_MS = 120_000
 
 const POLL_MS = 100
 
 /**
- * Ends the node that `aether start` runs with these flags on this machine, as Ctrl-C does, and the
- * instances that a node has left running. Needs neither a token nor a quorum.
+ * Stops the local node that `aether start` runs with these flags, as Ctrl-C does, and any instances
+ * that a node has left running. Needs neither a token nor a quorum.
  */
 export async function stopLocalNode(
   { url, ...target }: StopTarget,
   onWait: () => void,
 ): Promise<Result<Stopped, StopFailure>> {
-  const found = findData(target)
+  const found = findDataDirectory(target)
   if (!found.ok) return found
   const data = found.value
   try {
@@ -65,18 +79,23 @@ export async function stopLocalNode(
   const { pid } = node
   if (!node.isStopping && !interrupt(pid)) return err({ kind: 'not-permitted', pid })
   onWait()
-  const end = await untilEnded(node, () => readNode(data)?.stopMs)
-  if (end === 'still-running') return err({ kind: end, pid })
-  // The node may have been stopping as a service, which leaves its instances running.
+  const outcome = await untilEnded(node, () => readNode(data)?.stopMs)
+  if (outcome === 'still-running') return err({ kind: outcome, pid })
+  // The node may have been handling SIGTERM already, which leaves its instances running.
   await stopRunner(data)
   return ok({ data, ended: 'node' })
 }
 
-function findData({ flags, env, mayEnterUnit }: StopTarget): Result<string, ConfigRefusal> {
+function findDataDirectory({
+  flags,
+  env,
+  mayEnterUnit,
+}: StopTarget): Result<string, ConfigRefusal> {
   try {
     const given = { flags, env, cwd: process.cwd() }
     const node: LocalNode = mayEnterUnit ? enterUnit(given) : given
-    // Wrong settings may be why the unit has failed, and left its applications running.
+    // Do not validate the unit's settings: invalid settings may be why it failed and left
+    // applications running.
     if (node.unitUser !== undefined) return ok(dataDirectoryOf(node))
     const config = readConfig(flags, env)
     return config.ok ? ok(config.value.data) : config
@@ -86,8 +105,9 @@ function findData({ flags, env, mayEnterUnit }: StopTarget): Result<string, Conf
 }
 
 /**
- * Waits for the end of a process. One that is `unknown` runs on another machine, or has ended.
- * `announcedMs` returns the time that the node says it needs.
+ * Waits for a process to exit. Returns `unknown` if it runs on another machine or has already
+ * exited. `announcedMs` returns the shutdown time that the node has announced, which extends the
+ * timeout.
  */
 export async function untilEnded(
   node: ProcessIdentity,
@@ -103,7 +123,7 @@ export async function untilEnded(
   return 'ended'
 }
 
-/** False when the process belongs to another user. */
+/** Sends SIGINT. Returns false if the process belongs to another user. */
 function interrupt(pid: number): boolean {
   try {
     return process.kill(pid, 'SIGINT')

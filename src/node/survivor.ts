@@ -3,11 +3,13 @@ import { ok } from '../base/result.ts'
 import type { Cluster } from '../cluster/cluster.driver.ts'
 
 /**
- * Lets a member that has started without a quorum load tokens and repositories from the control
- * state that it has applied. Their watches bring them up to date when the quorum is back.
+ * Lets a member that started without a quorum load tokens and repositories from its local copy of
+ * the control state. Watches bring them up to date when the quorum returns.
  */
 export class Survivor {
-  /** The cluster's store, except that reads during `readLocally` ask no other node. */
+  /**
+   * The cluster's control store, except that reads during `readLocally` use only the local copy.
+   */
   readonly control: ControlStore
   readonly #cluster: Cluster
   readonly #startMs = performance.now()
@@ -30,9 +32,12 @@ export class Survivor {
     return this.#isReadingLocally
   }
 
-  /** Whether this node is a member of a cluster with data, and has waited for it long enough. */
+  /**
+   * Reports whether to fall back to local reads: the node is a member of a cluster with data, and
+   * has waited long enough for a quorum.
+   */
   isDue(): boolean {
-    if (performance.now() - this.#startMs < PATIENCE_MS) return false
+    if (performance.now() - this.#startMs < QUORUM_WAIT_MS) return false
     const { hasQuorum, partitions, members, self } = this.#cluster.members.status()
     return !hasQuorum && partitions !== undefined && members.some(({ id }) => id === self)
   }
@@ -47,5 +52,8 @@ export class Survivor {
   }
 }
 
-/** Nodes that run have met by then. An alert on the quorum should not miss a second scrape. */
-const PATIENCE_MS = 10_000
+/**
+ * Time to wait for a quorum. Running nodes find each other sooner, and quorum alerts should miss at
+ * most one metrics scrape.
+ */
+const QUORUM_WAIT_MS = 10_000

@@ -1,19 +1,27 @@
-/** Tells systemd the state of the node: sd_notify(3). */
+/** Reports the node's state to systemd. See sd_notify(3). */
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import { errorMessage } from '../base/text.ts'
 import type { Variables } from './config/given.ts'
 
-/** How often the status line is compared with the node's readiness. */
+/** Interval at which the status line is refreshed from the node's readiness. */
 const STATUS_INTERVAL_MS = 2_000
 
-/** systemd before 246 loses a message whose sender has exited, so readiness is sent repeatedly. */
+/**
+ * Number of times that readiness is sent. systemd before version 246 loses a message if its sender
+ * has exited.
+ */
 const READY_MESSAGES = 3
 
-/** systemd-notify waits five seconds for systemd, and a busy machine starts it late. */
+/**
+ * Timeout for systemd-notify. It waits five seconds for systemd, and may start late on a busy
+ * machine.
+ */
 const NOTIFY_TIMEOUT_MS = 30_000
 
-/** Does nothing unless systemd has started this process as a unit with `Type=notify`. */
+/**
+ * Sends state changes to systemd. Does nothing unless this process is a unit with `Type=notify`.
+ */
 export class SystemdNotifier {
   readonly #env: Variables | undefined
   readonly #warn: (text: string) => void
@@ -22,28 +30,34 @@ export class SystemdNotifier {
 
   constructor(env: Variables, warn: (text: string) => void) {
     const { NOTIFY_SOCKET, PATH, SYSTEMD_EXEC_PID = `${process.pid}` } = env
-    // A script that another service runs inherits that service's socket.
+    // Check the pid, because a process started by another service inherits that service's socket.
     const isMainProcess = SYSTEMD_EXEC_PID === `${process.pid}`
     this.#env = NOTIFY_SOCKET && isMainProcess ? { NOTIFY_SOCKET, PATH } : undefined
     this.#warn = warn
   }
 
-  /** Lets `systemctl start` return, and keeps the line in `systemctl status` current. */
+  /**
+   * Reports readiness, so that `systemctl start` returns, and keeps the `systemctl status` line up
+   * to date.
+   */
   started(status: () => string): void {
     if (this.#env === undefined) return
-    let shown: string | undefined
+    let lastText: string | undefined
     let count = 0
     const update = () => {
       const text = status()
-      if (count++ < READY_MESSAGES || text !== shown) void this.#send('READY=1', statusLine(text))
-      shown = text
+      if (count < READY_MESSAGES || text !== lastText) void this.#send('READY=1', statusLine(text))
+      count++
+      lastText = text
     }
     clearInterval(this.#timer)
     this.#timer = setInterval(update, STATUS_INTERVAL_MS).unref()
     update()
   }
 
-  /** Sets the final line in `systemctl status`. Resolves when systemd has received it. */
+  /**
+   * Sets the `systemctl status` line and stops updating it. Resolves when systemd has received it.
+   */
   show(status: string): Promise<void> {
     clearInterval(this.#timer)
     return this.#send(statusLine(status))
@@ -56,7 +70,9 @@ export class SystemdNotifier {
     void this.#send('STOPPING=1', statusLine(status), timeout)
   }
 
-  /** Node has no Unix datagram sockets, so systemd's own program sends the messages, in order. */
+  /**
+   * Sends messages in order through `systemd-notify`, because Node has no Unix datagram sockets.
+   */
   #send(...assignments: string[]): Promise<void> {
     const env = this.#env
     if (env === undefined) return this.#sent
@@ -72,7 +88,9 @@ export class SystemdNotifier {
   }
 }
 
-/** A line break would start another assignment. */
+/**
+ * Formats a STATUS assignment. Line breaks are replaced, since they would start another assignment.
+ */
 function statusLine(text: string): string {
   return `STATUS=${text.replace(/[.:]?\s*\p{Cc}+\s*/gu, '. ')}`
 }

@@ -1,4 +1,4 @@
-/** What backups and restores share on a node: the parts of the cluster, and their refusals. */
+/** Cluster dependencies and error handling that backups and restores share. */
 import type { Group } from '../../backup/index.ts'
 import { AetherError } from '../../base/fault.ts'
 import type { RequestId } from '../../base/ids.ts'
@@ -12,12 +12,12 @@ export type BackupParts = Pick<
 > & {
   readonly version: string
   readonly localData: () => Promise<readonly string[]>
-  /** The partitions that receive new audit log entries at this time. */
+  /** Returns the partitions that receive new audit log entries at `nowMs`. */
   readonly auditPartitions: (nowMs: number) => readonly number[]
   readonly newRequestId: () => RequestId
 }
 
-/** Why a step of a backup or restore was refused. */
+/** An error that rejects a backup or restore step. */
 export class BackupRefusal extends AetherError {
   readonly kind: 'invalid' | 'conflict' | 'unavailable' | 'no-space'
 
@@ -27,22 +27,26 @@ export class BackupRefusal extends AetherError {
   }
 }
 
-/** The space in which the repository keeps the directories above its files. */
+/** Key space of the repository's directory entries. */
 export const DIRECTORY_SPACE = 'tree'
 
-/** The repository's search index, which is built again after a restore. */
+/** Key space of the search index, which is rebuilt after a restore. */
 const SEARCH_SPACE = 'search'
 
-/** The repository's index of where artifacts are, which is built again too. */
+/** Key space of the artifact location index, which is rebuilt after a restore. */
 const LOCATION_SPACE = 'locations'
 
-/** The entries of build caches, which builds make again. Their blobs have disposable references. */
+/**
+ * Key space of build cache entries, which builds recreate. Their blob references are disposable.
+ */
 const BUILD_CACHE_SPACE = 'build-cache'
 
-/** Partitions that are asked at a time; they share their rounds of messages between nodes. */
+/**
+ * Number of partitions queried concurrently. Concurrent queries share round trips between nodes.
+ */
 export const PARTITIONS_AT_ONCE = 32
 
-/** The spaces of a group, as a part of an `ExportQuery`. */
+/** Returns the `ExportQuery` fields that select the key spaces of `group`. */
 export function spacesOf(group: Group, { transfer }: BackupParts) {
   switch (group) {
     case 'records':
@@ -63,22 +67,25 @@ export function spacesOf(group: Group, { transfer }: BackupParts) {
   }
 }
 
-/** The value of a call to the cluster; its refusal is thrown. */
+/** Returns the value of a cluster call, or throws its error as a `BackupRefusal`. */
 export function unwrap<T>(result: Result<T, { kind: string; reason?: string }>): T {
   if (result.ok) return result.value
   const { kind, reason = kind } = result.error
   if (kind === 'no-space') {
-    throw new BackupRefusal(kind, "A node's disk is full.", `Free some disk space. ${AGAIN}`)
+    throw new BackupRefusal(kind, "A node's disk is full.", `Free some disk space. ${RETRY_HINT}`)
   }
   if (kind === 'invalid' || kind === 'digest-mismatch' || kind === 'too-large') {
     const next = 'Check the backup: aether backup verify <directory>'
     throw new BackupRefusal('invalid', `The data cannot be restored: ${reason}.`, next)
   }
-  const next = `See aether cluster status. ${AGAIN}`
+  const next = `See aether cluster status. ${RETRY_HINT}`
   throw new BackupRefusal('unavailable', `The cluster is unavailable: ${reason}.`, next)
 }
 
-/** Older nodes cannot export partitions, and would delete blobs during a backup. */
+/**
+ * Throws unless all nodes support backups. Older nodes cannot export partitions, and would delete
+ * blobs during a backup.
+ */
 export function requireFeature({ isKnownByAll }: BackupParts): void {
   if (isKnownByAll('backup')) return
   throw new BackupRefusal(
@@ -88,7 +95,7 @@ export function requireFeature({ isKnownByAll }: BackupParts): void {
   )
 }
 
-/** The restore into this cluster; undefined if there was none. */
+/** Returns the state of the restore into this cluster, or undefined if none was started. */
 export async function readRestore({ control }: BackupParts) {
   const found = unwrap(await control.get(RESTORE))
   if (found === undefined) return undefined
@@ -96,4 +103,4 @@ export async function readRestore({ control }: BackupParts) {
   return { backup, isFinished: state === 'finished' }
 }
 
-const AGAIN = 'Then run this command again: it continues where it stopped.'
+const RETRY_HINT = 'Then run this command again: it continues where it stopped.'

@@ -25,7 +25,7 @@ import {
 import { isBackedUp, LAST_BACKUP, ORIGIN } from './control-keys.ts'
 import { recordName } from './record-name.ts'
 
-/** The cluster of this node as the source of a backup. Rejects with `BackupRefusal`. */
+/** A backup source that reads from this node's cluster. Methods reject with `BackupRefusal`. */
 export class ClusterSource implements BackupSource {
   readonly #parts: BackupParts
 
@@ -44,11 +44,11 @@ export class ClusterSource implements BackupSource {
         `Finish it: aether backup restore <directory> ${shellWord(restore.backup)}`,
       )
     }
-    const origin = await this.#origin()
+    const origin = await this.#readOrCreateOrigin()
     const excluded = await this.#parts.localData()
     const lease = unwrap(await transfer.pause.acquire())
     const nowMs = deletionClock.stampMs()
-    // An audit event moves from its artifact to the audit log, so the log is read last.
+    // Audit events move from their artifact to the audit log, so read the log last to miss none.
     const lastPartitions = this.#parts.auditPartitions(nowMs)
     return { lease, origin, aetherVersion: version, nowMs, excluded, lastPartitions }
   }
@@ -102,12 +102,14 @@ export class ClusterSource implements BackupSource {
     if (group !== 'blobs') {
       return { ...head, bytes: encode(entries), unreadableRecords: damaged.map(recordName) }
     }
-    // A blob whose references are damaged is restored without them, and then never deleted.
+    // Only a damaged chunk list makes a blob unreadable. A blob with damaged references is restored
+    // without them, and is then never deleted.
     const unreadableBlobs = damaged
       .filter(({ sortKey }) => transfer.listsChunks(sortKey))
       .map(({ partitionKey }) => partitionKey)
       .filter(isDigest)
-    // A manifest's own form belongs to the data directory, and may change.
+    // Export a description of each blob, because the stored manifest format is internal and may
+    // change.
     const described = entries.flatMap((entry) => {
       const description = transfer.describeBlob(entry)
       return description ? [{ ...entry, value: utf8(JSON.stringify(description)) }] : []
@@ -121,7 +123,7 @@ export class ClusterSource implements BackupSource {
     return read.ok
   }
 
-  async #origin(): Promise<string> {
+  async #readOrCreateOrigin(): Promise<string> {
     const { control, newRequestId } = this.#parts
     for (;;) {
       const found = unwrap(await control.get(ORIGIN))

@@ -30,12 +30,13 @@ import {
 } from './cluster-access.ts'
 import { isOfEmptyCluster, planControl, RESTORE } from './control-keys.ts'
 
-/** Writes of one request at a time; they share their syncs. */
-const WRITES_AT_ONCE = 16
+/** Number of concurrent writes per request. Concurrent writes share disk syncs. */
+const WRITE_CONCURRENCY = 16
 
-const NEW_SERVER = 'Restore into a node or cluster that was started with empty data directories.'
+const NEW_SERVER_HINT =
+  'Restore into a node or cluster that was started with empty data directories.'
 
-/** The cluster of this node as the target of a restore. Rejects with `BackupRefusal`. */
+/** A restore target that writes to this node's cluster. Methods reject with `BackupRefusal`. */
 export class ClusterTarget implements RestoreTarget {
   readonly #parts: BackupParts
 
@@ -52,7 +53,7 @@ export class ClusterTarget implements RestoreTarget {
         throw new BackupRefusal(
           'conflict',
           `This server is not empty: it has ${found}.`,
-          NEW_SERVER,
+          NEW_SERVER_HINT,
         )
       }
       const written = await control.write(
@@ -67,7 +68,7 @@ export class ClusterTarget implements RestoreTarget {
   async retainBlobs(backup: string, blobs: readonly ReferencedBlob[]): Promise<readonly Digest[]> {
     await this.#requireRunning(backup)
     const missing: Digest[] = []
-    await concurrently(blobs, WRITES_AT_ONCE, async ({ digest, references }) => {
+    await concurrently(blobs, WRITE_CONCURRENCY, async ({ digest, references }) => {
       const exists = unwrap(await this.#parts.transfer.blobs.addReferences(digest, references))
       if (!exists) missing.push(digest)
     })
@@ -91,9 +92,10 @@ export class ClusterTarget implements RestoreTarget {
     }
     await concurrently(
       byPartitionKey(entries.map(restoredEntry)),
-      WRITES_AT_ONCE,
+      WRITE_CONCURRENCY,
       async (group) => {
-        // Of two plugins with one prefix the later wins, so directories keep their separate writes.
+        // Write directory entries separately to preserve their order: if two plugins have the same
+        // prefix, the later write wins.
         const countMax = group[0]?.space === DIRECTORY_SPACE ? 1 : OPERATIONS_MAX
         for (const batch of batches(group, { countMax, bytesMax: WRITE_BYTES_MAX })) {
           unwrap(await map.write(batch))
@@ -105,7 +107,7 @@ export class ClusterTarget implements RestoreTarget {
   async finish(backup: string, saved: readonly ControlRecord[]): Promise<RestoreEnd> {
     const { control, newRequestId } = this.#parts
     const restore = await readRestore(this.#parts)
-    // The answer to the first attempt was lost.
+    // Already finished: the client is retrying because the first response was lost.
     if (restore?.backup === backup && restore.isFinished) return { renamedTokens: [] }
     await this.#requireRunning(backup)
     const { writes, renamedTokens } = planControl(saved, unwrap(await control.list('')))
@@ -116,7 +118,10 @@ export class ClusterTarget implements RestoreTarget {
     return { renamedTokens }
   }
 
-  /** Without this check the calls of a restore could overwrite the data of any server. */
+  /**
+   * Throws unless the restore of `backup` is in progress. Without this check, restore calls could
+   * overwrite the data of any server.
+   */
   async #requireRunning(backup: string): Promise<void> {
     const restore = await readRestore(this.#parts)
     if (restore === undefined) {
@@ -125,18 +130,21 @@ export class ClusterTarget implements RestoreTarget {
     }
     if (restore.isFinished) {
       const message = `This server is not empty: it was restored from ${restore.backup}.`
-      throw new BackupRefusal('conflict', message, NEW_SERVER)
+      throw new BackupRefusal('conflict', message, NEW_SERVER_HINT)
     }
     if (restore.backup === backup) return
     throw new BackupRefusal(
       'conflict',
       `This server has an unfinished restore of another backup, ${restore.backup}.`,
       `Finish that restore: aether backup restore <directory> ${shellWord(restore.backup)}. ` +
-        `Or: ${NEW_SERVER}`,
+        `Or: ${NEW_SERVER_HINT}`,
     )
   }
 
-  /** Something that a new cluster does not have, in words; undefined when there is nothing. */
+  /**
+   * Describes the first data found that a new cluster would not have. Returns undefined if there is
+   * none.
+   */
   async #findData(): Promise<string | undefined> {
     const { control, transfer } = this.#parts
     const setting = unwrap(await control.list('')).find(({ key }) => !isOfEmptyCluster(key))
@@ -158,8 +166,9 @@ export class ClusterTarget implements RestoreTarget {
     for (let after: string | undefined; ; ) {
       const page = unwrap(await map.page(partition, { ...query, after }))
       const found = page?.entries.find((entry) => !isWrittenByNodes(entry))
-      // Without a page the primary has changed, and the partition is read from its start.
-      if (found !== undefined || (page !== undefined && page.next === undefined)) return found
+      // A missing page means that the primary has changed, so the scan restarts from the beginning.
+      const isLastPage = page !== undefined && page.next === undefined
+      if (found !== undefined || isLastPage) return found
       after = page?.next
     }
   }
@@ -170,27 +179,33 @@ function restoredEntry(entry: Entry): Entry {
 }
 
 /**
- * A new cluster stores its bundled services in the repository `infra` and the Java library in
- * `releases`, claims both, counts downloads, and keeps an audit log.
+ * Reports whether nodes write the entry automatically. A new cluster stores its bundled services in
+ * the repository `infra` and the Java library in `releases`, claims both, counts downloads, and
+ * keeps an audit log.
  */
 function isWrittenByNodes(entry: Entry): boolean {
   const { space, partitionKey } = entry
-  // These only tell what has happened to files.
+  // Event and removal entries only record the history of files.
   if (space === 'artifacts' && /^(?:event|removal):/.test(entry.sortKey)) return true
-  if (space === 'artifacts') return partitionKey.startsWith('infra/') || isOfBundledLibrary(entry)
-  if (space === 'claims') return isClaimOfNodes(entry)
+  if (space === 'artifacts') {
+    return partitionKey.startsWith('infra/') || isBundledLibraryEntry(entry)
+  }
+  if (space === 'claims') return isBuiltInClaim(entry)
   if (space === LAST_USE_SPACE || space === 'downloads') return true
   return space === 'audit' || (space === 'platform' && partitionKey.startsWith('audit '))
 }
 
-function isClaimOfNodes({ sortKey, value }: Entry): boolean {
+function isBuiltInClaim({ sortKey, value }: Entry): boolean {
   const { groupId, artifactId } = JAVA_LIBRARY
   if (sortKey === groupId || sortKey === `${groupId}:${artifactId}`) return true
   return (JSON.parse(text(value)) as { readonly repository: string }).repository === 'infra'
 }
 
-/** Keys with a colon are bodies, marks and trash. The others are the records of files. */
-function isOfBundledLibrary({ partitionKey, sortKey, value }: Entry): boolean {
+/**
+ * Reports whether the entry belongs to the bundled Java library. Sort keys with a colon hold file
+ * bodies, markers and trash. All other sort keys hold file records.
+ */
+function isBundledLibraryEntry({ partitionKey, sortKey, value }: Entry): boolean {
   if (partitionKey !== `${LIBRARY_DEPLOY.repository}/${JAVA_LIBRARY.directory}`) return false
   if (sortKey.includes(':')) return true
   const { publisher } = JSON.parse(text(value)) as { readonly publisher?: string }

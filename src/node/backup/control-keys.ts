@@ -1,18 +1,23 @@
-/** Which keys of the control state go into a backup, and what a restore makes of them. Pure. */
+/** Selects the control state keys to back up, and plans how to restore them. Does no I/O. */
 import type { ControlRecord, RestoreEnd } from '../../backup/index.ts'
 import { parseJsonObject } from '../../base/json.ts'
 import type { ControlOperation } from '../../base/port.ts'
 import { decodeBlueprintRecord, pinsIn, versionKey } from '../../platform/index.ts'
 import { TOKENS_REQUIRED } from '../access/token-requirement.ts'
 
-/** A random name of this installation, made for its first backup. A restore passes it on. */
+/**
+ * Key of the installation's random id, which is created for the first backup and survives a
+ * restore.
+ */
 export const ORIGIN = 'backup/origin'
-/** When the last complete backup began, in milliseconds since 1970. */
+/** Key of the last complete backup's start time, in milliseconds since the Unix epoch. */
 export const LAST_BACKUP = 'backup/last'
-/** The restore into this cluster, if there was one: `<id of the backup> <running|finished>`. */
+/** Key of the restore state, `<backup id> <running|finished>`. Absent if no restore was started. */
 export const RESTORE = 'backup/restore'
 
-/** Signs links into jars that last an hour. A restored server makes its own. */
+/**
+ * Key of the secret that signs one-hour links to files in jars. A restored server creates its own.
+ */
 const TICKET_KEY = 'tickets/key'
 
 const TOKENS = 'tokens/'
@@ -22,11 +27,14 @@ const SERVICES = 'platform/service/'
 const BLUEPRINTS = 'platform/blueprint/'
 const OLD_SECRETS = 'platform/old-secret/'
 
-/** Members and partitions, and what runs where. A cluster of another size derives them anew. */
+/**
+ * Keys for members, partitions and placement. They are recomputed after a restore, because the new
+ * cluster may have a different size.
+ */
 const BOUND_TO_NODES =
   /^(cluster\/|platform\/(assignment\/|directories\/|placement\/|route\/|routes$|caches$))/
 
-/** A service keeps what names nodes, such as owners and leases, below its own `nodes/`. */
+/** Keys under which services store node-specific state, such as owners and leases. */
 const SERVICE_NODES = /^service\/[^/]+\/nodes\//
 
 export function isBackedUp(key: string): boolean {
@@ -34,18 +42,20 @@ export function isBackedUp(key: string): boolean {
   return !BOUND_TO_NODES.test(key) && key !== LAST_BACKUP && key !== RESTORE
 }
 
-/** Whether a cluster with this key may still count as empty. */
+/** Reports whether a cluster that has this key can still count as empty. */
 export function isOfEmptyCluster(key: string): boolean {
   if (key === ORIGIN || key === TOKENS_REQUIRED) return true
   return !isBackedUp(key) || key.startsWith(TOKENS) || key.startsWith(SERVICES)
 }
 
 export type ControlPlan = RestoreEnd & {
-  /** To be made one after the other; the operations of each are atomic. */
+  /** Writes to apply in order. The operations within one write are atomic. */
   readonly writes: readonly (readonly ControlOperation[])[]
 }
 
-/** The writes that bring `saved` into a cluster that has `present`. May be applied repeatedly. */
+/**
+ * Plans the writes that restore `saved` into a cluster that has `present`. The plan is idempotent.
+ */
 export function planControl(
   saved: readonly ControlRecord[],
   present: readonly ControlRecord[],
@@ -54,21 +64,23 @@ export function planControl(
   const taken = new Set([...saved, ...present].map(({ key }) => key))
   const writes: ControlOperation[][] = []
   const renamedTokens: { from: string; to: string }[] = []
-  const group = saved.find(({ key }) => key === PUBLIC)
-  for (const record of saved.filter(({ key }) => isBackedUp(key)).sort(inWriteOrder)) {
+  const publicGroup = saved.find(({ key }) => key === PUBLIC)
+  for (const record of saved.filter(({ key }) => isBackedUp(key)).sort(compareWriteOrder)) {
     const { key } = record
     const value = restoredValue(record)
     if (value === undefined || key.startsWith(OLD_SECRETS)) continue
     const write: ControlOperation[] = [{ kind: 'put', key, value }]
-    // A repository that is newer than `public` is a member, were it only until the next write.
-    if (group !== undefined && isDecidedBy(group, record)) {
-      write.push({ kind: 'put', key: PUBLIC, value: restoredRepository(group.value) })
+    // A repository that is newer than `public` counts as its member. Rewrite `public` in the same
+    // write, so that the repository is not a member even briefly.
+    if (publicGroup !== undefined && needsListingIn(publicGroup, record)) {
+      write.push({ kind: 'put', key: PUBLIC, value: restoredRepository(publicGroup.value) })
     }
     if (key.startsWith(BLUEPRINTS)) write.push(...oldSecretsOf(value, saved))
     const replaced = values.get(key)
-    // The administrator who restores must not be locked out.
+    // Keep an existing token under a new name, so that the restoring administrator is not locked
+    // out.
     if (key.startsWith(TOKENS) && replaced !== undefined && replaced !== value) {
-      const to = freeTokenKey(key, taken)
+      const to = unusedTokenKey(key, taken)
       taken.add(to)
       write.push({ kind: 'put', key: to, value: replaced })
       renamedTokens.push({ from: key.slice(TOKENS.length), to: to.slice(TOKENS.length) })
@@ -78,7 +90,10 @@ export function planControl(
   return { writes, renamedTokens }
 }
 
-/** Restores old secret values with the blueprint that uses them: alone they would be deleted. */
+/**
+ * Returns the writes for the old secret values that a blueprint uses. They must be written together
+ * with the blueprint, because unused values are deleted.
+ */
 function oldSecretsOf(blueprint: string, saved: readonly ControlRecord[]): ControlOperation[] {
   const old = saved.filter(({ key }) => key.startsWith(OLD_SECRETS))
   if (old.length === 0) return []
@@ -87,50 +102,55 @@ function oldSecretsOf(blueprint: string, saved: readonly ControlRecord[]): Contr
   return old.flatMap(({ key, value }) => (used.has(key) ? { kind: 'put', key, value } : []))
 }
 
-/** Blueprints come last, so that their instances find secrets and services when they start. */
-function inWriteOrder(a: ControlRecord, b: ControlRecord): number {
-  const rank = ({ key }: ControlRecord) => Number(key.startsWith(BLUEPRINTS))
-  return rank(a) - rank(b) || addedAt(a) - addedAt(b)
+/** Sorts blueprints last, so that their instances find secrets and services when they start. */
+function compareWriteOrder(a: ControlRecord, b: ControlRecord): number {
+  const phase = ({ key }: ControlRecord) => Number(key.startsWith(BLUEPRINTS))
+  return phase(a) - phase(b) || addedRevision(a) - addedRevision(b)
 }
 
 /**
- * Releases before 0.5.0 do not list all members of `public`: it also has the repositories that were
- * added after its last change, in that order.
+ * Returns the revision at which a record was added. The order matters because releases before 0.5.0
+ * do not list all members of `public`: repositories added after its last change are implicit
+ * members, in the order in which they were added.
  */
-function addedAt({ key, value, revision }: ControlRecord): number {
+function addedRevision({ key, value, revision }: ControlRecord): number {
   const { since } = key.startsWith(REPOSITORIES) && key !== PUBLIC ? fieldsOf(value) : {}
   return typeof since === 'number' ? since : revision
 }
 
-/** Whether the record is a repository that is in `public` only if that lists it. */
-function isDecidedBy(group: ControlRecord, record: ControlRecord): boolean {
+/**
+ * Reports whether the record is a repository that belongs to `public` only if `public` lists it.
+ */
+function needsListingIn(publicGroup: ControlRecord, record: ControlRecord): boolean {
   return (
-    record.key.startsWith(REPOSITORIES) && record !== group && addedAt(record) <= group.revision
+    record.key.startsWith(REPOSITORIES) &&
+    record !== publicGroup &&
+    addedRevision(record) <= publicGroup.revision
   )
 }
 
 /**
- * A `since` of 0 is a decision about `public`. Any other is a revision of the old cluster, and the
- * order of the writes takes its place.
+ * Removes `since` from a repository record if it is a revision of the old cluster. The write order
+ * replaces it. A `since` of 0 is kept: it means that membership in `public` was decided explicitly.
  */
 function restoredRepository(value: string): string {
   const { since, ...settings } = fieldsOf(value)
   return since === undefined || since === 0 ? value : JSON.stringify(settings)
 }
 
-/** Undefined for a record that is left out. */
+/** Returns the value to restore, or undefined if the record is skipped. */
 function restoredValue({ key, value }: ControlRecord): string | undefined {
   if (key.startsWith(REPOSITORIES)) return restoredRepository(value)
   if (!key.startsWith(SERVICES)) return value
-  // A change of the version that was under way names nodes of the old cluster.
+  // Drop an unfinished version change, because it refers to nodes of the old cluster.
   const { next, failure, ...service } = fieldsOf(value)
-  // The service inside the nodes stays the one that they run.
+  // A service that runs inside the nodes keeps the version that the new nodes run.
   if (service['isInside'] === true) return undefined
   return next === undefined && failure === undefined ? value : JSON.stringify(service)
 }
 
-function freeTokenKey(key: string, taken: ReadonlySet<string>): string {
-  // Leaves room for the suffix within the 63 characters of a name.
+function unusedTokenKey(key: string, taken: ReadonlySet<string>): string {
+  // Truncate to leave room for the suffix, since a token name has at most 63 characters.
   const stem = `${key.slice(0, TOKENS.length + 40)}-before-restore`
   for (let number = 1; ; number++) {
     const candidate = number === 1 ? stem : `${stem}-${number}`

@@ -14,9 +14,9 @@ import { ScheduleFile } from './schedule-file.ts'
 
 export type NodeBackupsOptions = {
   readonly parts: BackupParts
-  /** As it was at the start. Undefined without `[backup]`. */
+  /** Schedule at startup. Undefined if there is no `[backup]` section. */
   readonly schedule: BackupSchedule | undefined
-  /** The file from which `[backup]` is read again. It need not exist yet. */
+  /** Settings file from which `[backup]` is reloaded. It need not exist yet. */
   readonly settingsPath: string
   readonly registry: Registry
   readonly audit: AuditRecorder
@@ -24,12 +24,12 @@ export type NodeBackupsOptions = {
   readonly jobs: Jobs
 }
 
-const AGE = 'aether_backup_age_seconds'
+const AGE_METRIC = 'aether_backup_age_seconds'
 
-/** As often as certificates are reloaded. A check is one `stat`. */
+/** Reload interval for `[backup]`, the same as for certificates. Each check costs one `stat`. */
 const REREAD_MS = 10_000
 
-/** The scheduled backups of a node, and the metrics of backups. */
+/** Runs a node's scheduled backups and publishes the backup metrics. */
 export class NodeBackups {
   readonly #options: NodeBackupsOptions
   readonly #follower: ControlFollower
@@ -39,11 +39,11 @@ export class NodeBackups {
   #requests: BackupRequests = { made: 0, handled: 0 }
   #job: Promise<Job | undefined> | undefined
   #rereadJob: Job | undefined
-  #failures: Counter | undefined
-  /** Why the latest scheduled backup has failed. */
+  #failureCounter: Counter | undefined
+  /** Error message of the latest scheduled backup, if it failed. */
   #failure: string | undefined
-  /** When the last complete backup of the cluster began. */
-  #lastMs: number | undefined
+  /** Start time of the cluster's last complete backup. */
+  #lastBackupMs: number | undefined
 
   constructor(options: NodeBackupsOptions) {
     this.#options = options
@@ -58,7 +58,7 @@ export class NodeBackups {
     return this.#schedule
   }
 
-  /** Call it when the node is ready. */
+  /** Starts the schedule. Call this when the node is ready. */
   start(): void {
     if (this.#state === 'closed') return
     this.#state = 'running'
@@ -73,7 +73,9 @@ export class NodeBackups {
     })
   }
 
-  /** Starts the configured backup even if it is not due. False without `[backup]`. */
+  /**
+   * Starts the configured backup even if it is not due. Returns false if there is no `[backup]`.
+   */
   async startNow(): Promise<boolean> {
     await this.#reread()
     if (this.#schedule === undefined) return false
@@ -83,7 +85,9 @@ export class NodeBackups {
     return true
   }
 
-  /** This node's schedule with its backups; empty without one. Never rejects. */
+  /**
+   * Returns this node's schedule with its backups, or an empty list if it has none. Never rejects.
+   */
   async schedules(): Promise<readonly ScheduleStatus[]> {
     await this.#reread()
     const schedule = this.#schedule
@@ -98,7 +102,7 @@ export class NodeBackups {
     return [{ directory, keyFile, everyMs, keep, isRequested, ...found }]
   }
 
-  /** Interrupts a scheduled backup; the next one resumes it. */
+  /** Stops the schedule and interrupts a running backup. The next backup resumes it. */
   async close(): Promise<void> {
     this.#state = 'closed'
     this.#follower.close()
@@ -106,7 +110,9 @@ export class NodeBackups {
     await (await this.#job)?.close()
   }
 
-  /** Applies a changed `[backup]`. An invalid file leaves the schedule in effect. */
+  /**
+   * Applies changes to `[backup]`. If the file is invalid, the current schedule stays in effect.
+   */
   async #reread(): Promise<JobResult> {
     const read = await this.#file.read()
     if (!read.ok) return read
@@ -116,18 +122,18 @@ export class NodeBackups {
     this.#requests = { made: 0, handled: 0 }
     this.#options.log.info({ schedule: read.value ?? 'none' }, 'the backup schedule has changed')
     this.#job = this.#replaceJob()
-    this.#showAge()
+    this.#updateAgeMetric()
     return undefined
   }
 
-  /** Interrupts the job of the previous schedule, and starts that of the current schedule. */
+  /** Stops the previous schedule's job, and starts a job for the current schedule. */
   async #replaceJob(): Promise<Job | undefined> {
     const { parts, registry, audit, log, jobs } = this.#options
     const schedule = this.#schedule
     const requests = this.#requests
     await (await this.#job)?.close()
     if (schedule === undefined) return undefined
-    this.#failures ??= new Counter({
+    this.#failureCounter ??= new Counter({
       name: 'aether_backup_failures_total',
       help: 'Scheduled backups that failed or skipped damaged files since this node started.',
       registers: [registry],
@@ -135,7 +141,7 @@ export class NodeBackups {
     const { startSchedule } = await import('./schedule.ts')
     const onOutcome = (failure: string | undefined) => {
       if (schedule === this.#schedule) this.#failure = failure
-      if (failure !== undefined) this.#failures?.inc()
+      if (failure !== undefined) this.#failureCounter?.inc()
     }
     return startSchedule({ schedule, parts, audit, log, jobs, onOutcome, requests })
   }
@@ -143,19 +149,19 @@ export class NodeBackups {
   #followLastBackup(): void {
     void this.#follower.follow(LAST_BACKUP, async () => {
       const found = await this.#follower.answer((control) => control.get(LAST_BACKUP))
-      if (found?.ok && found.value !== undefined) this.#lastMs = Number(found.value.value)
-      this.#showAge()
+      if (found?.ok && found.value !== undefined) this.#lastBackupMs = Number(found.value.value)
+      this.#updateAgeMetric()
     })
   }
 
-  /** The metric exists after the first backup, or with a schedule. */
-  #showAge(): void {
+  /** Updates the backup age metric. It exists only if there is a backup or a schedule. */
+  #updateAgeMetric(): void {
     const { registry } = this.#options
-    registry.removeSingleMetric(AGE)
-    if (this.#lastMs === undefined && this.#schedule === undefined) return
-    const lastMs = this.#lastMs ?? Number.NEGATIVE_INFINITY
+    registry.removeSingleMetric(AGE_METRIC)
+    if (this.#lastBackupMs === undefined && this.#schedule === undefined) return
+    const lastMs = this.#lastBackupMs ?? Number.NEGATIVE_INFINITY
     new Gauge({
-      name: AGE,
+      name: AGE_METRIC,
       help: 'Time since the start of the last complete cluster backup; +Inf if there is no backup yet.',
       registers: [registry],
       collect() {

@@ -10,8 +10,8 @@ import {
 import type { ObjectStore } from '../../storage/s3-client/index.ts'
 
 /**
- * Rejects when `store` is the service `files` of the cluster whose control state `read` gives. The
- * access key tells, since the endpoint may be any proxy or name of a node.
+ * Rejects if `store` is this cluster's own `files` service. `read` reads the cluster's control
+ * state. The check compares credentials, because the endpoint may be any proxy or alias of a node.
  */
 export async function requireOutsideStore(
   store: ObjectStore,
@@ -21,8 +21,8 @@ export async function requireOutsideStore(
   if ((await read(BLUEPRINTS + blueprint)) === undefined) return
   const key = await read(INSTANCE_KEY)
   if (key === undefined) return
-  const changed = await read(`${CLIENT_KEYS}files/${blueprint}`)
-  const { salt, previous } = (changed && decodeRecord<ClientKeyRecord>(changed)) || {}
+  const keyRecord = await read(`${CLIENT_KEYS}files/${blueprint}`)
+  const { salt, previous } = (keyRecord && decodeRecord<ClientKeyRecord>(keyRecord)) || {}
   const secrets = [salt, previous?.salt].map((it) => serviceSecretOf(key, 'files', blueprint, it))
   if (!secrets.includes(secretAccessKey)) return
   throw new AetherError(

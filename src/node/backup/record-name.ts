@@ -1,15 +1,20 @@
-/** How damaged records are named to people. */
+/** Human-readable names for damaged records. */
 import type { RecordKey } from '../../cluster/verify/index.ts'
 
-/** Where the repository keeps its files: by `<repository>/<directory>`, then by their paths. */
+/**
+ * Key space of the repository's files. The partition key is `<repository>/<directory>`, and the
+ * sort key is the path.
+ */
 export const FILE_SPACE = 'artifacts'
 
-/** Before the path in the key of a small file's bytes. Other keys with a colon are no files. */
-const BODY = 'body:'
+/**
+ * Sort key prefix for the content of a small file. Other keys with a colon do not belong to files.
+ */
+const BODY_PREFIX = 'body:'
 
-/** `<repository>/<path>` of the file that the record is a part of, if any. */
+/** Returns `<repository>/<path>` of the file that the record belongs to, if any. */
 export function fileOfRecord({ space, partitionKey, sortKey }: RecordKey): string | undefined {
-  const path = sortKey.startsWith(BODY) ? sortKey.slice(BODY.length) : sortKey
+  const path = sortKey.startsWith(BODY_PREFIX) ? sortKey.slice(BODY_PREFIX.length) : sortKey
   if (space !== FILE_SPACE || path.includes(':')) return undefined
   return `${partitionKey.split('/', 1)[0]}/${path}`
 }

@@ -15,7 +15,9 @@ import type { BackupParts } from './cluster-access.ts'
 import { ClusterSource } from './cluster-source.ts'
 import { requireOutsideStore } from './outside-store.ts'
 
-/** Counts the requests for an immediate backup. A request during a backup causes another one. */
+/**
+ * Counters of requests for an immediate backup. A request during a backup triggers another backup.
+ */
 export type BackupRequests = { made: number; handled: number }
 
 export type ScheduleOptions = {
@@ -24,38 +26,43 @@ export type ScheduleOptions = {
   readonly parts: BackupParts
   readonly audit: AuditRecorder
   readonly log: Logger
-  /** Called after each attempt, with the reason if it has failed. */
+  /** Called after each attempt, with the error message if the attempt failed. */
   readonly onOutcome: (failure: string | undefined) => void
   readonly jobs: Jobs
 }
 
-/** After a failure; also the longest sleep, since timers stand still on a suspended machine. */
+/**
+ * Retry delay after a failure. Also the longest sleep, since timers pause on a suspended machine.
+ */
 const RETRY_MS = 300_000
 
-/** While members have yet to announce the feature, which takes a moment after each upgrade. */
+/**
+ * Poll interval until all members announce backup support, which takes a moment after an upgrade.
+ */
 const POLL_MS = 1_000
 
-/** One file at a time leaves the disk and its threads to the builds. */
+/** Backups copy one file at a time, to leave disk bandwidth and I/O threads for builds. */
 const CONCURRENCY = 1
 
 /**
- * Takes a backup whenever the newest one in the directory is older than `every`. The
- * directory is the only state, so nodes that share one take turns.
+ * Starts a job that takes a backup whenever the newest backup in the directory is older than
+ * `every`. The directory is the only state, so nodes that share a directory take turns.
  */
 export function startSchedule(options: ScheduleOptions): Job {
   const { schedule, parts, log, jobs, requests } = options
-  // Nodes that share the directory must not all ask for its lock at the same moment.
-  const pauseMs = (waitMs: number) => Math.min(waitMs, RETRY_MS) + Math.random() * POLL_MS
+  // Add jitter, so that nodes sharing the directory do not all request its lock at the same moment.
+  const delayMs = (waitMs: number) => Math.min(waitMs, RETRY_MS) + Math.random() * POLL_MS
 
   const run = async (signal: AbortSignal): Promise<void> => {
-    if (!parts.isKnownByAll('backup')) return job.wake(pauseMs(POLL_MS))
+    if (!parts.isKnownByAll('backup')) return job.wake(delayMs(POLL_MS))
     const { made } = requests
     try {
-      job.wake(pauseMs(await backUpIfDue(options, made > requests.handled, signal)))
+      const dueInMs = await backUpIfDue(options, made > requests.handled, signal)
+      job.wake(delayMs(dueInMs))
       requests.handled = made
     } catch (error) {
       if (signal.aborted) return
-      job.wake(pauseMs(schedule.every))
+      job.wake(delayMs(schedule.every))
       const next = error instanceof AetherError ? error.next : undefined
       const detail = { directory: schedule.directory, reason: errorMessage(error), next }
       if (error instanceof DirectoryBusy) {
@@ -72,10 +79,10 @@ export function startSchedule(options: ScheduleOptions): Job {
   return job
 }
 
-/** More than a month of daily backups; each takes a read of the directory. */
+/** Maximum number of backups listed: over a month of daily backups. Each costs one read. */
 const LISTED_MAX = 50
 
-/** The newest backups of a schedule, without those whose table of contents is damaged. */
+/** Lists the newest backups of a schedule, skipping any whose table of contents is damaged. */
 export async function listBackups(
   schedule: BackupSchedule,
 ): Promise<Pick<ScheduleStatus, 'backups' | 'keyId'>> {
@@ -87,7 +94,9 @@ export async function listBackups(
   return { backups, keyId: intact[0]?.keyId }
 }
 
-/** Resolves with the time until the next backup is due. */
+/**
+ * Takes a backup if one is due or requested. Returns the milliseconds until the next backup is due.
+ */
 async function backUpIfDue(
   options: ScheduleOptions,
   isRequested: boolean,
@@ -96,7 +105,7 @@ async function backUpIfDue(
   const { schedule, parts, log } = options
   const { directory, keyFile, keep, every } = schedule
   using backups = await openBackups(directory, '.')
-  // A store that does not answer must not hold up the end of the node.
+  // Close the store on abort, so that an unresponsive store cannot delay the node's shutdown.
   using _ = addAbortListener(signal, () => backups.storage.close())
   const ageMs = await newestAgeMs(backups, parts.deletionClock.stampMs())
   if (ageMs < every && !isRequested) return every - ageMs
@@ -110,21 +119,21 @@ async function backUpIfDue(
     signal,
   })
   const { id, keyId, sizeBytes, unreadableBlobs, unreadableRecords } = backup
-  if (isNewKey) log.warn({ keyFile, keyId }, NEW_KEY)
+  if (isNewKey) log.warn({ keyFile, keyId }, NEW_KEY_MESSAGE)
   log.info({ directory, id, sizeBytes, addedBytes, removed, keyFile }, 'a backup is complete')
   for (const old of removed) {
     const detail = `beyond keep = ${keep}, from ${directory}`
     options.audit.enqueue({ by: 'aether', action: 'purge', subject: `backup ${old}`, detail })
   }
-  if (damage !== undefined) log.warn({ directory, ...damage }, OLD_DAMAGE)
-  if (archivedCount > 0) log.warn({ directory, archivedCount }, ARCHIVED)
-  const isWhole = countUnreadable(backup) === 0
-  if (!isWhole) log.error({ id, unreadableBlobs, unreadableRecords }, LACKS_FILES)
-  options.onOutcome(isWhole ? undefined : LACKS_FILES)
+  if (damage !== undefined) log.warn({ directory, ...damage }, OLD_DAMAGE_MESSAGE)
+  if (archivedCount > 0) log.warn({ directory, archivedCount }, ARCHIVED_MESSAGE)
+  const isComplete = countUnreadable(backup) === 0
+  if (!isComplete) log.error({ id, unreadableBlobs, unreadableRecords }, SKIPPED_FILES_MESSAGE)
+  options.onOutcome(isComplete ? undefined : SKIPPED_FILES_MESSAGE)
   return Math.max(0, backup.createdMs + every - parts.deletionClock.stampMs())
 }
 
-/** Backups from the future, made under a wrong clock, do not count. */
+/** Returns the age of the newest backup. Ignores backups that a wrong clock dated in the future. */
 async function newestAgeMs(directory: BackupDirectory, nowMs: number): Promise<number> {
   for (const id of (await directory.ids()).reverse()) {
     const backup = await directory.readBackup(id)
@@ -134,12 +143,12 @@ async function newestAgeMs(directory: BackupDirectory, nowMs: number): Promise<n
   return Infinity
 }
 
-const LACKS_FILES = 'the backup skipped files that are damaged on the server'
-const NEW_KEY =
+const SKIPPED_FILES_MESSAGE = 'the backup skipped files that are damaged on the server'
+const NEW_KEY_MESSAGE =
   'a backup key was created: keep a copy on another machine, ' +
   'since secrets cannot be restored without it'
-const ARCHIVED =
+const ARCHIVED_MESSAGE =
   'backup files were found in archive storage such as Glacier; ' +
   'remove the rule that archives them, since it can make any backup unrestorable'
-const OLD_DAMAGE =
+const OLD_DAMAGE_MESSAGE =
   'an older backup is damaged, so unused backup data was not deleted and no space was freed; run aether backup verify'

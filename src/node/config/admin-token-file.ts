@@ -4,30 +4,33 @@ import * as z from 'zod'
 import { shellWord } from '../../base/shell-word.ts'
 import { errorMessage } from '../../base/text.ts'
 
-/** `token` is a function, so that it is in no dump of the settings. */
+/** The token file and its content. `token` is a function to keep it out of settings dumps. */
 export type AdminTokenFile = { readonly path: string; readonly token: () => string }
 
-/** Tokens are stored with a fast hash, so a short one could be guessed. They travel in a header. */
-const TOKEN = /^[!-~]{32,512}$/
+/**
+ * Token format: printable ASCII, because it is sent in a header. Tokens are stored with a fast
+ * hash, so a short token could be guessed.
+ */
+const TOKEN_PATTERN = /^[!-~]{32,512}$/
 
-/** The setting `admin_token_file`. A refusal never quotes the content of the file. */
+/** The setting `admin_token_file`. Error messages never quote the file's content. */
 export const AdminTokenFile = z
   .string()
   .min(1)
   .transform((given, { issues }): AdminTokenFile => {
     const path = resolve(given)
-    const refuse = (problem: string) => {
+    const reject = (problem: string) => {
       const message = `admin_token_file: ${problem}`
       issues.push({ code: 'custom', message, input: given, params: { isSentence: true } })
       return z.NEVER
     }
     try {
       const token = readFileSync(path, 'utf8').trim()
-      if (TOKEN.test(token)) return { path, token: () => token }
+      if (TOKEN_PATTERN.test(token)) return { path, token: () => token }
     } catch (cause) {
-      return refuse(errorMessage(cause))
+      return reject(errorMessage(cause))
     }
-    return refuse(
+    return reject(
       `${path} must contain a token of 32 to 512 ASCII characters without spaces: generate one with \`(umask 077; openssl rand -hex 32 > ${shellWord(path)})\``,
     )
   })

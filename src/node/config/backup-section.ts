@@ -12,7 +12,7 @@ const Path = z
 
 const Interval = durationWithUnit('must be a duration such as "6h" or "1d"', 1_000)
 
-/** Backups that this node takes by itself. A change takes effect within ten seconds. */
+/** Scheduled backups that this node takes. A change takes effect within ten seconds. */
 export const BackupSection = z.strictObject({
   /** Required. A path, preferably on another disk or a share, or `s3://bucket/prefix`. */
   directory: z
@@ -33,7 +33,7 @@ export type BackupSchedule = z.output<typeof BackupSection>
 
 const OnlyBackup = z.object({ backup: BackupSection.optional() })
 
-/** Reads `[backup]` alone from a settings file. `cwd` is the working directory of its node. */
+/** Reads only the `[backup]` section of a settings file. `cwd` is the node's working directory. */
 export function readBackupSection(
   config: string,
   cwd = '.',
@@ -41,12 +41,12 @@ export function readBackupSection(
   const given = GivenSettings.read({ config }, {})
   if (!given.ok) return given
   const [section] = Object.values(given.value.pick(['backup']))
-  const read = readSettings(OnlyBackup, { backup: withPathsFrom(cwd, section) })
+  const read = readSettings(OnlyBackup, { backup: resolvePaths(cwd, section) })
   if (read.issues === undefined) return ok(read.value.backup)
   return refuse(...read.issues.map((issue) => given.value.explain(issue, 'aether', [])))
 }
 
-function withPathsFrom(cwd: string, section: unknown): unknown {
+function resolvePaths(cwd: string, section: unknown): unknown {
   if (typeof section !== 'object' || section === null || Array.isArray(section)) return section
   const entries = Object.entries(section).map(([key, value]) => {
     const isPathKey = isSameName(key, 'directory') || isSameName(key, 'key_file')

@@ -8,16 +8,18 @@ import type { NodeCertificates } from '../../cluster/keys/index.ts'
 import { BOTH_PURPOSES, type TransportTls } from '../../cluster/wire/index.ts'
 import { hasExpired } from '../../cluster/wire/socket.tcp.ts'
 
-/** The three settings of `[cluster]`, and the directory that their paths are relative to. */
+/**
+ * Paths from the three TLS settings of `[cluster]`, and the directory that they are relative to.
+ */
 export type CertificateFiles = Readonly<Record<keyof TransportTls | 'directory', string>>
 
-/** The certificate, key and authority of `[cluster]`, as their files had them when last usable. */
+/** The last valid certificate, key and certificate authority read from the files in `[cluster]`. */
 export class ClusterCertificates implements NodeCertificates {
   readonly #files: CertificateFiles
   #current: TransportTls
 
   static read(files: CertificateFiles): Result<ClusterCertificates, string> {
-    const parts = readParts(files)
+    const parts = readTlsFiles(files)
     return parts.ok ? ok(new ClusterCertificates(files, parts.value)) : parts
   }
 
@@ -39,11 +41,11 @@ export class ClusterCertificates implements NodeCertificates {
   }
 
   reload(): Result<'renewed' | 'unchanged', { readonly reason: string }> {
-    const parts = readParts(this.#files)
+    const parts = readTlsFiles(this.#files)
     if (!parts.ok) return err({ reason: parts.error })
     const isSame = PARTS.every((part) => Buffer.compare(parts.value[part], this[part]) === 0)
     if (isSame) return ok('unchanged')
-    const reason = faultOfRenewal(parts.value, this.#current)
+    const reason = renewalProblem(parts.value, this.#current)
     if (reason !== undefined) return err({ reason })
     this.#current = parts.value
     return ok('renewed')
@@ -52,8 +54,8 @@ export class ClusterCertificates implements NodeCertificates {
 
 const PARTS = ['certificate', 'key', 'authority'] as const
 
-function readParts(files: CertificateFiles): Result<TransportTls, string> {
-  const parts = { certificate: NOTHING, key: NOTHING, authority: NOTHING }
+function readTlsFiles(files: CertificateFiles): Result<TransportTls, string> {
+  const parts = { certificate: EMPTY, key: EMPTY, authority: EMPTY }
   for (const part of PARTS) {
     try {
       parts[part] = readFileSync(resolve(files.directory, files[part]))
@@ -61,31 +63,37 @@ function readParts(files: CertificateFiles): Result<TransportTls, string> {
       return err(`cluster.tls_${part}: ${errorMessage(cause)}`)
     }
   }
-  if (isForBothSides(parts.certificate)) return ok(parts)
+  if (allowsServerAndClientAuth(parts.certificate)) return ok(parts)
   return err(`the certificate ${files.certificate} of cluster.tls_certificate ${BOTH_PURPOSES}`)
 }
 
-const NOTHING: Uint8Array = new Uint8Array(0)
+const EMPTY: Uint8Array = new Uint8Array(0)
 
-/** Files are replaced one after the other, and may be read half written. */
-function faultOfRenewal(next: TransportTls, current: TransportTls): string | undefined {
+/**
+ * Returns why the new files are unusable, if they are. During a renewal the files are replaced one
+ * at a time, so they may be mismatched or partly written.
+ */
+function renewalProblem(next: TransportTls, current: TransportTls): string | undefined {
   try {
     createSecureContext({ cert: Buffer.from(next.certificate), key: Buffer.from(next.key) })
-    // TLS itself takes an authority's file without any certificate, and then trusts nobody.
+    // TLS accepts an authority file without any certificate, and then trusts no peer. Parse it to
+    // detect that.
     void new X509Certificate(next.authority)
     const nowMs = Date.now()
-    const isWorse = hasExpired(next.certificate, nowMs) && !hasExpired(current.certificate, nowMs)
-    return isWorse ? 'the new certificate has expired' : undefined
+    const isNewlyExpired =
+      hasExpired(next.certificate, nowMs) && !hasExpired(current.certificate, nowMs)
+    return isNewlyExpired ? 'the new certificate has expired' : undefined
   } catch (cause) {
     return errorMessage(cause)
   }
 }
 
 /**
- * TLS checks the extended key usage if there is one; `anyExtendedKeyUsage` is not enough. A file
- * without a certificate is refused later.
+ * Reports whether the certificate allows both server and client authentication. TLS checks the
+ * extended key usage if present, and `anyExtendedKeyUsage` is not enough. A file without a
+ * certificate passes here and is rejected later.
  */
-function isForBothSides(pem: Uint8Array): boolean {
+function allowsServerAndClientAuth(pem: Uint8Array): boolean {
   try {
     const { keyUsage } = new X509Certificate(pem)
     return keyUsage === undefined || [SERVER_AUTH, CLIENT_AUTH].every((id) => keyUsage.includes(id))
@@ -94,6 +102,6 @@ function isForBothSides(pem: Uint8Array): boolean {
   }
 }
 
-/** RFC 5280 §4.2.1.12. */
+/** Extended key usage OIDs from RFC 5280 §4.2.1.12. */
 const SERVER_AUTH = '1.3.6.1.5.5.7.3.1'
 const CLIENT_AUTH = '1.3.6.1.5.5.7.3.2'

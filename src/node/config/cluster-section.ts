@@ -11,30 +11,38 @@ import { boolean, durationWithUnit } from '../../slice/index.ts'
 import { isWildcard } from '../access/guard.ts'
 import { ClusterCertificates } from './cluster-certificates.ts'
 
-/** The checked section `[cluster]`, with the contents of its files. */
+/** The validated `[cluster]` section, with the contents of its files. */
 export type ClusterConfig = Peering & {
-  /** The file of the secret if other users of this machine may read it. */
+  /** Path of the secret file, set only if other users of this machine can read it. */
   readonly openSecretFile: string | undefined
-  /** False when `listen` is the node's entry in the peers, or the default. */
+  /** Whether `listen` was set explicitly, rather than taken from the peers or the default. */
   readonly isListenGiven: boolean
-  /** The files of the secrets and of the key for TLS. */
+  /** Paths of the secret files and the TLS key file. */
   readonly keyFiles: readonly string[]
 }
 
-/** Short enough for every log line and key, and the same on every file system and in every tool. */
+/**
+ * A cluster, node or zone name: short enough for log lines and keys, and safe in every file system
+ * and tool.
+ */
 export const Name = z
   .string()
   .regex(/^[a-z0-9][a-z0-9-]{0,62}$/, 'must be at most 63 lowercase letters, digits and -')
 
 export const Address = z.string().refine((text) => isAddress(text), 'must be host:port')
 
-/** Clouds name their zones in many ways, such as `PHX-AD-1`; any label of Kubernetes will do. */
+/**
+ * A zone name. Clouds use many formats, such as `PHX-AD-1`, so any Kubernetes label is accepted.
+ */
 const Zone = z
   .string()
   .transform((text) => text.toLowerCase().replace(/[_.]/g, '-'))
   .pipe(Name)
 
-/** A variable has them as one text: `n1=10.0.0.1:8090,n2=10.0.0.2:8090`. */
+/**
+ * The peer table. An environment variable gives it as a string:
+ * `n1=10.0.0.1:8090,n2=10.0.0.2:8090`.
+ */
 const Peers = z.preprocess(
   (given, { issues }) => {
     if (typeof given !== 'string') return given
@@ -43,8 +51,8 @@ const Peers = z.preprocess(
       .filter(Boolean)
       .map((entry) => entry.split('='))
     const peers = Object.fromEntries(entries)
-    const isEachOnce = Object.keys(peers).length === entries.length
-    if (isEachOnce && entries.every(({ length }) => length === 2)) return peers
+    const hasUniqueIds = Object.keys(peers).length === entries.length
+    if (hasUniqueIds && entries.every(({ length }) => length === 2)) return peers
     const message = 'must list each node once, like "n1=host1:8090,n2=host2:8090"'
     issues.push({ code: 'custom', message, input: given })
     return z.NEVER
@@ -52,7 +60,7 @@ const Peers = z.preprocess(
   z.record(Name, Address),
 )
 
-/** The section as it is written. */
+/** Schema of the `[cluster]` section. */
 export const ClusterSection = z.strictObject({
   /** The cluster's name. Nodes with a different cluster name are rejected. */
   name: Name.default('aether'),
@@ -106,13 +114,14 @@ export const ClusterSection = z.strictObject({
 })
 
 /**
- * More than five voters make every decision slower and none safer; further nodes join as learners.
+ * Maximum number of founding nodes. More than five voters slow down every decision without adding
+ * safety, so further nodes join as learners.
  */
 const FOUNDERS_MAX = 5
 
 const LISTEN_DEFAULT = '127.0.0.1:8090'
 
-/** Checks the section as a whole and reads its files, whose paths are relative to `file`. */
+/** Validates the section as a whole and reads its files, whose paths are relative to `file`. */
 export function readClusterConfig(
   section: z.output<typeof ClusterSection>,
   file: string,
@@ -130,10 +139,10 @@ export function readClusterConfig(
   )
   if (advertise !== undefined) peers.set(id, advertise)
   const needsEnrollment = advertise !== undefined && !join && !autoJoin
-  const own = peers.get(id)
-  const listen = section.listen ?? own ?? LISTEN_DEFAULT
-  const address = own ?? listen
-  const problem = problemOf({ id, join, autoJoin, needsEnrollment, peers, address })
+  const ownAddress = peers.get(id)
+  const listen = section.listen ?? ownAddress ?? LISTEN_DEFAULT
+  const address = ownAddress ?? listen
+  const problem = findPeerProblem({ id, join, autoJoin, needsEnrollment, peers, address })
   if (problem !== undefined) return err(problem)
   const directory = dirname(resolve(file))
   const secretFile = resolve(directory, section.secretFile)
@@ -172,7 +181,7 @@ type PeerSettings = Pick<
   'id' | 'join' | 'autoJoin' | 'needsEnrollment' | 'peers' | 'address'
 >
 
-function problemOf(settings: PeerSettings): string | undefined {
+function findPeerProblem(settings: PeerSettings): string | undefined {
   const { id, join, autoJoin, needsEnrollment, peers, address } = settings
   if (autoJoin && !peers.has(id)) {
     return (
@@ -203,7 +212,9 @@ function problemOf(settings: PeerSettings): string | undefined {
   return undefined
 }
 
-/** Other nodes have to know the port, so the system cannot choose it. */
+/**
+ * Reports whether `text` is `host:port`. Port 0 is invalid, because other nodes must know the port.
+ */
 function isAddress(text: string): boolean {
   const address = parseAddress(text)
   return address !== undefined && address.port > 0
@@ -220,7 +231,7 @@ function readPreviousSecret(
 function readSecret(setting: string, path: string): Result<Uint8Array, string> {
   const file = readFile(setting, path)
   if (!file.ok) return file
-  // Editors and `echo` leave white space at the end, which may differ between machines.
+  // Editors and `echo` add trailing white space, which may differ between machines.
   const secret = Buffer.from(file.value.toString('latin1').trimEnd(), 'latin1')
   if (secret.length >= SECRET_BYTES_MIN) return ok(secret)
   return err(
@@ -229,12 +240,13 @@ function readSecret(setting: string, path: string): Result<Uint8Array, string> {
 }
 
 /**
- * A file owned by root may be readable for this user's group, as in PostgreSQL; Kubernetes makes
- * such files.
+ * Reports whether other users can read the file. As in PostgreSQL, a file owned by root may be
+ * group-readable, because Kubernetes mounts secrets that way.
  */
 export function isOpenToOthers(path: string): boolean {
   const { mode, uid } = statSync(path)
-  return (mode & (uid === 0 ? 0o004 : 0o044)) !== 0
+  const forbiddenBits = uid === 0 ? 0o004 : 0o044
+  return (mode & forbiddenBits) !== 0
 }
 
 function readTls(

@@ -18,36 +18,39 @@ import { PublicUrl, publicHostOf } from './public-url.ts'
 import { StorageSection } from './storage-section.ts'
 
 /**
- * Every setting of a node. Defaults, `aether.toml`, `AETHER_*` variables and flags set the same
- * keys, each overriding the one before. Unknown keys are errors, so that a misspelt one is never
- * silently without effect.
+ * All settings of a node. They come from defaults, `aether.toml`, `AETHER_*` variables and flags,
+ * in increasing order of precedence. Unknown keys are errors, so that a misspelled key is never
+ * silently ignored.
  */
 export type Config = Omit<z.output<typeof Settings>, 'cluster'> & {
-  /** Undefined for a single node. */
+  /** Cluster settings. Undefined for a single node. */
   readonly cluster: ClusterConfig | undefined
-  /** Undefined without a key for encryption at rest. */
+  /** Keys for encryption at rest. Undefined if no key is set. */
   readonly encryptionKeys: EncryptionKeys | undefined
-  /** All given settings, including those of slices, which `configureSlices` checks. */
+  /** The raw settings, including slice settings, which `configureSlices` validates. */
   readonly given: GivenSettings
 }
 
-/** A URL or a port would never match, since requests are compared by name. */
+/**
+ * A bare host name. Requests are matched by name, so a value with a scheme or port would never
+ * match.
+ */
 const HostName = z
   .string()
   .regex(/^(?:[\w.-]+|\[[0-9a-f:.]+\])$/i, 'must be a host name without a scheme, port or path')
 
-/** A variable has them as one text. */
-const Texts = z.union([z.array(z.string()), z.string().transform(splitList)], {
+/** A list of strings. An environment variable gives it as a single string. */
+const StringList = z.union([z.array(z.string()), z.string().transform(splitList)], {
   error: 'must be a list like ["a", "b"]',
 })
 
-const HostNames = Texts.pipe(z.array(HostName))
+const HostNames = StringList.pipe(z.array(HostName))
 
 const Network = z.union([z.ipv4(), z.ipv6(), z.cidrv4(), z.cidrv6()], {
   error: 'must be an IP address, or a network like "10.0.0.0/8"',
 })
 
-/** It is sent in quotes, and Ivy does not undo escapes there. */
+/** An authentication realm. It is sent as a quoted string, which Ivy does not unescape. */
 const Realm = z
   .string()
   .regex(
@@ -90,7 +93,7 @@ export const Settings = z.strictObject({
    * Addresses and networks of the proxies whose `X-Forwarded-For` header identifies the client in
    * logs.
    */
-  trustedProxies: Texts.pipe(z.array(Network)).default([]),
+  trustedProxies: StringList.pipe(z.array(Network)).default([]),
   /** The node's URL path prefix, if the reverse proxy does not strip it. */
   pathPrefix: PathPrefix,
   /** Requires a token for requests on loopback too. */
@@ -168,12 +171,12 @@ export const Settings = z.strictObject({
   cluster: ClusterSection.optional(),
 })
 
-/** The names as in the file. */
+/** The setting names as spelled in the settings file. */
 export const SETTING_NAMES = Object.keys(Settings.shape).map(snakeCase)
 
 /**
- * Reads all four sources. A refusal names the source, the key, the given value and what is
- * expected.
+ * Reads the settings from all four sources. An error names the source, the key, the given value and
+ * the expected value.
  */
 export function readConfig(flags: Flags, env: Variables): Result<Config, ConfigRefusal> {
   const sources = GivenSettings.read(flags, env)
@@ -184,12 +187,17 @@ export function readConfig(flags: Flags, env: Variables): Result<Config, ConfigR
     return refuse(...read.issues.map((issue) => given.explain(issue, 'aether', SETTING_NAMES)))
   }
   const { cluster: section, ...own } = read.value
-  const settings = { ...own, hosts: [...new Set([own.hosts, publicHostOf(own) ?? []].flat())] }
+  const hosts = [own.hosts, publicHostOf(own) ?? []].flat()
+  const settings = { ...own, hosts: [...new Set(hosts)] }
   const { tlsCertificate, tlsKey } = settings
   if ((tlsCertificate === undefined) !== (tlsKey === undefined)) {
-    const only = tlsKey === undefined ? 'tls_certificate' : 'tls_key'
+    const presentSetting = tlsKey === undefined ? 'tls_certificate' : 'tls_key'
     return refuse(
-      given.locate('tls_certificate and tls_key must be set together', [only], SETTING_NAMES),
+      given.locate(
+        'tls_certificate and tls_key must be set together',
+        [presentSetting],
+        SETTING_NAMES,
+      ),
     )
   }
   const keys = readEncryptionKeys(settings)
@@ -202,18 +210,18 @@ export function readConfig(flags: Flags, env: Variables): Result<Config, ConfigR
   return refuse(given.locate(cluster.error, ['cluster', setting], SETTING_NAMES))
 }
 
-/** A slice, loaded or failed. */
+/** A slice that has loaded or has failed to load. */
 type Configurable = { readonly name: string; readonly settings: SliceSettings | undefined }
 
 /**
- * Has each slice check its settings, and returns the results by the names of the slices. Settings
- * of no slice are refused, unless some slices could not be loaded. `sections` are those of
- * services, which are checked elsewhere.
+ * Validates each slice's settings, and returns the results by slice name. Settings that belong to
+ * no slice are rejected, unless some slices could not be loaded. `sections` names the service
+ * sections, which are validated elsewhere.
  */
 export async function configureSlices(
   given: GivenSettings,
   slices: readonly Configurable[],
-  areAllKnown = true,
+  areAllLoaded = true,
   sections: readonly string[] = [],
 ): Promise<Result<ReadonlyMap<string, unknown>, ConfigRefusal>> {
   const names = [
@@ -221,7 +229,7 @@ export async function configureSlices(
     ...sections,
     ...slices.flatMap(({ settings }) => settings?.names ?? []),
   ]
-  const refusals = areAllKnown ? given.strangers(names) : []
+  const refusals = areAllLoaded ? given.strangers(names) : []
   const configurations = new Map<string, unknown>()
   for (const { name, settings } of slices) {
     if (settings === undefined) continue

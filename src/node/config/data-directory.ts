@@ -1,13 +1,15 @@
-/** Chooses between the unit's default data directory and the one that the settings file names. */
+/**
+ * Chooses between the systemd unit's default data directory and the directory in the settings file.
+ */
 import { existsSync, realpathSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { shellWord } from '../../base/shell-word.ts'
 
-/** Relative to the working directory. */
+/** Default data directory, relative to the working directory. */
 export const DEFAULT_DATA = 'data'
 
 /**
- * Returns `AETHER_DATA` if it merely repeats the unit's `StateDirectory`. Such a value is a default,
+ * Returns `AETHER_DATA` if it equals the unit's `StateDirectory`. That value is only a default,
  * whereas any other value is the operator's choice.
  */
 export function unitDefaultData(
@@ -17,14 +19,14 @@ export function unitDefaultData(
   return data && data === env['STATE_DIRECTORY'] ? data : undefined
 }
 
-/** Checks whether a node has used the directory, or has been enrolled in it. */
+/** Reports whether a node has stored data or enrollment state in the directory. */
 export function containsData(directory: string): boolean {
   return ['engine', 'consensus'].some((name) => existsSync(join(directory, name)))
 }
 
 export function isSameDirectory(one: string, other: string): boolean {
-  const real = (path: string) => (existsSync(path) ? realpathSync(path) : resolve(path))
-  return real(one) === real(other)
+  const realPath = (path: string) => (existsSync(path) ? realpathSync(path) : resolve(path))
+  return realPath(one) === realPath(other)
 }
 
 /** Explains why the node uses `used` instead of `configured`, and how to change that. */

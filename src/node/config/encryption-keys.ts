@@ -1,4 +1,4 @@
-/** The keys that encrypt secrets at rest, each from a file or from a variable. */
+/** Reads the keys that encrypt secrets at rest, from files or environment variables. */
 
 import { readFileSync, realpathSync } from 'node:fs'
 import { resolve, sep } from 'node:path'
@@ -6,7 +6,10 @@ import { err, ok, type Result } from '../../base/result.ts'
 import { errorMessage } from '../../base/text.ts'
 import type { EncryptionKeys } from '../../cluster/control/keyring.driver.ts'
 
-/** A key itself is checked here, since the message of a schema would show its value. */
+/**
+ * Encryption settings. Inline keys are validated here, because a schema error would print their
+ * value.
+ */
 type EncryptionSettings = {
   readonly encryptionKey?: unknown
   readonly encryptionKeyFile?: string | undefined
@@ -14,13 +17,16 @@ type EncryptionSettings = {
   readonly previousEncryptionKeyFile?: string | undefined
 }
 
-/** The setting that is wrong, as it is spelt in the file, and a sentence about it. */
+/** An invalid setting: its name as spelled in the settings file, and an error message. */
 type Refusal = { readonly setting: string; readonly detail: string }
 
-/** As many as the cluster's secret has; `openssl rand -hex 32` makes twice as many. */
+/**
+ * Minimum key length, the same as for the cluster secret. `openssl rand -hex 32` prints twice as
+ * many.
+ */
 const KEY_CHARACTERS_MIN = 32
 
-/** Undefined without a key. `data` is the data directory. */
+/** Returns the configured keys, or undefined if there are none. `data` is the data directory. */
 export function readEncryptionKeys(
   settings: EncryptionSettings & { readonly data: string },
 ): Result<EncryptionKeys | undefined, Refusal> {
@@ -44,11 +50,11 @@ function readKey(
   file: string | undefined,
   data: string,
 ): Result<Uint8Array | undefined, Refusal> {
-  if (file === undefined) return given === undefined ? ok(undefined) : keyOf(name, given)
+  if (file === undefined) return given === undefined ? ok(undefined) : parseKey(name, given)
   const setting = `${name}_file`
   if (given !== undefined) return err({ setting, detail: `set ${name} or ${setting}, not both` })
   try {
-    if (!isInside(file, data)) return keyOf(setting, readFileSync(file))
+    if (!isInside(file, data)) return parseKey(setting, readFileSync(file))
   } catch (cause) {
     return err({ setting, detail: `${setting}: ${errorMessage(cause)}` })
   }
@@ -58,8 +64,11 @@ function readKey(
   return err({ setting, detail })
 }
 
-/** A key from an editor or a password manager may have a BOM, CRLF, or be UTF-16. */
-function keyOf(setting: string, given: unknown): Result<Uint8Array, Refusal> {
+/**
+ * Normalizes and validates a key. Editors and password managers may add a BOM or CRLF, or use
+ * UTF-16.
+ */
+function parseKey(setting: string, given: unknown): Result<Uint8Array, Refusal> {
   const bytes =
     typeof given === 'string' || given instanceof Buffer ? Buffer.from(given) : undefined
   const key = (bytes?.toString('latin1') ?? '')
@@ -77,7 +86,7 @@ function isInside(file: string, directory: string): boolean {
   try {
     return path.startsWith(realpathSync(directory) + sep)
   } catch {
-    // The data directory is made at the first start.
+    // The data directory does not exist before the first start.
     return path.startsWith(resolve(directory) + sep)
   }
 }

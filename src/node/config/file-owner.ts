@@ -13,22 +13,27 @@ export function ownerOf(...paths: readonly string[]): Owner | undefined {
 }
 
 /** Changes the owner of a file that this process has created, if it runs as root. */
-function handOver(path: string, owner: Owner | undefined): void {
-  if (isRootFor(owner)) lchownSync(path, owner.uid, owner.gid)
+function chownIfRoot(path: string, owner: Owner | undefined): void {
+  if (shouldSwitchTo(owner)) lchownSync(path, owner.uid, owner.gid)
 }
 
-/** Creates a directory for `owner`. Takes over an existing one of root, such as a fresh mount. */
+/**
+ * Creates a directory for `owner`. An existing root-owned directory, such as a new mount, is
+ * transferred.
+ */
 export function makeOwnedDirectory(path: string, owner: Owner | undefined): void {
   mkdirSync(dirname(path), { recursive: true })
   if (!existsSync(path)) mkdirSync(path, { mode: 0o700 })
-  if (ownerOf(path) === undefined) handOver(path, owner)
+  if (ownerOf(path) === undefined) chownIfRoot(path, owner)
 }
 
-/** Runs `work` as `owner` if this process is root, and keeps the new files from other users. */
+/**
+ * Runs `work` with a umask that makes new files private, and as `owner` if this process is root.
+ */
 export async function asOwner<T>(owner: Owner | undefined, work: () => Promise<T>): Promise<T> {
   const umask = process.umask(0o077)
   const gid = process.getegid?.() ?? 0
-  const isSwitched = isRootFor(owner)
+  const isSwitched = shouldSwitchTo(owner)
   if (isSwitched) {
     process.setegid?.(owner.gid)
     process.seteuid?.(owner.uid)
@@ -44,7 +49,7 @@ export async function asOwner<T>(owner: Owner | undefined, work: () => Promise<T
   }
 }
 
-/** Names this process's user. In a container it may have no name. */
+/** Describes this process's user for error messages. In a container, the user may have no name. */
 export function ownUser(): string {
   const uid = process.getuid?.()
   try {
@@ -54,6 +59,6 @@ export function ownUser(): string {
   }
 }
 
-function isRootFor(owner: Owner | undefined): owner is Owner {
+function shouldSwitchTo(owner: Owner | undefined): owner is Owner {
   return owner !== undefined && owner.uid !== 0 && process.geteuid?.() === 0
 }

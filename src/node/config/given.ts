@@ -23,30 +23,33 @@ export type Flags = {
 
 export type Variables = Readonly<Record<string, string | undefined>>
 
-/** A setting as it was given. */
-type Given = {
+/** A raw setting and its source. */
+type GivenSetting = {
   readonly key: string
   readonly value: unknown
-  /** Where what this path leads to was given: `aether.toml:7`, `AETHER_PORT` or `--port`. */
+  /** Returns where the value at `path` was set: `aether.toml:7`, `AETHER_PORT` or `--port`. */
   readonly placeOf: (path: readonly PropertyKey[]) => string
-  /** The name of the variable that gave it. */
+  /** Name of the environment variable that set the value, if any. */
   readonly variable?: string
 }
 
-/** Read when no `--config` is given and the file exists in the working directory. */
+/**
+ * Default settings file. It is read if it exists in the working directory and `--config` is absent.
+ */
 export const CONFIG_FILE = 'aether.toml'
 
 /**
- * The settings from file, variables and flags, each overriding the one before; not interpreted yet.
+ * Unvalidated settings from the file, environment variables and flags, in increasing order of
+ * precedence.
  */
 export class GivenSettings {
-  /** The path of the file, whether or not it exists. */
+  /** Path of the settings file, which need not exist. */
   readonly path: string
-  /** Why the file's `data` is not in effect, if the unit's default directory is used instead. */
+  /** Warning that the file's `data` is ignored because the unit's default directory is in use. */
   readonly dataWarning: string | undefined
-  readonly #all: readonly Given[]
+  readonly #all: readonly GivenSetting[]
 
-  private constructor(path: string, all: readonly Given[], dataWarning: string | undefined) {
+  private constructor(path: string, all: readonly GivenSetting[], dataWarning: string | undefined) {
     this.path = path
     this.dataWarning = dataWarning
     this.#all = all
@@ -60,32 +63,26 @@ export class GivenSettings {
     const { variable, warning } = chooseData(env, file.value)
     const given = fromVariables({ ...env, AETHER_DATA: variable })
     const variables = withClusterVariables(given, file.value)
-    const all = [variables, fromFlags(others)].reduce(
-      (weaker, stronger) => [
-        ...weaker.filter(({ key }) => !stronger.some((each) => isSameName(each.key, key))),
-        ...stronger,
-      ],
-      file.value,
-    )
+    const all = [variables, fromFlags(others)].reduce(withOverrides, file.value)
     const dataWarning = flags.data === undefined ? warning : undefined
     return ok(new GivenSettings(path ?? CONFIG_FILE, all, dataWarning))
   }
 
-  /** A table of the settings with these names. */
+  /** Returns the settings with the given names. */
   pick(names: readonly string[]): Readonly<Record<string, unknown>> {
     const picked = this.#all.filter(({ key }) => names.some((name) => isSameName(name, key)))
     return Object.fromEntries(picked.map(({ key, value }) => [key, value]))
   }
 
-  /** A table of all settings, secrets included. */
+  /** Returns all settings, including secrets. */
   all(): Readonly<Record<string, unknown>> {
     return Object.fromEntries(this.#all.map(({ key, value }) => [key, value]))
   }
 
-  /** The faults of settings with other names. */
+  /** Returns an error message for each setting that is not in `names`. */
   strangers(names: readonly string[]): string[] {
-    const strangers = this.#all.filter(({ key }) => !names.some((name) => isSameName(name, key)))
-    return strangers.map(({ key, variable, placeOf }) => {
+    const unknown = this.#all.filter(({ key }) => !names.some((name) => isSameName(name, key)))
+    return unknown.map(({ key, variable, placeOf }) => {
       const known = `settings are ${names.join(', ')}${suggestion(key, names)}`
       return variable === undefined
         ? `${placeOf([key])}: unknown key ${key}; ${known}`
@@ -93,24 +90,25 @@ export class GivenSettings {
     })
   }
 
-  /** Adds the place to a sentence about a setting. `names` are those of all settings. */
+  /** Prefixes an error message with the setting's source. `names` lists all known settings. */
   locate(sentence: string, path: readonly PropertyKey[], names: readonly string[]): string {
     const [first] = path
     const given = this.#all.find(({ key }) => key === first)
     const last = `${String(path.at(-1))}`
-    // In TOML a section header applies to everything after it, which surprises users who add a line
-    // at the end.
+    // In TOML, a section header applies to everything after it, which surprises users who append a
+    // line to the file.
     const isMisplaced =
       path.length > 1 && names.includes(last) && sentence.startsWith('unknown key')
     const advice = isMisplaced ? `; the setting ${last} belongs above the first [section]` : ''
-    return `${given === undefined ? '' : `${given.placeOf(path)}: `}${sentence}${advice}`
+    const source = given === undefined ? '' : `${given.placeOf(path)}: `
+    return `${source}${sentence}${advice}`
   }
 
-  /** The same for what a schema has found. */
+  /** Formats a schema issue as an error message, prefixed with the setting's source. */
   explain(issue: SchemaIssue, vendor: string, names: readonly string[]): string {
     const path = (issue.path ?? []).map((part) => (typeof part === 'object' ? part.key : part))
-    const isWhole = vendor === SETTINGS_VENDOR
-    const sentence = isWhole ? issue.message : `${path.join('.')}: ${issue.message}`
+    const isCompleteMessage = vendor === SETTINGS_VENDOR
+    const sentence = isCompleteMessage ? issue.message : `${path.join('.')}: ${issue.message}`
     return this.locate(sentence, path, names)
   }
 }
@@ -119,7 +117,15 @@ export function refuse(...details: readonly string[]): Result<never, ConfigRefus
   return err({ kind: 'bad-config', detail: details.join('\n') })
 }
 
-function fromFile(path: string | undefined): Result<readonly Given[], ConfigRefusal> {
+function withOverrides(
+  base: readonly GivenSetting[],
+  overrides: readonly GivenSetting[],
+): readonly GivenSetting[] {
+  const kept = base.filter(({ key }) => !overrides.some((each) => isSameName(each.key, key)))
+  return [...kept, ...overrides]
+}
+
+function fromFile(path: string | undefined): Result<readonly GivenSetting[], ConfigRefusal> {
   const name = path ?? CONFIG_FILE
   try {
     const file = TomlFile.read(readFileSync(name))
@@ -136,12 +142,12 @@ function fromFile(path: string | undefined): Result<readonly Given[], ConfigRefu
 }
 
 /**
- * Lets the file's `data` override the unit's default directory, unless that holds data: the node
- * would seem to have lost everything. `variable` is what remains of `AETHER_DATA`.
+ * Lets the file's `data` override the unit's default directory, unless that directory holds data:
+ * switching would look like total data loss. `variable` is the value to use for `AETHER_DATA`.
  */
 function chooseData(
   env: Variables,
-  file: readonly Given[],
+  file: readonly GivenSetting[],
 ): { readonly variable: string | undefined; readonly warning?: string } {
   const fallback = unitDefaultData(env)
   const setting = file.find(({ key }) => isSameName(key, 'data'))
@@ -153,13 +159,13 @@ function chooseData(
   return { variable: fallback, warning }
 }
 
-function fromFlags(flags: Omit<Flags, 'config'>): readonly Given[] {
+function fromFlags(flags: Omit<Flags, 'config'>): readonly GivenSetting[] {
   return Object.entries(flags)
     .filter(([, value]) => value !== undefined)
     .map(([key, value]) => ({ key, value, placeOf: () => `--${key}` }))
 }
 
-function fromVariables(env: Variables): readonly Given[] {
+function fromVariables(env: Variables): readonly GivenSetting[] {
   return Object.entries(env).flatMap(([variable, value]) => {
     if (!variable.startsWith(PREFIX) || value === undefined || isForeign(variable, value)) return []
     const key = variable.slice(PREFIX.length).toLowerCase()
@@ -168,10 +174,13 @@ function fromVariables(env: Variables): readonly Given[] {
 }
 
 /**
- * Puts the variables `AETHER_CLUSTER_<KEY>` into the file's section `[cluster]`. An empty one counts
- * as absent, since that is how Compose and Kubernetes pass a value that they lack.
+ * Merges the `AETHER_CLUSTER_<KEY>` variables into the file's `[cluster]` section. An empty
+ * variable counts as unset, because Compose and Kubernetes pass missing values that way.
  */
-function withClusterVariables(variables: readonly Given[], file: readonly Given[]): Given[] {
+function withClusterVariables(
+  variables: readonly GivenSetting[],
+  file: readonly GivenSetting[],
+): GivenSetting[] {
   const others = variables.filter(({ key }) => !key.startsWith(CLUSTER_PREFIX))
   const keys = variables
     .filter(({ key, value }) => key.startsWith(CLUSTER_PREFIX) && value !== '')
@@ -189,7 +198,7 @@ function withClusterVariables(variables: readonly Given[], file: readonly Given[
 const PREFIX = 'AETHER_'
 const CLUSTER_PREFIX = 'cluster_'
 
-/** These variables are not settings: the commands, the transport or the tests read them. */
+/** Variables that are not settings. They are read by commands, the HTTP transport or tests. */
 const FOREIGN_VARIABLES = new Set([
   'AETHER_CONFIG',
   'AETHER_SERVER',
@@ -201,16 +210,16 @@ const FOREIGN_VARIABLES = new Set([
 ])
 
 /**
- * Kubernetes sets such variables in every pod for each Service, and those of a Service called
- * `aether` or `aether-n1` look like ours
+ * Variables that Kubernetes sets in every pod for each Service. For a Service named `aether` or
+ * `aether-n1`, they look like Aether settings
  * (https://kubernetes.io/docs/concepts/services-networking/service/#environment-variables).
  */
 const SERVICE_VARIABLE =
   /^AETHER(_\w+)?_(SERVICE_(HOST|PORT(_\w+)?)|PORT_\d+_(TCP|UDP|SCTP)(_(PROTO|PORT|ADDR))?)$/
 
 /**
- * Variables of Kubernetes that may have the name of a setting, so that only the value distinguishes
- * them: `AETHER_PORT=tcp://10.0.0.1:8080`.
+ * Kubernetes variables that can have the same name as a setting, and differ only in their value:
+ * `AETHER_PORT=tcp://10.0.0.1:8080`.
  */
 const SERVICE_PORT = /^AETHER(_\w+)?_PORT=(tcp|udp|sctp):\/\//
 

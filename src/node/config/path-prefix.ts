@@ -1,12 +1,16 @@
 import * as z from 'zod'
 
-/** With such a prefix, direct requests for the node's own paths would be ambiguous. */
-const OWN_PATH = /^\/(?:api|health|metrics|repository|service)(?:\/|$)/
+/** Built-in paths. Using one as the prefix would make unprefixed requests ambiguous. */
+const BUILT_IN_PATH = /^\/(?:api|health|metrics|repository|service)(?:\/|$)/
 
-/** Only characters that no client, proxy or page encodes differently, and no dot segments. */
+/**
+ * A valid prefix: no dot segments, and only characters that all clients and proxies encode alike.
+ */
 const PATH = /^(?:\/(?!\.{1,2}(?:\/|$))[\w.~-]+)*$/
 
-/** As a setting. Has a slash in front and none behind, however it is written; empty for none. */
+/**
+ * The setting `path_prefix`, normalized to a leading slash and no trailing slash. Empty if unset.
+ */
 export const PathPrefix = z
   .string()
   .transform((path) => path.replace(/^\/*(?=[^/])/, '/').replace(/\/+$/, ''))
@@ -14,5 +18,8 @@ export const PathPrefix = z
     (path) => PATH.test(path),
     'must be a path such as /maven, using letters, digits and . _ ~ -',
   )
-  .refine((path) => !OWN_PATH.test(path), 'conflicts with a built-in path; choose another prefix')
+  .refine(
+    (path) => !BUILT_IN_PATH.test(path),
+    'conflicts with a built-in path; choose another prefix',
+  )
   .default('')

@@ -1,7 +1,7 @@
 import * as z from 'zod'
 import { PathPrefix } from './path-prefix.ts'
 
-/** The setting `public_url`, without a slash at its end. It is pasted into build files. */
+/** The setting `public_url`, without a trailing slash. It is pasted into build files. */
 export const PublicUrl = z
   .string()
   .refine(
@@ -10,7 +10,7 @@ export const PublicUrl = z
   )
   .transform((text) => new URL(text).href.replace(/\/$/, ''))
 
-/** The host name in `public_url`; an IPv6 address is in brackets. */
+/** Returns the host name of `public_url`. An IPv6 address is in brackets. */
 export function publicHostOf({
   publicUrl,
 }: {
@@ -19,7 +19,10 @@ export function publicHostOf({
   return publicUrl === undefined ? undefined : new URL(publicUrl).hostname
 }
 
-/** Returns the path of `public_url`. Empty if it has none, or if the node's own paths begin so. */
+/**
+ * Returns the path of `public_url`, or an empty string if it has none or it conflicts with a
+ * built-in path.
+ */
 export function publicPathOf({ publicUrl }: { publicUrl?: string | undefined }): string {
   return PathPrefix.safeParse(publicUrl && new URL(publicUrl).pathname).data ?? ''
 }

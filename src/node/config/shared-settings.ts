@@ -1,4 +1,4 @@
-/** The settings that are rules of the whole cluster, and so must agree on all nodes. */
+/** Settings that apply to the whole cluster, and must therefore be the same on all nodes. */
 import { hex, utf8 } from '../../base/bytes.ts'
 import { sha256 } from '../../base/hash.ts'
 import { parseBytes } from '../../base/quantity.ts'
@@ -10,8 +10,8 @@ import type { Config } from './config.ts'
 export type SettingValues = Readonly<Record<string, unknown>>
 
 /**
- * For each setting, the part that must agree, in a form that does not depend on its spelling. The
- * repository parses its own settings, so those are taken as they were given.
+ * Extracts the part of each setting that must match across nodes, in normalized form. The
+ * repository parses its own settings, so they are read from the raw values.
  */
 const SHARED: Readonly<Record<string, (config: Config, given: unknown) => unknown>> = {
   private_groups: (_, given) => splitList(`${given ?? ''}`).sort(),
@@ -28,7 +28,7 @@ const SHARED: Readonly<Record<string, (config: Config, given: unknown) => unknow
   mirror: (_, given) => given,
 }
 
-/** Keys within those settings that name a file, whose path may differ between nodes. */
+/** Keys in shared settings whose value is a file path, which may differ between nodes. */
 const FILE_KEYS = [
   'password_file',
   'certificate_authority',
@@ -37,28 +37,34 @@ const FILE_KEYS = [
   'signing_key',
 ]
 
-/** Enough to tell values apart, and short enough for every heartbeat. */
+/**
+ * Digest length: long enough to distinguish values, and short enough to send in every heartbeat.
+ */
 const DIGEST_BYTES = 4
 
 export function isShared(name: string): boolean {
   return Object.keys(SHARED).some((shared) => isSameName(shared, name))
 }
 
-/** Returns the shared settings that this node was given. */
+/** Returns the shared settings that are set on this node. */
 export function sharedSettingsOf(config: Config): SettingValues {
   const entries = Object.keys(SHARED).map((name) => [name, givenValue(config, name)] as const)
   return Object.fromEntries(entries.filter(([, value]) => value !== undefined))
 }
 
-/** Returns a digest of every shared setting. Nodes of different versions compare them. */
+/**
+ * Returns a digest of each shared setting. Digests are also compared between nodes of different
+ * versions.
+ */
 export function settingDigestsOf(config: Config): SettingDigest[] {
-  return Object.entries(SHARED).map(([name, valueIn]) => {
-    const value = JSON.stringify(canonical(valueIn(config, givenValue(config, name)) ?? {}))
-    return { name, digest: hex(sha256(utf8(value)).subarray(0, DIGEST_BYTES)) }
+  return Object.entries(SHARED).map(([name, extract]) => {
+    const value = extract(config, givenValue(config, name)) ?? {}
+    const digest = sha256(utf8(JSON.stringify(canonical(value))))
+    return { name, digest: hex(digest.subarray(0, DIGEST_BYTES)) }
   })
 }
 
-/** Lists the files that the settings name, each with its key, such as `mirror.signing_key`. */
+/** Lists the files that the settings refer to, each with its key, such as `mirror.signing_key`. */
 export function filesNamedIn(settings: SettingValues): { key: string; path: string }[] {
   return Object.entries(settings).flatMap(([key, value]) => {
     if (typeof value === 'string' && isFileKey(key)) return { key, path: value }

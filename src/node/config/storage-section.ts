@@ -3,7 +3,9 @@ import { parseBytes } from '../../base/quantity.ts'
 import { boolean, quantity } from '../../slice/index.ts'
 import { parseS3Url } from '../../storage/s3-client/index.ts'
 
-/** Each download from the store needs room for its chunk, and sixteen run at a time. */
+/**
+ * Minimum cache size: room for one chunk for each of the 16 concurrent downloads from the store.
+ */
 const CACHE_BYTES_MIN = 64 * 1_024 * 1_024
 
 const Location = z.string().transform((given, { issues }) => {

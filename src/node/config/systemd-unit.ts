@@ -1,4 +1,6 @@
-/** Decides whether a command is meant for the node of the systemd unit, and adopts its settings. */
+/**
+ * Detects whether a command targets the systemd unit's node, and applies the unit's settings if so.
+ */
 import { existsSync, lstatSync, mkdirSync } from 'node:fs'
 import { devNull } from 'node:os'
 import { resolve } from 'node:path'
@@ -9,12 +11,12 @@ import { type Owner, ownerOf } from './file-owner.ts'
 import { CONFIG_FILE, type Flags, GivenSettings, type Variables } from './given.ts'
 import { accountOf, installedUnit, type Unit } from './unit-file.ts'
 
-/** How a command finds the settings and the data of a node on this machine. */
+/** The inputs from which a command locates the settings and data of a node on this machine. */
 export type LocalNode = {
   readonly flags: Flags
   readonly env: Variables
   readonly cwd: string
-  /** Present if the unit runs this node. */
+  /** The unit's user. Set only if the systemd unit runs this node. */
   readonly unitUser?: Owner | undefined
 }
 
@@ -22,7 +24,7 @@ export function settingsPathOf({ flags, env, cwd }: LocalNode): string {
   return resolve(cwd, flags.config ?? (env['AETHER_CONFIG'] || CONFIG_FILE))
 }
 
-/** Finds the data directory even if other settings are wrong. */
+/** Returns the data directory, even if other settings are invalid. */
 export function dataDirectoryOf(node: LocalNode): string {
   const read = (config: string) => GivenSettings.read({ ...node.flags, config }, node.env)
   const withFile = read(settingsPathOf(node))
@@ -31,30 +33,31 @@ export function dataDirectoryOf(node: LocalNode): string {
   return resolve(node.cwd, typeof data === 'string' && data !== '' ? data : DEFAULT_DATA)
 }
 
-/** Returns the node as systemd starts it. */
+/** Returns the flags, environment and working directory with which systemd starts the node. */
 export function nodeOf({ env, cwd }: Unit): LocalNode {
   return { flags: {}, env, cwd }
 }
 
-/** Checks whether the command names the unit's settings, or no node other than the unit's. */
+/** Reports whether the command refers to the unit's settings file, or at least to no other node. */
 export function usesSettingsOf(unit: Unit, given: LocalNode): boolean {
   const path = settingsPathOf(given)
   if (path === settingsPathOf(nodeOf(unit))) return true
   if (given.flags.config || given.env['AETHER_CONFIG'] || existsSync(path)) return false
   if (usesDataOf(unit, given)) return true
-  return namedData(given) === undefined && !containsData(dataDirectoryOf(given))
+  return explicitDataPath(given) === undefined && !containsData(dataDirectoryOf(given))
 }
 
 export function usesDataOf(unit: Unit, given: LocalNode): boolean {
   return isSameDirectory(dataDirectoryOf(given), dataDirectoryOf(nodeOf(unit)))
 }
 
-/** Takes over the unit's variables, and changes to its working directory. */
+/** Applies the unit's environment variables, and changes to its working directory. */
 export function withSettingsOf(unit: Unit, given: LocalNode): LocalNode {
   const { config: _, ...others } = given.flags
   const { AETHER_CONFIG: __, AETHER_DATA: ___, ...inherited } = given.env
-  const data = namedData(given)
-  // systemd creates it at the first start. Paths in the settings are relative to it.
+  const data = explicitDataPath(given)
+  // systemd creates the working directory only on the first start. Paths in the settings are
+  // relative to it.
   mkdirSync(unit.cwd, { recursive: true })
   process.chdir(unit.cwd)
   return {
@@ -65,14 +68,14 @@ export function withSettingsOf(unit: Unit, given: LocalNode): LocalNode {
 }
 
 /**
- * Adopts the unit's settings for a command that rewrites them, and therefore stays root. All other
- * commands use `enterUnit`. Throws an AetherError.
+ * Applies the unit's settings without dropping root, for commands that rewrite the settings. All
+ * other commands use `enterUnit`. Throws an AetherError.
  */
 export function adoptUnit(given: LocalNode): LocalNode {
   const unit = installedUnit()
   if (unit === undefined || !usesSettingsOf(unit, given)) return given
   const config = settingsPathOf(nodeOf(unit))
-  const data = namedData(given)
+  const data = explicitDataPath(given)
   if (data !== undefined && !usesDataOf(unit, given)) {
     const message = `${unit.path} runs this node with the data directory ${dataDirectoryOf(nodeOf(unit))}, not ${data}`
     throw new AetherError('settings-refused', message, `Omit --data, or set data in ${config}.`)
@@ -84,13 +87,13 @@ export function adoptUnit(given: LocalNode): LocalNode {
 }
 
 /**
- * Root gives the data directory to the unit's user. If that user can write the settings, it could
- * name any directory there, so the directory has to belong to it already.
+ * Throws if settings owned by a non-root user name a data directory that the unit's user does not
+ * own. Root transfers the data directory to that user, who could otherwise take over any directory.
  */
 function checkDataOwner(unit: Unit, user: Owner): void {
   const config = settingsPathOf(nodeOf(unit))
-  const author = lstatSync(config, { throwIfNoEntry: false })?.uid ?? 0
-  if (author === 0 || user.uid === 0) return
+  const configOwnerUid = lstatSync(config, { throwIfNoEntry: false })?.uid ?? 0
+  if (configOwnerUid === 0 || user.uid === 0) return
   const given = GivenSettings.read({ config }, {})
   const [setting] = given.ok ? Object.values(given.value.pick(['data'])) : []
   if (typeof setting !== 'string') return
@@ -103,7 +106,7 @@ function checkDataOwner(unit: Unit, user: Owner): void {
   )
 }
 
-function namedData({ flags, env, cwd }: LocalNode): string | undefined {
+function explicitDataPath({ flags, env, cwd }: LocalNode): string | undefined {
   const data = flags.data ?? env['AETHER_DATA']
   return data ? resolve(cwd, data) : undefined
 }

@@ -1,4 +1,6 @@
-/** Reads where, and as which user, the installed systemd unit runs the node: systemd.exec(5). */
+/**
+ * Reads the user, directories and environment of the installed systemd unit. See systemd.exec(5).
+ */
 import { execFileSync } from 'node:child_process'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -10,7 +12,9 @@ import type { Variables } from './given.ts'
 
 const UNIT_NAME = 'aether.service'
 
-/** In systemd's order of precedence: the operator's files come before those of a package. */
+/**
+ * Unit directories in systemd's order of precedence: the operator's files before a package's files.
+ */
 const UNIT_DIRECTORIES = [
   '/etc/systemd/system',
   '/run/systemd/system',
@@ -22,11 +26,11 @@ const UNIT_DIRECTORIES = [
 export type Unit = {
   readonly path: string
   readonly user: string
-  /** Undefined for the user's primary group. */
+  /** The unit's group. Undefined means the user's primary group. */
   readonly group: string | undefined
   readonly supplementaryGroups: readonly string[]
   readonly cwd: string
-  /** Includes the variables with which systemd names the unit's directories. */
+  /** Environment variables, including those that systemd sets to the unit's directories. */
   readonly env: Variables
   readonly mayBindLowPorts: boolean
 }
@@ -37,12 +41,13 @@ export type Account = Owner & { readonly groups: readonly number[]; readonly hom
 /** Reads the unit with its drop-ins. Returns undefined if it is not installed. */
 export function installedUnit(directories = UNIT_DIRECTORIES): Unit | undefined {
   const paths = directories.map((directory) => join(directory, UNIT_NAME))
-  // A masked unit is empty. Its data still belongs to the user of the unit that it hides.
+  // Skip a masked unit, which is empty. The data still belongs to the user of the unit that it
+  // masks.
   const path = paths.find((it) => readIfPossible(it) !== '')
   if (path === undefined) return undefined
   const values = parseUnit([path, ...dropInsOf(paths)].map(readIfPossible).join('\n'))
   const last = (key: string) => values(key).at(-1)
-  const words = (key: string) => values(key).flatMap(wordsIn)
+  const words = (key: string) => values(key).flatMap(splitWords)
   const [state] = words('StateDirectory')
   const [configuration] = words('ConfigurationDirectory')
   const files = values('EnvironmentFile').map((file) => readIfPossible(file.replace(/^-/, '')))
@@ -62,7 +67,9 @@ export function installedUnit(directories = UNIT_DIRECTORIES): Unit | undefined 
   }
 }
 
-/** Looks up the unit's user, also in a directory service. Throws an AetherError. */
+/**
+ * Looks up the unit's user, including in directory services such as LDAP. Throws an AetherError.
+ */
 export function accountOf(unit: Unit): Account {
   const [name = '', , uid, primary, , home = '/'] = lookUp('passwd', unit.user, unit)
   const groupId = (group: string) => Number(lookUp('group', group, unit)[2])
@@ -93,7 +100,7 @@ function run(program: string, ...args: string[]): string {
   return execFileSync(program, args, { stdio: 'pipe', encoding: 'utf8' }).trim()
 }
 
-/** Lists drop-ins in the order of their names. Of two with one name, the operator's file counts. */
+/** Lists the drop-in files, sorted by name. If two have the same name, the operator's file wins. */
 function dropInsOf(unitPaths: readonly string[]): string[] {
   const byName = new Map<string, string>()
   for (const directory of unitPaths.map((path) => `${path}.d`).toReversed()) {
@@ -103,7 +110,7 @@ function dropInsOf(unitPaths: readonly string[]): string[] {
   return [...byName.keys()].sort().flatMap((name) => byName.get(name) ?? [])
 }
 
-/** Returns a lookup of the values of a key. An empty value discards the earlier ones. */
+/** Returns a function that looks up a key's values. An empty value discards the earlier values. */
 function parseUnit(text: string): (key: string) => string[] {
   const lines = text.replace(/\\\r?\n/g, ' ').matchAll(/^[ \t]*(\w+)[ \t]*=(.*)$/gm)
   const byKey = Map.groupBy(lines, ([, key]) => key)
@@ -113,7 +120,7 @@ function parseUnit(text: string): (key: string) => string[] {
   }
 }
 
-function wordsIn(line: string): string[] {
+function splitWords(line: string): string[] {
   const words = line.match(/(?:"[^"]*"|'[^']*'|\S)+/g) ?? []
   return words.map((word) => word.replace(/"([^"]*)"|'([^']*)'/g, '$1$2'))
 }
@@ -123,7 +130,10 @@ function splitAssignment(word: string): readonly [string, string] {
   return [name, value.join('=')]
 }
 
-/** An `EnvironmentFile` may be optional, or readable only by root. */
+/**
+ * Returns an empty string if the file cannot be read. An `EnvironmentFile` may be optional, or
+ * readable only by root.
+ */
 function readIfPossible(path: string): string {
   try {
     return readFileSync(path, 'utf8')

@@ -1,4 +1,4 @@
-/** The one place where a command takes on the user of the systemd unit. */
+/** The only place where a command switches to the systemd unit's user. */
 import { existsSync } from 'node:fs'
 import { makeOwnedDirectory, type Owner } from './file-owner.ts'
 import type { Flags, Variables } from './given.ts'
@@ -6,48 +6,48 @@ import { type LocalNode, usesDataOf, usesSettingsOf, withSettingsOf } from './sy
 import { type Account, accountOf, installedUnit, type Unit } from './unit-file.ts'
 
 export type EntryOptions = {
-  /** Called before root's permissions are given up. */
+  /** Called before root privileges are dropped. */
   readonly prepare?: (user: Owner, unit: Unit) => void
   /**
-   * Returns the arguments for Node with which the command starts again as the user. Only a new
-   * program can keep the unit's capability, and gets variables such as `NODE_EXTRA_CA_CERTS`.
+   * Returns the Node.js arguments for re-executing the command as the unit's user. Only a new
+   * program can keep the unit's capability and pick up variables such as `NODE_EXTRA_CA_CERTS`.
    */
   readonly restartWith?: (flags: Flags) => readonly string[]
 }
 
 const SETPRIV = '/usr/bin/setpriv'
 
-/** These name the caller's private files, which the unit's user cannot access. */
+/** Variables that point to the caller's private files, which the unit's user cannot access. */
 const PRIVATE_VARIABLE = /^(XDG_\w+|TMPDIR|TMP|TEMP)$/
 
 /**
- * Takes on the unit's user, permanently, if the command opens the unit's data directory or reads
- * its settings. The command then leaves no files that the service cannot open, and can read only
- * what the service can. Throws an AetherError or the system's error.
+ * Permanently switches to the unit's user if the command opens the unit's data directory or reads
+ * its settings. The command then creates no files that the service cannot open, and reads only what
+ * the service can read. Throws an AetherError or a system error.
  */
 export function enterUnit(given: LocalNode, options: EntryOptions = {}): LocalNode {
   const unit = installedUnit()
-  if (unit === undefined || isInside(unit, given.env)) return given
-  const hasItsSettings = usesSettingsOf(unit, given)
-  if (!hasItsSettings && !usesDataOf(unit, given)) return given
+  if (unit === undefined || runsInUnit(unit, given.env)) return given
+  const usesUnitSettings = usesSettingsOf(unit, given)
+  if (!usesUnitSettings && !usesDataOf(unit, given)) return given
   const isRoot = process.getuid?.() === 0
   const account = isRoot ? accountOf(unit) : ownAccount(unit)
   if (account === undefined) return given
-  const node = hasItsSettings ? withSettingsOf(unit, given) : given
+  const node = usesUnitSettings ? withSettingsOf(unit, given) : given
   if (!isRoot) return { ...node, unitUser: account }
   options.prepare?.(account, unit)
   createDirectories(unit, account)
-  const env = { ...environmentOf(account, node.env), ...(hasItsSettings && unit.env) }
+  const env = { ...environmentOf(account, node.env), ...(usesUnitSettings && unit.env) }
   if (options.restartWith !== undefined && existsSync(SETPRIV)) {
     const command = [process.execPath, ...options.restartWith(node.flags)]
     process.execve?.(SETPRIV, [SETPRIV, ...setprivOptions(unit, account), '--', ...command], env)
   }
-  become(account, env)
+  switchUser(account, env)
   return { ...node, env, unitUser: account }
 }
 
-/** Checks whether this process is the service, or has inherited its variables. */
-function isInside(unit: Unit, env: Variables): boolean {
+/** Reports whether this process is the service, or has inherited its environment. */
+function runsInUnit(unit: Unit, env: Variables): boolean {
   const directory = env['STATE_DIRECTORY']
   return directory !== undefined && directory === unit.env['STATE_DIRECTORY']
 }
@@ -62,13 +62,13 @@ function ownAccount(unit: Unit): Account | undefined {
   }
 }
 
-/** Does what the unit does before its first start. */
+/** Creates the state and configuration directories, as systemd does before the first start. */
 function createDirectories({ env }: Unit, account: Account): void {
   for (const directory of [env['STATE_DIRECTORY'], env['CONFIGURATION_DIRECTORY']]) {
     try {
       if (directory !== undefined) makeOwnedDirectory(directory, account)
     } catch {
-      // On a read-only file system, the command reports what it cannot write.
+      // The file system may be read-only. The command reports any write that fails later.
     }
   }
 }
@@ -84,7 +84,7 @@ function setprivOptions({ mayBindLowPorts }: Unit, { uid, gid, groups }: Account
   return mayBindLowPorts ? [...identity, ...capability] : identity
 }
 
-function become({ uid, gid, groups }: Account, env: Variables): void {
+function switchUser({ uid, gid, groups }: Account, env: Variables): void {
   for (const name of Object.keys(process.env)) if (!(name in env)) delete process.env[name]
   Object.assign(process.env, env)
   process.setgroups?.(groups)

@@ -6,69 +6,77 @@ import { createSecureContext } from 'node:tls'
 import { errorMessage } from '../../base/text.ts'
 import type { Certificate } from '../../slice/service/index.ts'
 
-/** A certificate with its key, as they were found. */
+/** A certificate and its key, with the files that they were read from. */
 export type FoundCertificate = Certificate & { readonly path: string; readonly keyPath: string }
 
 export type FoundCertificates = {
   readonly certificates: readonly FoundCertificate[]
-  /** What is wrong with a file, by its path. */
+  /** Error messages, keyed by file path. */
   readonly faults: ReadonlyMap<string, string>
 }
 
-/** A file that may have certificates, or only their keys. */
-export type PemFile = { readonly path: string; readonly isNamed: boolean; readonly version: string }
-
 /**
- * The files of `place`, which is one or a folder of them, with those in its folders. Beside a
- * single file there may be its key. Rejects when it cannot be read.
+ * A candidate PEM file. If `isConfigured` is false, the file is only a neighbor of a configured
+ * file, and is searched for keys alone.
  */
-export async function pemFilesIn(place: string): Promise<readonly PemFile[]> {
-  if ((await stat(place)).isDirectory()) {
-    const found = await filesIn(place, true)
-    const below = found.folders.map(async (folder) => (await filesIn(folder, true)).files)
-    return [...found.files, ...(await Promise.all(below)).flat()]
-  }
-  const { files } = await filesIn(dirname(place), false)
-  const keys = files.filter(({ path }) => /key[^/]*$/i.test(path) && path !== place)
-  return [await pemFileAt(place), ...keys]
+export type PemFile = {
+  readonly path: string
+  readonly isConfigured: boolean
+  readonly version: string
 }
 
-/** One file, without looking into its folder. Rejects when it is not there. */
+/**
+ * Lists the PEM files at `location`. For a directory, these are its files and the files in its
+ * direct subdirectories. For a file, they are the file and any key files beside it. Rejects if
+ * `location` cannot be read.
+ */
+export async function pemFilesIn(location: string): Promise<readonly PemFile[]> {
+  if ((await stat(location)).isDirectory()) {
+    const found = await filesIn(location, true)
+    const nested = found.folders.map(async (folder) => (await filesIn(folder, true)).files)
+    return [...found.files, ...(await Promise.all(nested)).flat()]
+  }
+  const { files } = await filesIn(dirname(location), false)
+  const keys = files.filter(({ path }) => /key[^/]*$/i.test(path) && path !== location)
+  return [await pemFileAt(location), ...keys]
+}
+
+/** Describes a single file without scanning its directory. Rejects if the file does not exist. */
 export async function pemFileAt(path: string): Promise<PemFile> {
   return describe(path, true, await stat(path))
 }
 
 /**
- * Finds the key of each certificate by their contents, since every program gives these files other
- * names: `fullchain.pem` and `privkey.pem`, `shop.crt` and `shop.key`, or one file with both.
+ * Reads the certificates and pairs each with its key by content, because file names vary between
+ * tools: `fullchain.pem` and `privkey.pem`, `shop.crt` and `shop.key`, or one file with both.
  */
 export async function readCertificates(files: readonly PemFile[]): Promise<FoundCertificates> {
   const faults = new Map<string, string>()
   const texts = await Promise.all(
-    files.map(async ({ path, isNamed }) => {
+    files.map(async ({ path, isConfigured }) => {
       const text = await readFile(path, 'latin1').catch((cause: Error) => {
-        if (isNamed) faults.set(path, `it cannot be read: ${cause.message}`)
+        if (isConfigured) faults.set(path, `it cannot be read: ${cause.message}`)
         return ''
       })
-      return { path, isNamed, text }
+      return { path, isConfigured, text }
     }),
   )
   const keys = new Map<string, Key>()
-  for (const { path, isNamed, text } of texts) {
+  for (const { path, isConfigured, text } of texts) {
     for (const key of text.match(KEYS) ?? []) {
       try {
-        keys.set(nameOf(createPublicKey(createPrivateKey(key))), { path, key })
+        keys.set(publicKeyId(createPublicKey(createPrivateKey(key))), { path, key })
       } catch {
-        if (isNamed) faults.set(path, BAD_KEY)
+        if (isConfigured) faults.set(path, BAD_KEY)
       }
     }
   }
   const certificates: FoundCertificate[] = []
-  for (const { path, isNamed, text } of texts) {
+  for (const { path, isConfigured, text } of texts) {
     const blocks = text.match(CERTIFICATES)
-    if (!isNamed || blocks === null) continue
+    if (!isConfigured || blocks === null) continue
     try {
-      const found = pairIn(path, blocks, keys)
+      const found = pairWithKey(path, blocks, keys)
       if (typeof found === 'string') faults.set(path, found)
       else if (found !== undefined) certificates.push(found)
     } catch (cause) {
@@ -80,69 +88,83 @@ export async function readCertificates(files: readonly PemFile[]): Promise<Found
 
 type Key = { readonly path: string; readonly key: string }
 
-function pairIn(
+/** Returns the file's certificate with its key, an error message, or undefined for a CA file. */
+function pairWithKey(
   path: string,
   blocks: readonly string[],
   keys: ReadonlyMap<string, Key>,
 ): FoundCertificate | string | undefined {
   const all = blocks.map((block) => ({ block, certificate: new X509Certificate(block) }))
-  const own = all.find(({ certificate }) => keys.has(nameOf(certificate.publicKey)))
-  const found = own && keys.get(nameOf(own.certificate.publicKey))
-  // A file with nothing but authorities is a part of the chain.
-  if (own === undefined || found === undefined)
+  const leaf = all.find(({ certificate }) => keys.has(publicKeyId(certificate.publicKey)))
+  const found = leaf && keys.get(publicKeyId(leaf.certificate.publicKey))
+  // A file with only CA certificates is part of a chain, and needs no key.
+  if (leaf === undefined || found === undefined) {
     return all.every(({ certificate }) => isAuthority(certificate)) ? undefined : NO_KEY
-  const { certificate } = own
-  const chain = [own, ...all.filter((each) => each !== own)].map(({ block }) => block).join('\n')
+  }
+  const { certificate } = leaf
+  const chain = [leaf, ...all.filter((each) => each !== leaf)].map(({ block }) => block).join('\n')
   const { key, path: keyPath } = found
   createSecureContext({ cert: chain, key })
   const kind = certificate.publicKey.asymmetricKeyType ?? ''
   const untilMs = certificate.validToDate.getTime()
-  return { path, keyPath, names: namesIn(certificate), kind, chain, key, untilMs }
+  return { path, keyPath, names: hostNamesOf(certificate), kind, chain, key, untilMs }
 }
 
-/** Old certificates have no list of names. */
-function namesIn({ subjectAltName, subject }: X509Certificate): readonly string[] {
+/**
+ * Returns the certificate's DNS names. Old certificates have no SAN list, so the CN is used
+ * instead.
+ */
+function hostNamesOf({ subjectAltName, subject }: X509Certificate): readonly string[] {
   const names = subjectAltName?.split(', ').flatMap((name) => /^DNS:(.+)$/.exec(name)?.[1] ?? [])
-  return (names ?? /^CN=(.+)$/m.exec(subject)?.slice(1) ?? []).map((name) => name.toLowerCase())
+  const hosts = names ?? /^CN=(.+)$/m.exec(subject)?.slice(1) ?? []
+  return hosts.map((name) => name.toLowerCase())
 }
 
-/** What people sign for themselves may pass for one too, but names a host. */
+/**
+ * Reports whether this is a CA certificate. A self-signed server certificate may have the CA flag
+ * too, but names a host.
+ */
 function isAuthority({ ca, subjectAltName }: X509Certificate): boolean {
   return ca && !subjectAltName?.includes('DNS:')
 }
 
-/** Equal for a private key and the certificate that belongs to it. */
-function nameOf(key: KeyObject): string {
+/** Returns an id that is the same for a private key and its certificate. */
+function publicKeyId(key: KeyObject): string {
   return key.export({ type: 'spki', format: 'der' }).toString('latin1')
 }
 
 async function filesIn(
   folder: string,
-  isNamed: boolean,
+  isConfigured: boolean,
 ): Promise<{ readonly files: readonly PemFile[]; readonly folders: readonly string[] }> {
   const files: PemFile[] = []
   const folders: string[] = []
   for (const name of (await readdir(folder)).sort()) {
-    // Kubernetes has the files of a secret a second time in a hidden folder.
+    // Skip hidden entries. Kubernetes keeps a second copy of a secret's files in a hidden
+    // directory.
     if (name.startsWith('.')) continue
     const path = join(folder, name)
     const found = await stat(path).catch(() => undefined)
     if (found?.isDirectory()) folders.push(path)
-    else if (found?.isFile() && found.size <= PEM_BYTES_MAX)
-      files.push(describe(path, isNamed, found))
+    else if (found?.isFile() && found.size <= PEM_BYTES_MAX) {
+      files.push(describe(path, isConfigured, found))
+    }
   }
   return { files, folders }
 }
 
-/** The version changes with the contents, also behind a link. */
-function describe(path: string, isNamed: boolean, { ino, size, mtimeMs }: Stats): PemFile {
-  return { path, isNamed, version: [ino, size, mtimeMs].join() }
+/** Describes a file. The version changes with the content, even if the path is a symbolic link. */
+function describe(path: string, isConfigured: boolean, { ino, size, mtimeMs }: Stats): PemFile {
+  return { path, isConfigured, version: [ino, size, mtimeMs].join() }
 }
 
 const CERTIFICATES = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g
 const KEYS = /-----BEGIN (?:[A-Z]+ )*PRIVATE KEY-----[\s\S]+?-----END (?:[A-Z]+ )*PRIVATE KEY-----/g
 
-/** A chain has some kilobytes; the bundle with all authorities of a system 200 KB. */
+/**
+ * Size limit for PEM files. A chain takes a few kilobytes, whereas a system's CA bundle takes 200
+ * KB.
+ */
 const PEM_BYTES_MAX = 64 * 1_024
 
 const NO_KEY = 'its private key was not found in the certificate file or its directory'

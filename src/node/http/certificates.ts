@@ -13,36 +13,36 @@ import {
 } from './certificate-files.ts'
 
 /**
- * New files are in use when they were the same at two polls, since those of one certificate are
- * replaced one after the other.
+ * Poll interval. Changed files are loaded only after they are identical in two consecutive polls,
+ * because a certificate and its key are replaced one at a time.
  */
 const POLL_INTERVAL_MS = 5_000
 
 /**
- * The certificates of the node's HTTP server or of a service, reloaded when their files change. One
- * that becomes unusable is replaced only by one that is not.
+ * The certificates of the node's HTTP server or of a service, reloaded when their files change. If
+ * a changed file is unusable, the previous certificate stays in use.
  */
 export class Certificates {
   readonly #source: Source
   readonly #report: Report
   readonly #timer: NodeJS.Timeout | undefined
-  /** Of the files that are in use, and of those that were seen last. */
+  /** Version of the files in use. `#seenVersion` is the version at the last poll. */
   #version: string
   #seenVersion: string
   #current: readonly FoundCertificate[]
   #faults: ReadonlyMap<string, string> = new Map()
-  #renewed = () => {}
+  #onRenewed = () => {}
 
   /**
-   * `paths` are files and folders. Rejects with `tls-refused` when one of them has no usable
-   * certificate.
+   * Loads certificates from files and directories. Rejects with `tls-refused` if any path has no
+   * usable certificate.
    */
   static async open(paths: readonly string[], report: Report, pollMs = POLL_INTERVAL_MS) {
     const source = { paths, list: pemFilesIn, settingOf: (path: string) => `certificates ${path}` }
     return Certificates.#open(source, report, pollMs)
   }
 
-  /** The one certificate of `tls_certificate` and `tls_key`. Rejects as `open` does. */
+  /** Loads the certificate of `tls_certificate` and `tls_key`. Rejects like `open`. */
   static openPair(certificate: string, key: string, report: Report, pollMs = POLL_INTERVAL_MS) {
     const source = {
       paths: [...new Set([certificate, key])],
@@ -57,10 +57,10 @@ export class Certificates {
     for (const path of source.paths) files.push(...(await filesOf(source, path)))
     const { certificates, faults } = await readCertificates(files)
     for (const given of source.paths) {
-      const isThere = (path: string) => path === given || path.startsWith(given + sep)
-      if (certificates.some((it) => isThere(it.path) || isThere(it.keyPath))) continue
+      const isUnderPath = (path: string) => path === given || path.startsWith(given + sep)
+      if (certificates.some((it) => isUnderPath(it.path) || isUnderPath(it.keyPath))) continue
       const [reason = NO_PAIR] = faults.values()
-      throw refusal(source.settingOf(given), reason, PEM_NEEDED)
+      throw tlsError(source.settingOf(given), reason, PEM_NEEDED)
     }
     const opened = new Certificates(source, report, pollMs, versionOf(files), certificates)
     opened.#warnOnce(faults)
@@ -85,7 +85,7 @@ export class Certificates {
 
   /** Calls `listener` after each reload. */
   onRenewed(listener: () => void): void {
-    this.#renewed = listener
+    this.#onRenewed = listener
   }
 
   get current(): readonly FoundCertificate[] {
@@ -100,10 +100,10 @@ export class Certificates {
     try {
       const files = (await Promise.all(this.#source.paths.map(this.#source.list))).flat()
       const version = versionOf(files)
-      const isSettled = version === this.#seenVersion
+      const isStable = version === this.#seenVersion
       this.#seenVersion = version
       if (version === this.#version) this.#warnOnce(this.#faults)
-      else if (isSettled) await this.#renew(files, version)
+      else if (isStable) await this.#renew(files, version)
     } catch (cause) {
       this.#warnOnce(new Map([[this.#source.paths.join(), errorMessage(cause)]]))
     }
@@ -115,9 +115,10 @@ export class Certificates {
     const usable = new Map(found.certificates.map((each) => [each.path, each]))
     for (const old of this.#current) {
       const next = usable.get(old.path)
-      if (next !== undefined && (hasExpired(old) || !hasExpired(next))) continue
-      if (next !== undefined) faults.set(old.path, EXPIRED)
-      else if (!faults.has(old.path) && files.some(({ path }) => path === old.path)) {
+      if (next !== undefined) {
+        if (hasExpired(old) || !hasExpired(next)) continue
+        faults.set(old.path, EXPIRED)
+      } else if (!faults.has(old.path) && files.some(({ path }) => path === old.path)) {
         faults.set(old.path, NO_PAIR)
       }
       usable.set(old.path, old)
@@ -127,13 +128,13 @@ export class Certificates {
     this.#version = version
     this.#warnOnce(faults)
     if (isDeepStrictEqual(before, this.#current)) return
-    this.#renewed()
+    this.#onRenewed()
     this.#report('info', 'changed certificates were reloaded', {
       names: [...new Set(this.#current.flatMap(({ names }) => names))],
     })
   }
 
-  /** Says what is wrong, once. */
+  /** Logs each error and each expired certificate, unless it was already logged. */
   #warnOnce(found: ReadonlyMap<string, string>): void {
     const expired = this.#current.filter(hasExpired).map(({ path }) => [path, EXPIRED] as const)
     const faults = new Map([...found, ...expired])
@@ -147,7 +148,7 @@ export class Certificates {
 type Source = {
   readonly paths: readonly string[]
   readonly list: (path: string) => Promise<readonly PemFile[]>
-  /** The setting that names a path, for errors. */
+  /** Returns the setting that a path came from, for error messages. */
   readonly settingOf: (path: string) => string
 }
 
@@ -157,11 +158,12 @@ async function filesOf(source: Source, path: string): Promise<readonly PemFile[]
     return await source.list(path)
   } catch (cause) {
     const { code, message } = cause as NodeJS.ErrnoException
-    throw refusal(source.settingOf(path), message, code === 'EACCES' ? RIGHTS_NEEDED : PEM_NEEDED)
+    const next = code === 'EACCES' ? PERMISSIONS_NEEDED : PEM_NEEDED
+    throw tlsError(source.settingOf(path), message, next)
   }
 }
 
-function refusal(setting: string, reason: string, next: string): AetherError {
+function tlsError(setting: string, reason: string, next: string): AetherError {
   return new AetherError('tls-refused', `${setting} cannot be used: ${reason}`, next)
 }
 
@@ -179,5 +181,5 @@ const UNUSABLE = 'a certificate is unusable; the previous certificate, if any, r
 const PEM_NEEDED =
   'Specify PEM files with a certificate and its key. ' +
   'If the setting accepts directories, you can also specify a directory such as /etc/letsencrypt/live.'
-const RIGHTS_NEEDED =
+const PERMISSIONS_NEEDED =
   "Let the node's user read the files, or copy them to a location that it can read."

@@ -1,19 +1,19 @@
-/** Bounds the memory that connections take; each costs some tens of kilobytes. */
+/** Connection limit that bounds memory use. Each connection costs tens of kilobytes. */
 const CONNECTIONS_MAX = 10_000
 
 /**
- * The share of the process's open files that connections may take. The rest is for the storage: a
- * file that it cannot open counts as a failed disk and stops the node, which clients must not be
- * able to cause.
+ * Share of the open file limit that connections may use. The rest is reserved for storage: a
+ * failure to open a file counts as a disk failure and stops the node, and clients must not be able
+ * to cause that.
  */
 const SHARE_OF_OPEN_FILES = 0.25
 
-/** The most concurrent connections, by the system's limit of open files. */
+/** Returns the maximum number of concurrent connections, based on the open file limit. */
 export function connectionLimit(): number {
   return Math.min(CONNECTIONS_MAX, Math.floor((openFilesMax() ?? Infinity) * SHARE_OF_OPEN_FILES))
 }
 
-/** Undefined where the system sets no limit. */
+/** Returns the soft limit on open files, or undefined if there is none. */
 export function openFilesMax(): number | undefined {
   const { userLimits } = process.report.getReport() as {
     readonly userLimits?: { readonly open_files?: { readonly soft: number | 'unlimited' } }

@@ -4,13 +4,13 @@ import type { Problem } from '../../slice/index.ts'
 import type { HttpExchange } from './exchange.ts'
 
 /**
- * Within a request a connection without a byte in either direction for this long is dead; a
- * gigabyte upload may take hours.
+ * Inactivity timeout during a request: no bytes in either direction for this long. The total
+ * duration is not limited, because a large upload may take hours.
  */
 export const SILENT_MS = 120_000
 
-/** Maven asks again after a 503, and shows the title. */
-const OVERDUE: Problem = {
+/** Response to a request that timed out. Maven retries after a 503, and shows the title. */
+const TIMED_OUT: Problem = {
   status: 503,
   title: 'Timed out; try again',
   detail:
@@ -19,90 +19,98 @@ const OVERDUE: Problem = {
 }
 
 /**
- * A request that has to end may finish by itself within this time; it may be the one that has
- * caused this.
+ * Grace period before `closeMatching` closes a connection. The request may be the one that caused
+ * the close, such as a token revocation, and should be able to finish.
  */
 const CLOSE_GRACE_MS = 1_000
 
 /**
- * The most further requests that a client may send before it has its answer; they wait, and take
- * some kilobytes each.
+ * Maximum number of pipelined requests per connection. Each waiting request takes a few kilobytes.
  */
 const PIPELINED_MAX = 100
 
 /**
- * The open connections of a server with their current requests. Node's own `closeIdleConnections`
- * considers an answer sent once its last piece was handed over, when a slow client may have
- * received hardly anything.
+ * Tracks a server's open connections and their current requests. Node's own `closeIdleConnections`
+ * treats a response as sent once its last chunk is queued, when a slow client may have received
+ * almost nothing.
  */
 export class Connections {
   readonly #all = new Map<Socket, Connection>()
   readonly #idleMs: number
 
-  /** `idleMs`: how long a connection is kept between two requests, at least `SILENT_MS`. */
+  /** `idleMs` is the keep-alive timeout between requests, at least `INACTIVITY_TIMEOUT_MS`. */
   constructor(idleMs: number) {
     this.#idleMs = idleMs
   }
 
   opened(socket: Socket): void {
-    this.#all.set(socket, { unanswered: 0, exchange: undefined })
+    this.#all.set(socket, { pendingCount: 0, exchange: undefined })
     socket.once('close', () => this.#all.delete(socket))
   }
 
   /**
-   * Handles the requests of one connection one after the other, in which order their answers are
-   * sent. Otherwise a client that reads nothing would fill the memory with answers. Calls `begin`
-   * when it is this one's turn.
+   * Calls `begin` once all earlier responses on the connection are sent. Requests are handled one
+   * at a time, because otherwise a client that never reads could fill the memory with responses.
    */
   inTurn(request: IncomingMessage, response: ServerResponse, begin: () => void): void {
     const { socket } = request
     if (socket.timeout !== SILENT_MS) socket.setTimeout(SILENT_MS)
     const connection = this.#all.get(socket)
-    // Closed meanwhile.
-    const unanswered = connection === undefined ? 0 : ++connection.unanswered
-    // Node gives a response its socket when it is its turn.
+    // The connection is undefined if it has already closed.
+    if (connection !== undefined) connection.pendingCount++
+    const pendingCount = connection?.pendingCount ?? 0
+    // Node assigns the socket to a response when all earlier responses are sent.
     if (response.socket !== null) begin()
-    else if (unanswered > 1 + PIPELINED_MAX) socket.destroy()
+    else if (pendingCount > 1 + PIPELINED_MAX) socket.destroy()
     else response.once('socket', begin)
   }
 
-  /** The request is being handled. */
+  /** Records that handling of the request has started. */
   began(exchange: HttpExchange): void {
     const connection = this.#all.get(exchange.request.socket)
     if (connection !== undefined) connection.exchange = exchange
   }
 
-  /** The system has the whole answer, or the connection is closed. */
+  /** Records that the whole response was passed to the OS, or that the connection has closed. */
   ended(exchange: HttpExchange): void {
     const connection = this.#all.get(exchange.request.socket)
     if (connection === undefined) return
-    connection.unanswered--
-    // The next one may have begun.
+    connection.pendingCount--
+    // The next request may already have started.
     if (connection.exchange === exchange) connection.exchange = undefined
   }
 
   /**
-   * The socket was silent for its timeout. Setting a longer timeout between requests and a shorter
-   * one within them would cost more for each request.
+   * Handles a socket timeout. An idle connection gets the rest of its keep-alive time here, which
+   * is cheaper than switching between two timeouts on every request.
    */
   silent(socket: Socket): void {
     const connection = this.#all.get(socket)
-    const isIdle = connection?.unanswered === 0
-    const restMs = this.#idleMs - SILENT_MS
-    if (isIdle && socket.timeout === SILENT_MS && restMs > 0) socket.setTimeout(restMs)
-    else if (!connection?.exchange?.giveUp(OVERDUE)) socket.destroy()
+    const isIdle = connection?.pendingCount === 0
+    const remainingMs = this.#idleMs - SILENT_MS
+    if (isIdle && socket.timeout === SILENT_MS && remainingMs > 0) {
+      socket.setTimeout(remainingMs)
+      return
+    }
+    const hasResponded = connection?.exchange?.giveUp(TIMED_OUT)
+    if (!hasResponded) socket.destroy()
   }
 
   closeIdle(): void {
-    for (const [socket, { unanswered }] of this.#all) if (unanswered === 0) socket.destroy()
+    for (const [socket, { pendingCount }] of this.#all) {
+      if (pendingCount === 0) socket.destroy()
+    }
   }
 
-  /** Node's own `closeAllConnections` leaves out upgraded ones, for which `close` still waits. */
+  /**
+   * Closes all connections. Node's own `closeAllConnections` skips upgraded connections, although
+   * `close` waits for them.
+   */
   closeAll(): void {
     for (const socket of this.#all.keys()) socket.destroy()
   }
 
-  /** Ends the current requests for which `isUnwanted`, with their connections. */
+  /** Closes the connections whose current request matches `isUnwanted`, after a grace period. */
   end(isUnwanted: (request: IncomingMessage) => boolean): void {
     for (const [socket, connection] of this.#all) {
       const { exchange } = connection
@@ -114,4 +122,4 @@ export class Connections {
   }
 }
 
-type Connection = { unanswered: number; exchange: HttpExchange | undefined }
+type Connection = { pendingCount: number; exchange: HttpExchange | undefined }

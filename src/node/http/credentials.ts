@@ -7,7 +7,10 @@ import { wrongCredentials } from '../access/wrong-credentials.ts'
 import type { HttpExchange } from './exchange.ts'
 import { RETRY_SOON } from './refusal.ts'
 
-/** A connection outlives its token, or a change of its rights, by at most this time. */
+/**
+ * Recheck interval. A connection stays open at most this long after its token or permissions
+ * change.
+ */
 const REVERIFY_MS = 5_000
 
 const HEADERS_BY_STATUS: Readonly<Record<number, Readonly<Record<string, string>>>> = {
@@ -16,8 +19,8 @@ const HEADERS_BY_STATUS: Readonly<Record<number, Readonly<Record<string, string>
 }
 
 /**
- * Finds the sender whom the authenticator does not know at once, and sets the principal. False when
- * the request has been refused, or its client is gone.
+ * Verifies credentials that the authenticator cannot check synchronously, and sets the principal.
+ * Returns false if the request was rejected or the client has disconnected.
  */
 export async function verifyCredentials(
   authenticator: Authenticator,
@@ -48,8 +51,9 @@ export async function verifyCredentials(
 }
 
 /**
- * An upgraded connection or an endless response carries no further credentials, so those of its
- * start are watched.
+ * Periodically rechecks the request's token, and closes the connection if the token is invalid or
+ * its administrator permission has changed. Upgraded connections and streaming responses never send
+ * credentials again.
  */
 export function closeWhenUnauthorized(
   authenticator: Authenticator,

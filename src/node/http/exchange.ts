@@ -8,17 +8,17 @@ import { refuse, refuseAndClose } from './refusal.ts'
 
 export type ExchangeSettings = {
   readonly realm?: string
-  /** The proxies that may say who their client is. */
+  /** Proxies that are trusted to report the client's address. */
   readonly trustedProxies?: Networks
 }
 
-/** A request on its way through the node; a single object, for speed. */
+/** The state of one HTTP request. It is kept in a single object, for speed. */
 export class HttpExchange implements Exchange {
   readonly request: IncomingMessage
   readonly response: ServerResponse
-  /** Nobody, until the request has been authenticated. */
+  /** The sender. It has no permissions until the request is authenticated. */
   principal: Principal = NOBODY
-  /** What the request was refused with. */
+  /** The error with which the request was rejected, if any. */
   problem: Problem | undefined
   readonly #startMs = performance.now()
   readonly #realm: string
@@ -26,7 +26,7 @@ export class HttpExchange implements Exchange {
   #bodyHeldBack: boolean
   #requestId: string | undefined
 
-  /** `bodyHeldBack`: the client waits for `100 Continue` before it sends the body. */
+  /** `bodyHeldBack` means that the client waits for `100 Continue` before it sends the body. */
   constructor(
     request: IncomingMessage,
     response: ServerResponse,
@@ -40,10 +40,13 @@ export class HttpExchange implements Exchange {
     this.#bodyHeldBack = bodyHeldBack
   }
 
-  /** A client's id is used if it is harmless, so that the logs of several systems share one id. */
+  /**
+   * The request id. A well-formed `X-Request-Id` is reused, so that logs can be correlated across
+   * systems.
+   */
   get requestId(): string {
     const given = this.request.headers['x-request-id']
-    this.#requestId ??= typeof given === 'string' && HARMLESS_ID.test(given) ? given : newId()
+    this.#requestId ??= typeof given === 'string' && SAFE_ID.test(given) ? given : newId()
     return this.#requestId
   }
 
@@ -55,7 +58,7 @@ export class HttpExchange implements Exchange {
     return this.#bodyHeldBack
   }
 
-  /** The time since the request's head arrived. */
+  /** Time since the request headers arrived. */
   get durationMs(): number {
     return performance.now() - this.#startMs
   }
@@ -83,8 +86,8 @@ export class HttpExchange implements Exchange {
   }
 
   /**
-   * Answers in the place of a handler that is still at work, and closes the connection. False when
-   * that would be untrue: its answer has begun, or it may have changed something.
+   * Responds on behalf of a handler that is still running, and closes the connection. Returns false
+   * without responding if the response has already started or the request may have changed data.
    */
   giveUp(problem: Problem): boolean {
     const { request, response, requestId } = this
@@ -97,7 +100,7 @@ export class HttpExchange implements Exchange {
 
 const NOBODY: Principal = { name: '', isAnonymous: true, may: () => false }
 
-const HARMLESS_ID = /^[\w.-]{1,64}$/
+const SAFE_ID = /^[\w.-]{1,64}$/
 
 const ID_PREFIX = Date.now().toString(36)
 let idCount = 0

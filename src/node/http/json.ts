@@ -1,7 +1,7 @@
 import type { ServerResponse } from 'node:http'
 import { JSON_LINES } from '../../api-types/endpoint.ts'
 
-/** Answers with the value as a JSON document. Node leaves out the body for HEAD. */
+/** Sends `value` as a JSON response. Node omits the body for HEAD requests. */
 export function sendJson(response: ServerResponse, status: number, value: object): void {
   sendJsonText(response, status, JSON.stringify(value))
 }
@@ -18,12 +18,15 @@ export function sendJsonText(
   response.end(json)
 }
 
-/** A stream of JSON lines gets an empty one this often: proxies close silent connections. */
+/** Interval between empty lines in a JSON Lines stream. Proxies close inactive connections. */
 export const HEARTBEAT_MS = 15_000
 
 export function jsonLine(value: object): string {
   return `${JSON.stringify(value)}\n`
 }
 
-/** nginx holds back a response until its buffer is full, unless this header tells it not to. */
+/**
+ * Headers for a JSON Lines stream. Without `X-Accel-Buffering`, nginx waits until its buffer is
+ * full.
+ */
 export const JSON_LINES_HEADERS = { 'Content-Type': JSON_LINES, 'X-Accel-Buffering': 'no' }

@@ -1,23 +1,24 @@
 import type { HttpHandler } from '../../slice/index.ts'
 
-/** By then the node has started, and nobody has replaced its program files yet. */
+/** Preload delay: late enough for startup to finish, and early enough to precede an upgrade. */
 const PRELOAD_MS = 2_000
 
 /**
- * A handler that is created with its first request. Its code stays out of the node's start, but is
- * loaded soon after: an upgrade replaces the files on disk, and then asks this process to restart.
+ * Returns a handler that is created on its first request. Its module is not loaded during startup,
+ * but soon after, because an upgrade replaces the files on disk before it asks this process to
+ * restart.
  */
 export function lazyHandler<Module>(
   load: () => Promise<Module>,
   create: (module: Module) => HttpHandler,
 ): HttpHandler {
-  // A failure comes up again with the first request.
+  // Ignore a preload failure. The first request loads the module again and reports the error.
   setTimeout(() => load().catch(() => {}), PRELOAD_MS).unref()
   let handler: HttpHandler | undefined
-  const first: HttpHandler = async (exchange) => {
+  const loadAndHandle: HttpHandler = async (exchange) => {
     const module = await load()
     handler ??= create(module)
     await handler(exchange)
   }
-  return (exchange) => (handler ?? first)(exchange)
+  return (exchange) => (handler ?? loadAndHandle)(exchange)
 }

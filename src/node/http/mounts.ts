@@ -2,14 +2,14 @@ import type { Exchange, HttpHandler, HttpMounts, Problem } from '../../slice/ind
 import { RETRY_SOON } from './refusal.ts'
 
 /**
- * How long requests of a slice may continue after it was asked to stop; less than the limit for the
- * whole stop.
+ * Time that a stopping slice's requests get to finish. It is less than the overall shutdown
+ * timeout.
  */
 const DRAIN_MS = 20_000
 
 type Mount = { readonly owner: string; readonly handler: HttpHandler; readonly isOpen: boolean }
 
-/** The handlers by first path segment, with their owners. */
+/** HTTP handlers and their owners, keyed by first path segment. */
 export class Mounts {
   readonly #byPrefix = new Map<string, Mount>()
 
@@ -18,24 +18,24 @@ export class Mounts {
     return undefined
   }
 
-  /** Throws when the prefix is in use by another owner. */
+  /** Mounts a handler. Throws if another owner is serving the prefix. */
   set(prefix: string, mount: Mount): void {
-    const present = this.#byPrefix.get(prefix)
-    if (present?.isOpen && present.owner !== mount.owner) {
+    const existing = this.#byPrefix.get(prefix)
+    if (existing?.isOpen && existing.owner !== mount.owner) {
       throw new Error(
-        `${mount.owner} cannot serve ${prefix}: it is already served by ${present.owner}`,
+        `${mount.owner} cannot serve ${prefix}: it is already served by ${existing.owner}`,
       )
     }
     this.#byPrefix.set(prefix, mount)
   }
 }
 
-/** The mounts of one slice between its start and its stop. */
+/** The mounts of one slice, from its start until it stops. */
 export class SliceMounts implements HttpMounts {
   readonly #mounts: Mounts
   readonly #owner: string
   readonly #prefixes: string[] = []
-  /** Requests whose handlers have not ended. */
+  /** Requests whose handlers are still running. */
   readonly #exchanges = new Set<Exchange>()
   #isClosed = false
   #onIdle = () => {}
@@ -53,38 +53,38 @@ export class SliceMounts implements HttpMounts {
   }
 
   /**
-   * Removes all mounts. New requests get 503, since clients would believe a 404. Resolves when the
-   * requests in flight have ended; they are cut off after a while.
+   * Removes all mounts. New requests get 503, because clients would treat a 404 as final. Resolves
+   * when the in-flight requests have finished. Their responses are aborted after `DRAIN_MS`.
    */
   async close(): Promise<void> {
     this.#isClosed = true
-    const handler = refuseFor(this.#owner)
+    const handler = notReadyHandler(this.#owner)
     for (const prefix of this.#prefixes) {
       this.#mounts.set(prefix, { owner: this.#owner, handler, isOpen: false })
     }
     if (this.#exchanges.size === 0) return
-    const limit = setTimeout(() => {
+    const timer = setTimeout(() => {
       for (const { response } of this.#exchanges) response.destroy()
     }, DRAIN_MS)
     await new Promise<void>((resolve) => {
       this.#onIdle = resolve
     })
-    clearTimeout(limit)
+    clearTimeout(timer)
   }
 
-  #track(exchange: Exchange, working: Promise<void> | void): Promise<void> | void {
-    if (working === undefined) return undefined
-    const ended = () => {
+  #track(exchange: Exchange, pending: Promise<void> | void): Promise<void> | void {
+    if (pending === undefined) return undefined
+    const onSettled = () => {
       this.#exchanges.delete(exchange)
       if (this.#exchanges.size === 0) this.#onIdle()
     }
     this.#exchanges.add(exchange)
-    working.then(ended, ended)
-    return working
+    pending.then(onSettled, onSettled)
+    return pending
   }
 }
 
-function refuseFor(owner: string): HttpHandler {
+function notReadyHandler(owner: string): HttpHandler {
   const problem: Problem = { status: 503, title: 'Not ready', detail: `${owner} is not active.` }
   return (exchange) => exchange.refuse(problem, RETRY_SOON)
 }

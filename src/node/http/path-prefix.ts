@@ -1,6 +1,7 @@
 /**
- * The target as the node routes it: without `prefix`, and with one slash in front. A base URL that
- * ends with a slash, joined with a path that begins with one, gives `//repository/…`.
+ * Returns the request target for routing: without `prefix`, and with a single leading slash.
+ * Clients send `//repository/…` when they join a base URL that ends in a slash with an absolute
+ * path.
  */
 export function routedTarget(target: string, prefix: string, publicPath = ''): string {
   const merged = withOneLeadingSlash(target)
@@ -12,8 +13,8 @@ export function routedTarget(target: string, prefix: string, publicPath = ''): s
 }
 
 /**
- * The path of `public_url` is removed only before these. It may be `/artifactory`, below which the
- * node also serves repositories by name.
+ * Paths from which the `public_url` path is stripped. It cannot be stripped from all paths: it may
+ * be `/artifactory`, under which the node also serves repositories by name.
  */
 const SERVED_PATH =
   /^\/(?:api\/v1|artifactory|badge|console|content|health|javadoc|metrics|nexus|repository|search|service|sign-in|sources)?(?:[/?]|$)/
@@ -24,8 +25,8 @@ function withOneLeadingSlash(target: string): string {
 }
 
 /**
- * Removes `prefix` from a request target, as it comes from a proxy that keeps the prefix. Other
- * targets stay the same, such as those of direct health checks. Nothing is decoded.
+ * Removes `prefix` from a request target, for proxies that do not strip it. Other targets, such as
+ * direct health checks, are returned unchanged. Nothing is decoded.
  */
 export function withoutPrefix(target: string, prefix: string): string {
   if (prefix === '' || !target.startsWith(prefix)) return target

@@ -1,12 +1,14 @@
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
 
-/** The URL of a stored file or directory, also in the forms of Nexus and Artifactory. */
+/**
+ * Matches the URL path of a stored file or directory, including the Nexus and Artifactory forms.
+ */
 const STORED_PATH =
   /^(?:\/nexus)?\/(?:repository|artifactory|content\/(?:repositories|groups))\/([\x21-\x7e]+)$/
 
 /**
- * Returns the console's page for a file that a person has opened without credentials, since only
- * the console has their token. The URL is relative, and so works below any path prefix.
+ * Returns the console URL for a file that a user opened in a browser without credentials, since
+ * only the console has their token. The URL is relative, so it works under any path prefix.
  */
 export function consolePageFor({ method, url = '', headers }: IncomingMessage): string | undefined {
   if (method !== 'GET' || headers.authorization !== undefined || !isNavigation(headers)) {
@@ -14,10 +16,15 @@ export function consolePageFor({ method, url = '', headers }: IncomingMessage): 
   }
   const [path = ''] = url.split('?', 1)
   const [, file] = STORED_PATH.exec(path) ?? []
-  return file && `${'../'.repeat(path.split('/').length - 2)}console/files/${file}`
+  if (!file) return undefined
+  const depth = path.split('/').length - 2
+  return `${'../'.repeat(depth)}console/files/${file}`
 }
 
-/** Ignores `Accept`, since Java's default has `text/html`. Plain HTTP gets no `Sec-Fetch-Mode`. */
+/**
+ * Reports whether a browser is navigating to the URL. `Accept` is ignored, because Java's default
+ * includes `text/html`. Browsers do not send `Sec-Fetch-Mode` over plain HTTP.
+ */
 function isNavigation(headers: IncomingHttpHeaders): boolean {
   return headers['sec-fetch-mode'] === 'navigate' || headers['upgrade-insecure-requests'] === '1'
 }

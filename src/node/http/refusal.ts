@@ -2,30 +2,30 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Problem } from '../../slice/index.ts'
 
 /**
- * A client that is still sending when it is refused has this much time, and this much of its body
- * is discarded, before the connection is closed. Closing at once would make its system drop the
- * answer.
+ * Time and size limits for discarding the body of a rejected request before the connection is
+ * closed. Closing immediately would make the client's OS drop the response.
  */
 const LINGER_MS = 5_000
 const LINGER_BYTES_MAX = 64 * 1_024 * 1_024
 /**
- * A client without credentials repeats the request with them. Many, including Java's own, read the
- * challenge only after sending the whole body, however large and slow that is.
+ * Time limit for discarding the body after a 401 challenge. Many clients, including Java's built-in
+ * client, read the challenge only after sending the whole body, however large or slow it is. They
+ * then retry with credentials.
  */
 const CHALLENGE_LINGER_MS = 600_000
 
-/** In seconds: a cluster that has lost a node answers again within one. */
+/** Retry header, in seconds. A cluster recovers from the loss of a node within one second. */
 export const RETRY_SOON = { 'Retry-After': '1' }
 
 export type RefusalOptions = {
   readonly requestId: string
   readonly headers?: Readonly<Record<string, string>>
-  /** The client still waits for `100 Continue`, so its body will not come. */
+  /** Whether the client is still waiting for `100 Continue`, and so will not send its body. */
   readonly bodyHeldBack: boolean
 }
 
 /**
- * Answers with the problem; the connection is used further only when the request's body has fully
+ * Sends `problem` as the response. The connection is reused only if the whole request body has
  * arrived.
  */
 export function refuse(
@@ -36,16 +36,16 @@ export function refuse(
 ): void {
   const { requestId, bodyHeldBack } = options
   const body = bodyOf(problem, requestId)
-  // The client has disconnected: nothing more comes, and nobody reads the answer.
-  const hasBody = !request.complete && !request.destroyed && expectsBody(request)
-  if (hasBody) response.shouldKeepAlive = false
+  // A destroyed request means that the client has disconnected, so no more of the body will arrive.
+  const hasUnreadBody = !request.complete && !request.destroyed && expectsBody(request)
+  if (hasUnreadBody) response.shouldKeepAlive = false
   response.writeHead(problem.status, reasonPhrase(problem.title), {
     'Content-Type': 'application/problem+json',
     'Content-Length': body.length,
     ...options.headers,
   })
   if (request.method === 'HEAD') response.end()
-  else if (!hasBody || bodyHeldBack) response.end(body)
+  else if (!hasUnreadBody || bodyHeldBack) response.end(body)
   else {
     response.write(body)
     const isChallenge = problem.status === 401 && request.headers.authorization === undefined
@@ -57,8 +57,8 @@ export function refuse(
 }
 
 /**
- * Writes to the socket itself. The response stays with its handler, which finds the connection
- * closed.
+ * Writes `problem` directly to the socket and closes it. The `ServerResponse` is left to its
+ * handler, which then sees a closed connection.
  */
 export function refuseAndClose(
   { method, socket }: IncomingMessage,
@@ -84,10 +84,10 @@ function bodyOf(problem: Problem, requestId: string): Buffer {
 type Limits = { readonly ms: number; readonly bytes: number }
 
 function drain(request: IncomingMessage, limits: Limits, done: () => void): void {
-  const limit = setTimeout(finish, limits.ms)
+  const timer = setTimeout(finish, limits.ms)
   let bytes = 0
   function finish() {
-    clearTimeout(limit)
+    clearTimeout(timer)
     request.off('data', count).off('end', finish).off('close', finish)
     done()
   }
@@ -105,7 +105,9 @@ function expectsBody(request: IncomingMessage): boolean {
   )
 }
 
-/** RFC 9112 §4: printable ASCII only, so nothing can be injected into the head. */
+/**
+ * Restricts the reason phrase to printable ASCII (RFC 9112 §4), which prevents header injection.
+ */
 function reasonPhrase(title: string): string {
   return title.replace(/[^\x20-\x7e]/g, '?')
 }

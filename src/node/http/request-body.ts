@@ -1,12 +1,16 @@
 import type { IncomingMessage } from 'node:http'
 import { err, ok, type Result } from '../../base/result.ts'
 
-/** The body was too large for memory, or was cut off, in which case nobody waits for an answer. */
+/**
+ * A failed body read: the body exceeds the limit, or the client disconnected (`cut`) and needs no
+ * response.
+ */
 export type BodyRefusal = { readonly kind: 'too-large' } | { readonly kind: 'cut' }
 
 /**
- * Reads a small body as a whole. Uses the raw events, which cost a third of an iterator. Refuses as
- * soon as more than `sizeBytesMax` is announced or arrives; `refuse` discards the rest.
+ * Reads a small body into memory. Uses stream events, which cost a third as much as an async
+ * iterator. Fails as soon as more than `sizeBytesMax` has arrived, and `refuse` then discards the
+ * rest.
  */
 export function readBody(
   request: IncomingMessage,
@@ -14,25 +18,28 @@ export function readBody(
 ): Promise<Result<Buffer, BodyRefusal>> {
   return new Promise((resolve) => {
     if (request.destroyed) resolve(err({ kind: 'cut' }))
-    const pieces: Buffer[] = []
+    const chunks: Buffer[] = []
     let sizeBytes = 0
-    const take = (piece: Buffer) => {
-      sizeBytes += piece.length
-      pieces.push(piece)
+    const onData = (chunk: Buffer) => {
+      sizeBytes += chunk.length
+      chunks.push(chunk)
       if (sizeBytes <= sizeBytesMax) return
-      request.off('data', take)
+      request.off('data', onData)
       resolve(err({ kind: 'too-large' }))
     }
-    request.on('data', take)
+    request.on('data', onData)
     request.on('end', () => {
-      const [first] = pieces
-      resolve(ok(first?.length === sizeBytes ? first : Buffer.concat(pieces, sizeBytes)))
+      const [first] = chunks
+      resolve(ok(first?.length === sizeBytes ? first : Buffer.concat(chunks, sizeBytes)))
     })
     request.on('close', () => resolve(err({ kind: 'cut' })))
   })
 }
 
-/** Whether the headers announce a larger body, which is refused before it is sent. */
+/**
+ * Reports whether `Content-Length` exceeds the limit, so that the body can be rejected before it is
+ * sent.
+ */
 export function announcesMore({ headers }: IncomingMessage, sizeBytesMax: number): boolean {
   return Number(headers['content-length'] ?? 0) > sizeBytesMax
 }

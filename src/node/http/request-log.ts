@@ -1,21 +1,24 @@
 import type { IncomingMessage } from 'node:http'
 import type { HttpExchange } from './exchange.ts'
 
-/** Logs a request. `members` are those of a JSON object, without its braces. */
+/** Logs a request. `members` is the text of a JSON object without its braces. */
 export type RequestLog = (level: 'debug' | 'info', members: string) => void
 
-/** Health probes, scrapes of metrics, and what instances ask and report about themselves. */
+/** Paths of health probes, metrics scrapes, and instances' queries and reports about themselves. */
 const ROUTINE_PATH = /^\/(?:health\/|metrics(?:\?|$)|api\/v1\/self\/)/
 
-/** In the URL of a jar's contents: whoever has it may read that jar. */
+/**
+ * Matches the ticket in a Javadoc or sources URL. It grants read access to the jar, so it is not
+ * logged.
+ */
 const TICKET = /(\/(?:javadoc|sources)(?:\/[^/]+){3}\/~)[^/]+\/?/
 
 /** Printable ASCII without the quotation mark and the backslash. */
 const NEEDS_NO_ESCAPE = /^[ !#-[\]-~]*$/
 
 /**
- * Writes the line of a request that has ended. The JSON is put together here, since the logger
- * would take a tenth of the time of a small GET for it.
+ * Logs a finished request. The JSON is built by hand, because the logger would add about a tenth to
+ * the time of a small GET.
  */
 export function logRequest(
   log: RequestLog,
@@ -25,10 +28,10 @@ export function logRequest(
 ): void {
   const { request, requestId, principal, clientAddress: remote } = exchange
   const { method = '', url = '' } = request
-  const shownUrl = url.includes('~') ? url.replace(TICKET, '$1/') : url
-  // The id and the method are known to need no escapes.
+  const loggedUrl = url.includes('~') ? url.replace(TICKET, '$1/') : url
+  // The request id and the method never need escaping.
   const members =
-    `"requestId":"${requestId}","method":"${method}","url":${quoted(shownUrl)},` +
+    `"requestId":"${requestId}","method":"${method}","url":${quoted(loggedUrl)},` +
     `"status":${status},"durationMs":${Math.round(durationMs * 100) / 100},` +
     `"principal":${quoted(principal.name)}` +
     (remote === '' ? '' : `,"remote":${quoted(remote)}`)
@@ -40,11 +43,11 @@ function quoted(text: string): string {
 }
 
 /**
- * Whether a request is one that programs repeat while nobody uses the node, and has succeeded. Its
- * log line has the level `debug`, so that an idle node logs nothing.
+ * Reports whether this is a successful request of the kind that programs repeat on an idle node.
+ * Such requests are logged at level `debug`, so that an idle node logs nothing.
  */
 function isRoutine({ method, url = '' }: IncomingMessage, status: number): boolean {
   // HAProxy probes with OPTIONS by default.
-  const isRepeated = ROUTINE_PATH.test(url) || (method === 'OPTIONS' && url === '/')
-  return isRepeated && status >= 200 && status < 300
+  const isPeriodic = ROUTINE_PATH.test(url) || (method === 'OPTIONS' && url === '/')
+  return isPeriodic && status >= 200 && status < 300
 }

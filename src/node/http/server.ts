@@ -27,19 +27,22 @@ import { routedTarget } from './path-prefix.ts'
 import { splitTarget, violationOf } from './request-head.ts'
 import { logRequest, type RequestLog } from './request-log.ts'
 
-/** A client that has not sent its head by then is slow on purpose. */
-const HEADERS_MS = 60_000
-/** A path is at most 1,024 bytes; the rest is headers, credentials included. */
+/** Timeout for receiving the request headers. Only a deliberately slow client takes longer. */
+const HEADERS_TIMEOUT_MS = 60_000
+/**
+ * Size limit for the request line and headers, including credentials. A path takes at most 1,024
+ * bytes.
+ */
 const HEADER_BYTES_MAX = 16 * 1_024
-/** How long requests in flight may continue after the server was asked to stop. */
+/** Time that in-flight requests get to finish during shutdown. */
 const DRAIN_MS = 30_000
 /**
- * How long a stopping server waits for the work on requests whose connections are closed: some
- * writes to the disk.
+ * Time that handlers get during shutdown to finish a few disk writes after their connections have
+ * closed.
  */
 const SETTLE_MS = 5_000
 
-const WARNING_PAUSE_MS = 60_000
+const WARNING_INTERVAL_MS = 60_000
 
 export type HttpParts = ExchangeSettings & {
   readonly guard: Guard
@@ -48,22 +51,21 @@ export type HttpParts = ExchangeSettings & {
   readonly logger: Logger
   readonly requestLog?: RequestLog | undefined
   readonly tls: Certificates | undefined
-  /** How long a connection is kept between two requests; two minutes at least. */
+  /** Keep-alive timeout between requests, at least two minutes. */
   readonly idleMs: number
   /**
-   * The prefix that a proxy leaves in each path; empty, or with a slash in front and none behind.
+   * Prefix that a proxy leaves in each path. Either empty, or with a leading and no trailing slash.
    */
   readonly pathPrefix: string
   /** The path of `public_url`, which a proxy may or may not remove. */
   readonly publicPath?: string
-  /** Serves what no slice has mounted: health, metrics, unknown paths. */
+  /** Handler for paths that no slice has mounted: health, metrics and unknown paths. */
   readonly fallback: (request: IncomingMessage, response: ServerResponse, sender: Principal) => void
 }
 
 /**
- * The node's HTTP server. Every request passes the guard and the authenticator; then the raw
- * request goes to the handler mounted at its first path segment, before anything has decoded or
- * normalised the target.
+ * The node's HTTP server. Every request passes the guard and the authenticator. It then goes to the
+ * handler mounted at its first path segment, with a target that has not been decoded or normalized.
  */
 export class HttpServer {
   readonly #parts: HttpParts
@@ -73,7 +75,7 @@ export class HttpServer {
   #console: HttpHandler | undefined
   #port = 0
   #draining = false
-  /** Requests whose handlers have not ended, though their clients may be gone. */
+  /** Number of running handlers, including those whose clients have disconnected. */
   #inFlight = 0
   #onIdle = () => {}
   #nextWarningMs = 0
@@ -83,12 +85,13 @@ export class HttpServer {
     this.#connections = new Connections(parts.idleMs)
     const options = {
       noDelay: true,
-      // Node would set and clear this timeout for each request; `Connections` does it for less.
+      // Node would set and clear this timeout for each request. `Connections` does the same more
+      // cheaply.
       keepAliveTimeout: 0,
-      headersTimeout: HEADERS_MS,
+      headersTimeout: HEADERS_TIMEOUT_MS,
       requestTimeout: 0,
       maxHeaderSize: HEADER_BYTES_MAX,
-      shouldUpgradeCallback: asksForFrames,
+      shouldUpgradeCallback: isFrameUpgrade,
     }
     this.#server = parts.tls ? tlsServer(options, parts.tls) : createPlainServer(options)
     this.#server.maxConnections = connectionLimit()
@@ -96,9 +99,9 @@ export class HttpServer {
     this.#server.on('timeout', (socket) => this.#connections.silent(socket))
     this.#server.on('request', (request, response) => this.#enqueue(request, response, false))
     this.#server.on('checkContinue', (request, response) => this.#enqueue(request, response, true))
-    this.#server.on('upgrade', (request, socket: Socket, first) => {
+    this.#server.on('upgrade', (request, socket: Socket, head) => {
       socket.on('error', () => {})
-      socket.unshift(first)
+      socket.unshift(head)
       const response = new ServerResponse(request)
       response.shouldKeepAlive = false
       response.assignSocket(socket)
@@ -108,13 +111,13 @@ export class HttpServer {
     this.#server.on(parts.tls ? 'secureConnection' : 'connection', (socket) =>
       this.#connections.opened(socket),
     )
-    // Called by `close` too.
+    // Override Node's implementation, which `close` also calls.
     this.#server.closeIdleConnections = () => this.#connections.closeIdle()
-    // When a connection had to be refused, idle ones are closed to make room for the next.
+    // A connection was dropped at the limit, so close idle connections to make room.
     this.#server.on('drop', () => this.#server.closeIdleConnections())
   }
 
-  /** 0 until it listens. */
+  /** The bound port, or 0 before the server listens. */
   get port(): number {
     return this.#port
   }
@@ -123,39 +126,36 @@ export class HttpServer {
     return this.#parts.tls
   }
 
-  /** Whether it is stopping or about to stop. */
+  /** Reports whether the server is stopping or about to stop. */
   get isDraining(): boolean {
     return this.#draining
   }
 
   /**
-   * Mounts a handler for as long as the node serves. `prefix` is a first segment with its slashes:
-   * `/name/`.
+   * Mounts a handler for the lifetime of the node. `prefix` is a first path segment with its
+   * slashes: `/name/`.
    */
   mount(prefix: string, handler: HttpHandler): void {
     this.#mounts.set(prefix, { owner: 'the node', handler, isOpen: true })
   }
 
-  /** Has `handler` serve the web console, and the paths that lead browsers there. */
+  /** Sets the handler for the web console and for the paths that redirect browsers to it. */
   showConsole(handler: HttpHandler): void {
     this.#console = handler
   }
 
-  /** The mounts of a slice that is being started. */
+  /** Creates the mounts for a slice that is starting. */
   mountsOf(slice: string): SliceMounts {
     return new SliceMounts(this.#mounts, slice)
   }
 
-  /**
-   * Resolves with the port when connections are accepted; rejects with the system's error
-   * otherwise.
-   */
+  /** Starts listening, and resolves with the bound port. Rejects with a system error. */
   listen(host: string, port: number): Promise<number> {
     return new Promise((resolve, reject) => {
       this.#server.once('error', reject)
       this.#server.listen(port, host, () => {
         this.#server.off('error', reject)
-        // A connection that could not be accepted is lost, which does not affect the others.
+        // A failed accept loses only that connection, so just log it.
         this.#server.on('error', (cause) =>
           this.#parts.logger.warn({ err: cause }, 'a connection could not be accepted'),
         )
@@ -166,43 +166,45 @@ export class HttpServer {
   }
 
   /**
-   * Call it before a stop: every request is still answered, and each answer closes its connection,
-   * so that the next request goes elsewhere.
+   * Prepares for shutdown. Requests are still served, but each response closes its connection, so
+   * that the client's next request goes to another node.
    */
   drain(): void {
     this.#draining = true
   }
 
   /**
-   * Takes no new connections, lets requests in flight end, and resolves when the last connection is
-   * closed and its handler has ended.
+   * Stops accepting connections and lets in-flight requests finish. Resolves when all connections
+   * are closed and their handlers have finished.
    */
   async close(): Promise<void> {
     this.drain()
     const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()))
-    const limit = setTimeout(() => this.#connections.closeAll(), DRAIN_MS)
+    const timer = setTimeout(() => this.#connections.closeAll(), DRAIN_MS)
     await closed
-    clearTimeout(limit)
-    await this.#untilIdle()
+    clearTimeout(timer)
+    await this.#waitUntilIdle()
     this.#parts.tls?.close()
   }
 
   /**
-   * A handler whose client has disconnected still has to clean up, and needs the rest of the node
-   * for that.
+   * Waits up to `SETTLE_MS` for running handlers. A handler whose client has disconnected still
+   * needs the rest of the node to clean up.
    */
-  async #untilIdle(): Promise<void> {
+  async #waitUntilIdle(): Promise<void> {
     if (this.#inFlight === 0) return
     await new Promise<void>((resolve) => {
-      const limit = setTimeout(resolve, SETTLE_MS)
+      const timer = setTimeout(resolve, SETTLE_MS)
       this.#onIdle = () => {
-        clearTimeout(limit)
+        clearTimeout(timer)
         resolve()
       }
     })
   }
 
-  /** Replaces tokens and rights. Requests with a revoked token end within a second. */
+  /**
+   * Replaces the tokens and permissions. Requests with a revoked token are aborted within a second.
+   */
   useAccess(state: AccessState): void {
     const { authenticator } = this.#parts
     authenticator.use(state)
@@ -225,7 +227,7 @@ export class HttpServer {
     const { headers, method } = request
     // `*` means the server as a whole (RFC 9110 §9.3.7).
     if (method === 'OPTIONS' && request.url === '*') request.url = '/'
-    // Here and for all that follow.
+    // Rewrite the URL in place, so that all handlers see the routed target.
     request.url = routedTarget(request.url ?? '', this.#parts.pathPrefix, this.#parts.publicPath)
     const { path, authority } = splitTarget(request.url)
     const violation = violationOf(request)
@@ -234,12 +236,15 @@ export class HttpServer {
       return
     }
     const isProbe = PROBE.test(path) || (method === 'OPTIONS' && path === '/')
-    // Load balancers send no Host, or their own name. The answer is no secret, and the request
-    // changes nothing. A target in absolute form is not theirs, and may lead elsewhere:
+    // Probes skip the guard, because load balancers send no Host or their own name. That is safe:
+    // the response is public and the request changes nothing. Absolute-form targets do not qualify,
+    // because load balancers do not send them and they may route elsewhere:
     // `http://x?/health/live`.
-    const isOpen = isProbe && authority === undefined && PROBE_METHODS.has(method)
+    const skipsGuard = isProbe && authority === undefined && PROBE_METHODS.has(method)
     const host = authority ?? headers.host
-    const refusal = isOpen ? undefined : this.#parts.guard.check(method, host, originOf(headers))
+    const refusal = skipsGuard
+      ? undefined
+      : this.#parts.guard.check(method, host, originOf(headers))
     if (refusal) {
       exchange.refuse(GUARD_PROBLEMS[refusal.kind](refusal.detail))
       return
@@ -258,40 +263,44 @@ export class HttpServer {
 
   #dispatch(exchange: HttpExchange, path: string, isProbe: boolean): void {
     const { request, response, principal } = exchange
-    if (asksForFrames(request)) closeWhenUnauthorized(this.#parts.authenticator, exchange)
+    if (isFrameUpgrade(request)) closeWhenUnauthorized(this.#parts.authenticator, exchange)
     const handler =
       this.#mounts.find(path) ?? (isForConsole(request, path) ? this.#console : undefined)
     if (handler !== undefined) {
       this.#run(handler, exchange)
       return
     }
-    if (!isProbe && !principal.may('read') && !mayReadStartPage(principal, path)) {
+    const isAllowed = isProbe || principal.may('read') || mayReadStartPage(principal, path)
+    if (!isAllowed) {
       if (principal.isAnonymous || principal.instanceOf) exchange.refuse(TOKEN_NEEDED, CHALLENGE)
       else exchange.refuse(challengeOf(principal).problem)
       return
     }
-    // It is unknown whether an unrequested body follows, so the next request on this connection
-    // could not be recognised.
+    // The client may or may not send the body without `100 Continue`, so the start of the next
+    // request on this connection would be ambiguous.
     if (exchange.bodyHeldBack) response.shouldKeepAlive = false
     this.#parts.fallback(request, response, principal)
   }
 
-  /** Undefined when its credentials have to be verified first. Probes never wait for tokens. */
+  /**
+   * Returns the sender, or undefined if the credentials need asynchronous verification. Probes
+   * never wait for tokens to load.
+   */
   #principalOf({ headers, socket }: IncomingMessage, isProbe: boolean): Principal | undefined {
     const { authenticator } = this.#parts
     const credentials = isProbe && !authenticator.isReady ? undefined : headers.authorization
     if (credentials !== undefined) return authenticator.authenticate(credentials, socket)
-    // The answer to a probe is the same for all, so the owner of its connection is not looked up.
+    // A probe's response is the same for everyone, so skip looking up the connection's owner.
     if (isProbe) return authenticator.anonymous(headers)
     return authenticator.authenticateAnonymous(headers, socket)
   }
 
   #run(handler: HttpHandler, exchange: HttpExchange): void {
     try {
-      const working = handler(exchange)
-      if (working === undefined) return
+      const pending = handler(exchange)
+      if (pending === undefined) return
       this.#inFlight++
-      working.then(this.#handlerEnded, (cause: unknown) => {
+      pending.then(this.#handlerEnded, (cause: unknown) => {
         this.#fail(exchange, cause)
         this.#handlerEnded()
       })
@@ -311,11 +320,11 @@ export class HttpServer {
     else exchange.refuse(INTERNAL_ERROR)
   }
 
-  /** Logged once in a while, since every upload is refused until there is space again. */
+  /** Logs a rate-limited warning, since every upload is rejected until space is freed. */
   #warnOfFullDisk(): void {
     const nowMs = performance.now()
     if (nowMs < this.#nextWarningMs) return
-    this.#nextWarningMs = nowMs + WARNING_PAUSE_MS
+    this.#nextWarningMs = nowMs + WARNING_INTERVAL_MS
     this.#parts.logger.warn('the disk is full: uploads are rejected until space is freed')
   }
 
@@ -327,27 +336,36 @@ export class HttpServer {
     retainHiddenClasses(exchange)
     const { metrics, requestLog } = this.#parts
     metrics.request(method, status, durationMs)
-    // The 503 with which a starting node answers its load balancer is no error of a build.
+    // Exclude probes: a starting node responds to them with 503, which is not a build error.
     if (!request.url?.startsWith('/health/')) metrics.history.record(status, durationMs, Date.now())
     if (!this.#server.listening) this.#server.closeIdleConnections()
-    if (isForFullDisk(exchange)) this.#warnOfFullDisk()
+    if (isDiskFullResponse(exchange)) this.#warnOfFullDisk()
     if (requestLog !== undefined) logRequest(requestLog, exchange, status, durationMs)
   }
 }
 
-/** The status does not tell, since a quota has 507 too. The repository's problems have no `kind`. */
-function isForFullDisk({ problem }: HttpExchange): boolean {
+/**
+ * Reports whether the request was rejected because the disk is full. Status 507 is ambiguous, since
+ * quotas use it too. The repository's problems have no `kind`, so their title is checked.
+ */
+function isDiskFullResponse({ problem }: HttpExchange): boolean {
   return (
     problem !== undefined && (problem.kind === 'no-space' || problem.title.startsWith('Disk full'))
   )
 }
 
-/** Other protocols are offers that a server may ignore, such as HTTP/2 without TLS. */
-function asksForFrames({ headers }: IncomingMessage): boolean {
+/**
+ * Reports whether the request upgrades to one of Aether's frame protocols. Other upgrade offers,
+ * such as cleartext HTTP/2, may be ignored by a server.
+ */
+function isFrameUpgrade({ headers }: IncomingMessage): boolean {
   return headers.upgrade === FRAME_PROTOCOL || headers.upgrade === CONTEXT_PROTOCOL
 }
 
-/** Other clients get the start page as text. */
+/**
+ * Reports whether the console serves the request. Clients that do not accept HTML get the start
+ * page as text.
+ */
 function isForConsole({ method, headers }: IncomingMessage, path: string): boolean {
   if (/^\/console(?:[/?]|$)/.test(path)) return true
   if (method !== 'GET' && method !== 'HEAD') return false
@@ -380,12 +398,12 @@ const TOKEN_NEEDED: Problem = {
     'Only /health/ is available without a token.',
 }
 
-/** HAProxy's default method is OPTIONS, for `/` or a configured path. */
+/** Methods that probes use. HAProxy defaults to OPTIONS, for `/` or a configured path. */
 const PROBE_METHODS: ReadonlySet<string | undefined> = new Set(['GET', 'HEAD', 'OPTIONS'])
 
 /**
- * Load balancers and orchestrators check `/health/` without a token. No dots and no escapes, since
- * some would resolve `/health/../metrics`.
+ * Probe paths, which load balancers and orchestrators request without a token. Dots and escapes are
+ * excluded, because some routers would resolve `/health/../metrics`.
  */
 const PROBE = /^\/health\/[\w/-]*(?:\?|$)/
 

@@ -1,4 +1,4 @@
-/** Under which address a node is known to the others, and where it listens for them. */
+/** Determines the cluster address that a node advertises and the address that it listens on. */
 import { lookup } from 'node:dns/promises'
 import { isIP } from 'node:net'
 import { AetherError } from '../../base/fault.ts'
@@ -6,18 +6,24 @@ import { type Address, formatAddress, parseAddress } from '../../cluster/wire/in
 import { isLoopback, isWildcard } from '../access/guard.ts'
 import type { Config } from '../config/config.ts'
 
-/** 8090 beside 8080. Nodes on one machine differ in their HTTP ports, and so in these. */
+/**
+ * Offset of the default cluster port from the HTTP port, as in 8080 and 8090. Nodes on one machine
+ * have different HTTP ports, and so get different cluster ports.
+ */
 const CLUSTER_PORT_OFFSET = 10
 
-/** Nodes whose HTTP port is free to choose, or is that of HTTPS, get the usual one. */
+/**
+ * Fallback cluster port, used if the HTTP port is 0, privileged (such as 443) or too high for the
+ * offset.
+ */
 const CLUSTER_PORT = 8090
 
 export function defaultClusterPort({ port }: Pick<Config, 'port'>): number {
-  const above = port + CLUSTER_PORT_OFFSET
-  return port >= 1_024 && above <= 65_535 ? above : CLUSTER_PORT
+  const offsetPort = port + CLUSTER_PORT_OFFSET
+  return port >= 1_024 && offsetPort <= 65_535 ? offsetPort : CLUSTER_PORT
 }
 
-/** The flag `--advertise`: a name or an IP address, perhaps with a port. Throws an AetherError. */
+/** Parses `--advertise`: a host name or IP address with an optional port. Throws an AetherError. */
 export function parseAdvertised(text: string, config: Pick<Config, 'port'>): Address {
   const port = defaultClusterPort(config)
   const withPort = isIP(text) === 0 ? `${text}:${port}` : formatAddress({ host: text, port })
@@ -41,8 +47,9 @@ export function parseAdvertised(text: string, config: Pick<Config, 'port'>): Add
 }
 
 /**
- * All addresses of the machine, unless the node is for this machine alone: the advertised one may
- * be that of a NAT, change, or lead to loopback here. A node that keeps its address keeps `listen`.
+ * Returns the address to listen on. This is the wildcard address unless the advertised host is
+ * loopback, because the advertised address may belong to a NAT, change, or resolve to loopback on
+ * this machine. An explicit `listen` setting is kept if the advertised address is unchanged.
  */
 export async function listenAddressFor(
   { host, port }: Address,
@@ -58,26 +65,33 @@ export async function listenAddressFor(
 }
 
 /**
- * Debian has the machine's own name at 127.0.1.1 in /etc/hosts. A node that would listen there only
- * because it is named so in its peers listens on all addresses, unless its peers are local too.
+ * Switches to the wildcard address if the node's own peer name resolves to loopback, unless all
+ * other peers are local too. Debian maps the machine's name to 127.0.1.1 in /etc/hosts, where other
+ * machines could not reach the node.
  */
 export async function withReachableListener(config: Config): Promise<Config> {
   const { cluster } = config
   const listen = parseAddress(cluster?.listen ?? '')
-  if (!cluster || !listen || cluster.isListenGiven || isLoopback(listen.host)) return config
-  if (listen.host.endsWith('.localhost') || !(await leadsToLoopback(listen.host))) return config
+  if (!cluster || !listen || cluster.isListenGiven) return config
+  const isExplicitlyLocal = isLoopback(listen.host) || listen.host.endsWith('.localhost')
+  if (isExplicitlyLocal || !(await resolvesToLoopback(listen.host))) return config
   const others = [...cluster.peers].filter(([id]) => id !== cluster.id)
-  const areLocal = others.map(([, address]) => leadsToLoopback(parseAddress(address)?.host ?? ''))
+  const areLocal = others.map(([, address]) =>
+    resolvesToLoopback(parseAddress(address)?.host ?? ''),
+  )
   if (others.length > 0 && (await Promise.all(areLocal)).every(Boolean)) return config
   return { ...config, cluster: { ...cluster, listen: `0.0.0.0:${listen.port}` } }
 }
 
-async function leadsToLoopback(host: string): Promise<boolean> {
+async function resolvesToLoopback(host: string): Promise<boolean> {
   const [first] = await addressesOf(host)
   return first !== undefined && isLoopback(first)
 }
 
-/** In the order in which a server would take them; none for an unknown name. */
+/**
+ * Resolves `host` to its addresses, in the order that a server would use. Returns none for an
+ * unknown name.
+ */
 export async function addressesOf(host: string): Promise<string[]> {
   const found = await lookup(host, { all: true }).catch(() => [])
   return found.map(({ address }) => address)

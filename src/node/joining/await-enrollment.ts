@@ -1,22 +1,25 @@
-/** Holds back a node whose data directory belongs to no cluster yet. */
+/** Delays the startup of a node whose data directory does not belong to a cluster yet. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isEnrolled } from '../../cluster/membership/enrollment.disk.ts'
 import { localDisk } from '../../storage/disk.ts'
 import type { Config } from '../config/config.ts'
 
-/** Unnoticeable to the operator who has just run the command. */
+/** Poll interval, short enough that the operator notices no delay after running the command. */
 const POLL_MS = 250
 
 const STOP_SIGNALS = ['SIGTERM', 'SIGINT', 'SIGHUP'] as const
 
-/** An unreadable directory is left to the start, which explains it. */
+/**
+ * Reports whether the node must wait for enrollment. Returns false for an unreadable directory, so
+ * that startup continues and reports the error.
+ */
 export async function awaitsEnrollment({ cluster, data }: Config): Promise<boolean> {
   return cluster?.needsEnrollment === true && !(await isEnrolled(localDisk, data).catch(() => true))
 }
 
 /**
- * Waits without opening the directory or a port, so that `cluster init` and `join` can run, and a
- * disk can be mounted. Resolves with false after a signal to stop.
+ * Waits for enrollment without opening the directory or a port, so that `cluster init` and `join`
+ * can run and a disk can be mounted. Resolves with false if a stop signal arrives.
  */
 export async function untilEnrolled(config: Config): Promise<boolean> {
   let isStopped = false

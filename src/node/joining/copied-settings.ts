@@ -1,4 +1,6 @@
-/** What `aether cluster join` takes over from the inviting member's settings, and its warnings. */
+/**
+ * The settings that `aether cluster join` copies from the inviting member, and related warnings.
+ */
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import type { Config } from '../config/config.ts'
@@ -11,7 +13,9 @@ import {
 } from '../config/shared-settings.ts'
 import type { Offer, SharedSettings } from './messages.ts'
 
-/** Members up to 0.5.0 send only the settings for their proxy. */
+/**
+ * Returns the shared settings to copy. Members up to 0.5.0 send only their reverse proxy settings.
+ */
 export function settingsToCopy(
   { proxy }: Offer,
   shared: SharedSettings | undefined,

@@ -1,4 +1,4 @@
-/** `aether cluster init`: makes a node the first member of a cluster that others can join. */
+/** Implements `aether cluster init`, which makes a node the first member of a new cluster. */
 
 import { randomBytes } from 'node:crypto'
 import { existsSync } from 'node:fs'
@@ -29,9 +29,9 @@ export type SetUp = WrittenSettings & {
 }
 
 /**
- * The new cluster gets a new secret, also over existing settings, so members of an earlier one can
- * neither reach nor stop it. Rejects with an AetherError or the system's error, and has written
- * nothing then.
+ * Writes the settings for a new cluster. The secret is always new, even if settings exist, so that
+ * members of an earlier cluster can neither reach nor stop it. Rejects with an AetherError or a
+ * system error, in which case nothing was written.
  */
 export async function initCluster(
   options: SetUpOptions,
@@ -85,7 +85,9 @@ export function holdsData({ data }: Config): boolean {
   return ['engine', 'consensus/identity'].some((part) => existsSync(join(data, part)))
 }
 
-/** Whether clients can use `host` only if it is in the setting `hosts`. */
+/**
+ * Reports whether `host` is a DNS name, which clients can use only if it is in the `hosts` setting.
+ */
 export function isHostName(host: string): boolean {
   return isIP(host) === 0 && !isLoopback(host)
 }

@@ -1,4 +1,4 @@
-/** The invitations as the control state has them, and their changes. Pure. */
+/** The invitation list in the control state, and pure functions that update it. */
 import * as z from 'zod'
 import { parseJson } from '../../base/json.ts'
 import { err, ok, type Result } from '../../base/result.ts'
@@ -9,20 +9,26 @@ export const INVITATIONS_KEY = 'cluster/invitations'
 
 export const INVITATION_MS = 3_600_000
 
-/** Several times the nodes of a large cluster. One more replaces the oldest. */
+/**
+ * Maximum list length, several times the size of a large cluster. When full, the oldest entry is
+ * dropped.
+ */
 const ENTRIES_MAX = 64
 
 const InvitationList = z.object({
-  /** An invitation is derived from its seed and the cluster's keys, so the list is no secret. */
+  /**
+   * Unused invitations. The seeds are not secret: deriving an invitation also takes the cluster's
+   * keys.
+   */
   open: z.array(z.object({ seed: z.string(), expiresMs: z.number() })),
-  /** Nodes that have used an invitation. Each is added when it is started. */
+  /** Nodes that have used an invitation. Each is added to the cluster when it starts. */
   expected: z.array(z.object({ id: z.string(), address: z.string() })),
 })
 export type InvitationList = z.infer<typeof InvitationList>
 
 type Node = InvitationList['expected'][number]
 
-/** Without the invitations that have expired. */
+/** Parses the stored list, dropping expired invitations. */
 export function readList(value: string | undefined, nowMs: number): InvitationList {
   const stored = value === undefined ? undefined : InvitationList.safeParse(parseJson(value)).data
   const { open = [], expected = [] } = stored ?? {}
@@ -33,11 +39,11 @@ export function withInvitation(list: InvitationList, seed: string, expiresMs: nu
   return { ...list, open: [...list.open, { seed, expiresMs }].slice(-ENTRIES_MAX) }
 }
 
-/** Uses the invitation up for a node, which is the last one of `expected` then. */
+/** Consumes the invitation, and appends the requesting node to `expected`. */
 export function redeem(
   list: InvitationList,
   seed: string,
-  { address, id: wanted }: JoinRequest,
+  { address, id: requestedId }: JoinRequest,
   members: readonly Node[],
 ): Result<InvitationList, JoinRefusal> {
   if (list.open.every((it) => it.seed !== seed)) {
@@ -46,16 +52,16 @@ export function redeem(
       next: INVITE_AGAIN,
     })
   }
-  const member = members.find((it) => it.id === wanted || it.address === address)
+  const member = members.find((it) => it.id === requestedId || it.address === address)
   if (member !== undefined) {
     return err({
       message: `the cluster already has a member ${member.id} at ${member.address}`,
       next: `Choose another --id or --advertise. Or, only if ${member.id} has lost its disk, remove it first: aether cluster remove ${shellWord(member.id)}`,
     })
   }
-  // A machine that joins again before its first start takes the place that it had.
-  const others = list.expected.filter((it) => it.address !== address && it.id !== wanted)
-  const id = wanted ?? freeName([...members, ...others])
+  // A machine that joins again before its first start replaces its earlier entry.
+  const others = list.expected.filter((it) => it.address !== address && it.id !== requestedId)
+  const id = requestedId ?? unusedNodeName([...members, ...others])
   return ok({
     open: list.open.filter((it) => it.seed !== seed),
     expected: [...others, { id, address }].slice(-ENTRIES_MAX),
@@ -64,8 +70,8 @@ export function redeem(
 
 export const INVITE_AGAIN = 'Create a new invitation on a member: aether cluster invite'
 
-function freeName(nodes: readonly Node[]): string {
-  // The first node of a cluster has the number 1.
+function unusedNodeName(nodes: readonly Node[]): string {
+  // Start at 2, because a cluster's first node is `node-1`.
   let number = 2
   while (nodes.some(({ id }) => id === `node-${number}`)) number++
   return `node-${number}`

@@ -1,4 +1,6 @@
-/** A member's side of joining: makes invitations, serves their holders, and adds their nodes. */
+/**
+ * The member's side of joining: creates invitations, serves invited machines and adds their nodes.
+ */
 
 import { randomBytes } from 'node:crypto'
 import type { Duplex } from 'node:stream'
@@ -47,7 +49,10 @@ export type InvitationsOptions = {
   readonly report: Report
 }
 
-/** What exists only once the cluster is open, which takes the listener for invitations. */
+/**
+ * Dependencies that exist only after the cluster has opened. They cannot be constructor options,
+ * because opening the cluster requires this listener.
+ */
 type Running = {
   readonly cluster: Cluster
   readonly audit: { record(entry: { by: string; action: string; subject: string }): Promise<void> }
@@ -58,10 +63,10 @@ export type InviteRefusal =
   | Unavailable
   | OutcomeUnknown
 
-/** A node that was started waits this long at most. A run with nothing to do reads one key. */
+/** Poll interval for adding invited nodes that have started. An idle run reads one key. */
 const ADD_INTERVAL_MS = 1_000
 
-/** Keeps an offer far below the size limit of a conversation. */
+/** Limit on the directories in an offer, which keeps it far below a conversation's size limit. */
 const OFFERED_DIRECTORIES_MAX = 500
 
 export class Invitations implements InvitationListener {
@@ -111,43 +116,51 @@ export class Invitations implements InvitationListener {
   }
 
   open(): readonly Uint8Array[] {
-    return this.#open().map(({ secret }) => secret)
+    return this.#openInvitations().map(({ secret }) => secret)
   }
 
   serve(socket: Duplex, invitation: Uint8Array): void {
     const conversation = new Conversation(socket)
     this.#guests.add(socket)
     socket.on('close', () => this.#guests.delete(socket))
-    this.#converse(conversation, invitation)
-      .catch((cause) => this.#options.report('warn', FAILED, { reason: errorMessage(cause) }))
+    this.#serveGuest(conversation, invitation)
+      .catch((cause) =>
+        this.#options.report('warn', SERVE_FAILED_MESSAGE, { reason: errorMessage(cause) }),
+      )
       .finally(() => conversation.end())
   }
 
-  #open(): { readonly seed: string; readonly secret: Uint8Array }[] {
+  #openInvitations(): { readonly seed: string; readonly secret: Uint8Array }[] {
     const peering = this.#options.config.cluster
     if (this.#running === undefined || peering === undefined) return []
     const { open } = appliedList(this.#running.cluster)
     return open.map(({ seed }) => ({ seed, secret: this.#secretOf(seed, peering) }))
   }
 
-  /** Needs all keys that the invitation gives, so that the holder of one cannot get the other. */
+  /**
+   * Derives an invitation's secret from both keys that the invitation gives access to. Otherwise
+   * the holder of one key could forge an invitation to obtain the other.
+   */
   #secretOf(seed: string, { secret }: ClusterConfig): Uint8Array {
     const encryptionKey = this.#options.config.encryptionKeys?.current ?? new Uint8Array(0)
     const mac = hmacSha256(secret, utf8(`invitation ${seed}`), encryptionKey)
     return mac.subarray(0, INVITATION_BYTES)
   }
 
-  async #converse(conversation: Conversation, invitation: Uint8Array): Promise<void> {
+  async #serveGuest(conversation: Conversation, invitation: Uint8Array): Promise<void> {
     const running = this.#running
-    const seed = this.#open().find(({ secret }) => Buffer.compare(secret, invitation) === 0)?.seed
+    const open = this.#openInvitations()
+    const seed = open.find(({ secret }) => Buffer.compare(secret, invitation) === 0)?.seed
     if (running === undefined || seed === undefined) return
     conversation.send(this.#offer(running.cluster))
-    const asked = await conversation.receive(ProbeRequest)
-    if (asked === undefined) return
-    const probes = asked.addresses.map(async (it) => [it, await probe(it, asked.word)])
+    const probeRequest = await conversation.receive(ProbeRequest)
+    if (probeRequest === undefined) return
+    const { addresses, word } = probeRequest
+    const probes = addresses.map(async (address) => [address, await probe(address, word)])
     conversation.send({ failures: Object.fromEntries(await Promise.all(probes)) })
     const request = await conversation.receive(JoinRequest)
-    if (request !== undefined) conversation.send(await this.#answer(running, seed, request))
+    if (request === undefined) return
+    conversation.send(await this.#handleJoinRequest(running, seed, request))
   }
 
   #offer(running: Cluster): Offer {
@@ -160,7 +173,7 @@ export class Invitations implements InvitationListener {
       clockMs: Date.now(),
       members: members.map(({ id, address, state }) => ({
         id,
-        // The address of a node that was single until this start may not be committed yet.
+        // If this node was standalone until this start, its address may not be committed yet.
         address: id === self ? (config.cluster?.address ?? address) : address,
         isUp: state === 'up',
       })),
@@ -175,7 +188,11 @@ export class Invitations implements InvitationListener {
     }
   }
 
-  async #answer(running: Running, seed: string, request: JoinRequest): Promise<JoinAnswer> {
+  async #handleJoinRequest(
+    running: Running,
+    seed: string,
+    request: JoinRequest,
+  ): Promise<JoinAnswer> {
     const { cluster, audit } = running
     const { config } = this.#options
     const replaced = await this.#removePredecessor(running, seed, request)
@@ -197,8 +214,8 @@ export class Invitations implements InvitationListener {
   }
 
   /**
-   * Removes the member whose name and address the guest has, unless that would lose data. Resolves
-   * with whether there was one.
+   * Removes the disconnected member that has the guest's name and address, unless that would lose
+   * data. Resolves with whether a member was removed.
    */
   async #removePredecessor(
     { cluster, audit }: Running,
@@ -206,7 +223,7 @@ export class Invitations implements InvitationListener {
     { id, address }: JoinRequest,
   ): Promise<Result<boolean, JoinRefusal>> {
     const member = cluster.members.status().members.find((it) => it.id === id)
-    const isInvited = this.#open().some((it) => it.seed === seed)
+    const isInvited = this.#openInvitations().some((it) => it.seed === seed)
     if (!isInvited || member?.address !== address || member.isConnected) return ok(false)
     const removed = await cluster.members.remove(member.id)
     if (!removed.ok) {
@@ -220,7 +237,10 @@ export class Invitations implements InvitationListener {
     return ok(true)
   }
 
-  /** Runs on every member, since a new node may reach only some. One addition takes effect. */
+  /**
+   * Adds an invited node that is waiting. Runs on every member, since the new node may reach only
+   * some of them. Only one of the concurrent additions takes effect.
+   */
   async #addExpected({ cluster, audit }: Running) {
     const { expected } = appliedList(cluster)
     if (expected.length === 0 || cluster.unavailableReason() !== undefined) return undefined
@@ -232,7 +252,7 @@ export class Invitations implements InvitationListener {
       )
     }
     const id = waiting.find((node) => expected.some((it) => it.id === node.id))?.id
-    // The first table gives the partitions to the voters of that moment.
+    // Wait for the first partition table, which assigns the partitions to the voters at that time.
     if (id === undefined || partitions === undefined) return undefined
     const added = await cluster.members.add(id as NodeId)
     if (!added.ok) return 'reason' in added.error ? err(added.error) : undefined
@@ -264,7 +284,7 @@ export class Invitations implements InvitationListener {
   }
 }
 
-const FAILED = 'could not respond to a node that is joining by invitation'
+const SERVE_FAILED_MESSAGE = 'could not respond to a node that is joining by invitation'
 
 function appliedList({ control }: Cluster): InvitationList {
   return readList(control.applied.get(INVITATIONS_KEY)?.value, Date.now())

@@ -1,4 +1,6 @@
-/** `aether cluster join`: the invited machine's side of `messages.ts`. */
+/**
+ * Implements `aether cluster join`: the invited machine's side of the protocol in `messages.ts`.
+ */
 
 import { randomUUID } from 'node:crypto'
 import type { Server } from 'node:net'
@@ -33,37 +35,42 @@ import { SettingsFile } from './settings-file.ts'
 export type JoinOptions = SetUpOptions & {
   readonly invitation: string
   readonly version: string
-  /** The ports at which the services of a node with these settings are reached by other nodes. */
+  /**
+   * Returns the ports on which other nodes reach this node's services, with each service's name.
+   */
   readonly servicePorts: (config: Config) => Promise<ReadonlyMap<number, string>>
   /**
    * Stops the standalone node that uses the data directory. Present only if that node has stored
-   * nothing, so that its data may be set aside.
+   * nothing, so that its data can be moved aside.
    */
   readonly stopUnusedNode?: (() => Promise<void>) | undefined
 }
 
 export type Joined = SetUp & {
-  /** The member that has answered. */
+  /** Name of the member that accepted the invitation. */
   readonly inviter: string
   /** Whether the inviter was the only member. */
   readonly isSecond: boolean
-  /** Whether the member that this machine was before has been removed. */
+  /** Whether this node replaced a member with the same name and address. */
   readonly isReplacement: boolean
-  /** Where the data directory of an unused node was moved. */
+  /** Directory to which an unused node's data was moved. */
   readonly previousData?: string | undefined
   readonly copiedSettings: readonly string[]
-  /** The inviter's settings that this node does not have. */
+  /** Names of the inviter's settings that this node does not have. */
   readonly missingSettings: readonly string[]
 }
 
-/** Several attempts of TCP, and a handshake with a busy node. */
-const CONNECT_MS = 10_000
+/** Connect timeout, long enough for several TCP retries and a handshake with a busy node. */
+const CONNECT_TIMEOUT_MS = 10_000
 
-/** Settings that differ from node to node, or that `SettingsFile` writes. */
+/** Settings that differ between nodes, or that `SettingsFile` writes. */
 const OWN_SETTINGS =
   /^(data|hosts?|port|public_url|trusted_proxies|cluster|require_tokens|admin_token_file|(previous_)?encryption_key.*)$/
 
-/** Rejects with an AetherError or the system's error. A failed check leaves the invitation good. */
+/**
+ * Joins the cluster. Rejects with an AetherError or a system error. If a check fails, the
+ * invitation stays valid.
+ */
 export async function joinCluster(options: JoinOptions): Promise<Joined> {
   const invitation = parseInvitation(options.invitation)
   if (invitation === undefined) {
@@ -74,10 +81,10 @@ export async function joinCluster(options: JoinOptions): Promise<Joined> {
   const { config } = file
   const { stopUnusedNode } = options
   if (holdsData(config) && stopUnusedNode === undefined) {
-    throw refusal(
+    throw joinError(
       `${config.data} holds the data of a node, but joining requires an empty data directory`,
       `To join, stop the node and move ${config.data} elsewhere. To create a new cluster from this data, ` +
-        `run aether cluster init instead. ${STILL_GOOD}`,
+        `run aether cluster init instead. ${STILL_VALID}`,
     )
   }
   const { advertise = config.cluster?.address } = options
@@ -102,9 +109,9 @@ export async function joinCluster(options: JoinOptions): Promise<Joined> {
     const dataWarning = ownId && warningOnLeaving(ownId, offer.dataDirectories ?? [])
     if (dataWarning) options.warn(dataWarning)
     conversation.send({ address, id: ownId })
-    const answer = await receive(conversation, JoinAnswer)
-    if ('refusal' in answer) throw refusal(answer.refusal.message, answer.refusal.next)
-    const { id, keys, shared, isReplacement = false } = answer
+    const response = await receive(conversation, JoinAnswer)
+    if ('refusal' in response) throw joinError(response.refusal.message, response.refusal.next)
+    const { id, keys, shared, isReplacement = false } = response
     const { cluster, self: inviter } = offer
     const others = offer.members.filter((member) => member.id !== id)
     const contacts = others.map((member) => [member.id as NodeId, member.address] as const)
@@ -136,14 +143,14 @@ export async function joinCluster(options: JoinOptions): Promise<Joined> {
 
 async function connect({ address, secret }: Invitation): Promise<TLSSocket> {
   try {
-    return await dialInvited(address, secret, AbortSignal.timeout(CONNECT_MS))
+    return await dialInvited(address, secret, AbortSignal.timeout(CONNECT_TIMEOUT_MS))
   } catch (cause) {
     const member = formatAddress(address)
     if (isKeyRefused((cause as NodeJS.ErrnoException).code)) {
       const message = `${member} does not recognise this invitation: it was already used, is older than an hour, or was not copied exactly`
-      throw refusal(message, INVITE_AGAIN)
+      throw joinError(message, INVITE_AGAIN)
     }
-    throw refusal(
+    throw joinError(
       `the member at ${member} cannot be reached: ${errorMessage(cause)}`,
       `Check that it is running, and that its port ${address.port} is open to this machine.`,
     )
@@ -154,37 +161,43 @@ async function receive<T>(conversation: Conversation, schema: z.ZodType<T>): Pro
   const message = await conversation.receive(schema)
   if (message !== undefined) return message
   const next = 'Check that the member runs the same Aether version as this machine, and try again.'
-  throw refusal('the member closed the connection', next)
+  throw joinError('the member closed the connection', next)
 }
 
 function checkOffer(offer: Offer, file: SettingsFile, { version, warn }: JoinOptions): void {
   const { config, hasReplaceableKey } = file
   const aheadMs = Date.now() - offer.clockMs
   if (Math.abs(aheadMs) > CLOCK_OFFSET_MAX_MS) {
-    const offset = `${Math.round(Math.abs(aheadMs) / 1_000)} s ${aheadMs > 0 ? 'ahead of' : 'behind'}`
-    throw refusal(
+    const direction = aheadMs > 0 ? 'ahead of' : 'behind'
+    const offset = `${Math.round(Math.abs(aheadMs) / 1_000)} s ${direction}`
+    throw joinError(
       `the clock of this machine is ${offset} the clock of ${offer.self}`,
-      `Synchronize both clocks with NTP. ${STILL_GOOD}`,
+      `Synchronize both clocks with NTP. ${STILL_VALID}`,
     )
   }
   const ownKey = config.encryptionKeys && fingerprintOf(config.encryptionKeys.current)
   if (ownKey !== undefined && ownKey !== offer.encryptionKeyId && !hasReplaceableKey) {
-    throw refusal(
+    throw joinError(
       `this node is configured with an encryption key that ${offer.self} does not have`,
-      `Remove the encryption key from this node's configuration. The node receives the cluster's encryption keys when it joins. ${STILL_GOOD}`,
+      `Remove the encryption key from this node's configuration. The node receives the cluster's encryption keys when it joins. ${STILL_VALID}`,
     )
   }
-  if (offer.version !== version)
+  if (offer.version !== version) {
     warn(`${offer.self} runs ${offer.version}, but this machine runs ${version}`)
+  }
 }
 
-/** Where the member may reach this machine, best first: a name outlasts a change of address. */
+/**
+ * Returns addresses at which the member may reach this machine, best first. Host names are
+ * preferred, because they survive a change of IP address.
+ */
 function guessAddresses({ address }: Invitation, socket: TLSSocket, config: Config): Address[] {
   const port = defaultClusterPort(config)
   const { localAddress = '' } = socket
-  const own = hostname().toLowerCase()
-  const domain = own.includes('.') ? '' : address.host.replace(/^[^.]*/, '')
-  const names = isHostName(address.host) && !isLoopback(localAddress) ? [own + domain, own] : []
+  const ownName = hostname().toLowerCase()
+  const domain = ownName.includes('.') ? '' : address.host.replace(/^[^.]*/, '')
+  const usesDns = isHostName(address.host) && !isLoopback(localAddress)
+  const names = usesDns ? [ownName + domain, ownName] : []
   return [...new Set([...names, localAddress])]
     .map((host) => ({ host, port }))
     .filter((it) => parseAddress(formatAddress(it)) !== undefined)
@@ -199,7 +212,9 @@ type PortCheck = {
   readonly warn: (text: string) => void
 }
 
-/** Has the member connect to this machine, and resolves with the first address that it reaches. */
+/**
+ * Asks the member to connect to this machine. Resolves with the first address that it can reach.
+ */
 async function checkOwnPorts({
   conversation,
   offer,
@@ -233,17 +248,17 @@ async function checkOwnPorts({
     const address = candidates.find((it) => failures[formatAddress(it)] === undefined)
     if (address === undefined) {
       const tried = candidates.map(formatAddress).map((it) => `${it} (${failures[it]})`)
-      throw refusal(
+      throw joinError(
         `${offer.self} cannot reach this machine at ${tried.join(' or ')}`,
         `Open the port ${listen.port} to the other nodes, ` +
-          `or specify another address with --advertise. ${STILL_GOOD}`,
+          `or specify another address with --advertise. ${STILL_VALID}`,
       )
     }
     for (const port of servicePorts) {
-      const at = formatAddress({ host: address.host, port })
-      if (failures[at] === undefined) continue
-      const needs = `open that port before you use the service ${services.get(port)}`
-      warn(`${offer.self} cannot reach ${at} (${failures[at]}): ${needs}`)
+      const serviceAddress = formatAddress({ host: address.host, port })
+      if (failures[serviceAddress] === undefined) continue
+      const advice = `open that port before you use the service ${services.get(port)}`
+      warn(`${offer.self} cannot reach ${serviceAddress} (${failures[serviceAddress]}): ${advice}`)
     }
     return { address, listen }
   } finally {
@@ -251,19 +266,25 @@ async function checkOwnPorts({
   }
 }
 
-/** Only a taken port is refused: the node may run with rights that this command lacks. */
+/**
+ * Rejects only if the port is in use. Other errors are ignored, because the node may run with more
+ * privileges than this command.
+ */
 async function checkHttpPort(address: Address): Promise<void> {
   const listener = await answerProbes(address, '').catch((cause) => {
     if (cause.code !== 'EADDRINUSE') return undefined
-    throw refusal(
+    throw joinError(
       `this node could not listen for clients on ${formatAddress(address)}: ${errorMessage(cause)}`,
-      `Stop the program that uses this port, or choose another port with --port. ${STILL_GOOD}`,
+      `Stop the program that uses this port, or choose another port with --port. ${STILL_VALID}`,
     )
   })
   listener?.close()
 }
 
-/** A member that is down proves nothing about the network. */
+/**
+ * Rejects if a member that is up cannot be reached. Members that are down are skipped, since a
+ * failure would say nothing about the network.
+ */
 async function checkMembers({ members, self }: Offer, own: readonly Address[]): Promise<void> {
   const isOwn = (address: string) => own.map(formatAddress).includes(address)
   const others = members.filter(({ id, isUp, address }) => isUp && id !== self && !isOwn(address))
@@ -274,20 +295,24 @@ async function checkMembers({ members, self }: Offer, own: readonly Address[]): 
     }),
   )
   if (failures.flat().length === 0) return
-  throw refusal(
+  throw joinError(
     `this machine cannot reach ${failures.flat().join(' and ')}`,
-    `All nodes must be able to reach each other. ${STILL_GOOD}`,
+    `All nodes must be able to reach each other. ${STILL_VALID}`,
   )
 }
 
-/** The member's names, such as that of a load balancer, with this machine's in place of its own. */
+/**
+ * Returns the member's `hosts`, such as a load balancer's name, with the member's own name replaced
+ * by this machine's name.
+ */
 function hostsFor({ host }: Address, { address }: Invitation, { hosts }: Offer): string[] {
   const own = isHostName(host) ? [host] : []
-  return [...new Set([...hosts.flatMap((name) => (name === address.host ? own : name)), ...own])]
+  const inherited = hosts.flatMap((name) => (name === address.host ? own : name))
+  return [...new Set([...inherited, ...own])]
 }
 
-const STILL_GOOD = 'The invitation is still valid.'
+const STILL_VALID = 'The invitation is still valid.'
 
-function refusal(message: string, next: string): AetherError {
+function joinError(message: string, next: string): AetherError {
   return new AetherError('join-refused', message, next)
 }

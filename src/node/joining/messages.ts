@@ -1,10 +1,10 @@
 /**
- * What a member and an invited machine say to each other, as lines of JSON inside TLS whose key is
- * the invitation. Only the last step uses the invitation up.
+ * The join protocol between a member and an invited machine (the guest): JSON Lines over TLS, with
+ * the invitation as the pre-shared key. Only the last step consumes the invitation.
  *
- *     Offer                       member → guest   what the guest checks itself against
+ *     Offer                       member → guest   cluster details for the guest's checks
  *     ProbeRequest, ProbeResult   guest ⇄ member   the member connects to ports of the guest
- *     JoinRequest, JoinAnswer     guest ⇄ member   the guest gets its name, keys and shared settings
+ *     JoinRequest, JoinResponse   guest ⇄ member   the guest gets its name, keys and settings
  */
 import { createInterface } from 'node:readline'
 import type { Duplex } from 'node:stream'
@@ -12,14 +12,16 @@ import * as z from 'zod'
 import { parseJson } from '../../base/json.ts'
 import { Address, Name } from '../config/cluster-section.ts'
 
-/** Three names of a machine, each with the ports of the node and its services. */
+/** Probe limit: enough for three addresses of a machine, each with the node and service ports. */
 const PROBES_MAX = 64
 
-/** The offer of a cluster of a hundred members is a tenth of this. */
+/** Size limit of a conversation, ten times the offer of a cluster with 100 members. */
 const CONVERSATION_BYTES_MAX = 256 * 1_024
 
-/** The checks of ports take some seconds, and a write to the control state ten at most. */
-const CONVERSATION_MS = 60_000
+/**
+ * Time limit of a conversation. Port checks take seconds, and a control state write at most ten.
+ */
+const CONVERSATION_TIMEOUT_MS = 60_000
 
 export const Offer = z.object({
   cluster: Name,
@@ -27,31 +29,31 @@ export const Offer = z.object({
   version: z.string(),
   clockMs: z.number(),
   members: z.array(z.object({ id: Name, address: Address, isUp: z.boolean() })),
-  /** The member's setting `hosts`. */
+  /** The member's `hosts` setting. */
   hosts: z.array(z.string()),
-  /** Its settings `public_url` and `trusted_proxies`, for guests up to 0.5.0. */
+  /** The member's `public_url` and `trusted_proxies` settings, for guests up to 0.5.0. */
   proxy: z.object({ publicUrl: z.string().optional(), trustedProxies: z.array(z.string()) }),
-  /** The names of the other settings that the member was given. */
+  /** Names of the settings that are set on the member. */
   settings: z.array(z.string()),
   encryptionKeyId: z.string().optional(),
-  /** Application data on nodes that the guest may replace. Absent from members up to 0.6.0. */
+  /** Application data directories on nodes that the guest may replace. Not sent up to 0.6.0. */
   dataDirectories: z.array(z.object({ id: z.string(), node: z.string() })).optional(),
 })
 export type Offer = z.infer<typeof Offer>
 
-/** At each address the guest listens, and sends `word` to whoever connects. */
+/** Asks the member to connect to each address, where the guest responds with the nonce `word`. */
 export const ProbeRequest = z.object({
   addresses: z.array(Address).max(PROBES_MAX),
   word: z.string().min(1),
 })
 
-/** The reason for each address that the member has not reached. */
+/** An error message for each address that the member could not reach. */
 export const ProbeResult = z.object({ failures: z.record(z.string(), z.string()) })
 
 export const JoinRequest = z.object({ address: Address, id: Name.optional() })
 export type JoinRequest = z.infer<typeof JoinRequest>
 
-/** As the texts of their files. */
+/** The cluster's keys, as the contents of their files. */
 const Keys = z.object({
   secret: z.string(),
   previousSecret: z.string().optional(),
@@ -73,7 +75,7 @@ export const JoinAnswer = z.union([
   z.object({
     id: Name,
     keys: Keys,
-    /** The settings that must agree on all nodes. Absent from members up to 0.5.0. */
+    /** Settings that must be the same on all nodes. Not sent by members up to 0.5.0. */
     shared: z.optional(SharedSettings),
     /** Whether a member with this name and address was removed for the guest. */
     isReplacement: z.optional(z.boolean()),
@@ -82,7 +84,7 @@ export const JoinAnswer = z.union([
 ])
 export type JoinAnswer = z.infer<typeof JoinAnswer>
 
-/** One side of the connection. Its time and size are limited. */
+/** One side of a join connection, with limits on its duration and on the bytes received. */
 export class Conversation {
   readonly #socket: Duplex
   readonly #lines: AsyncIterator<string>
@@ -91,13 +93,13 @@ export class Conversation {
     const reader = createInterface({ input: socket })
     this.#socket = socket
     this.#lines = reader[Symbol.asyncIterator]()
-    const deadline = setTimeout(() => socket.destroy(), CONVERSATION_MS)
+    const deadline = setTimeout(() => socket.destroy(), CONVERSATION_TIMEOUT_MS)
     let receivedBytes = 0
     socket.on('data', ({ length }: Buffer) => {
       receivedBytes += length
       if (receivedBytes > CONVERSATION_BYTES_MAX) socket.destroy()
     })
-    // `receive` reports the end.
+    // Ignore errors here. `receive` reports a closed connection to the caller.
     reader.on('error', () => {})
     socket.on('error', () => {})
     socket.on('close', () => {
@@ -110,15 +112,17 @@ export class Conversation {
     this.#socket.write(`${JSON.stringify(message)}\n`)
   }
 
-  /** Undefined when the connection has ended, or the next message is of another kind. */
+  /**
+   * Returns the next message, or undefined if the connection has closed or the message does not
+   * match `schema`.
+   */
   async receive<T>(schema: z.ZodType<T>): Promise<T | undefined> {
     const line = await this.#lines.next().catch(() => undefined)
-    return line === undefined || line.done
-      ? undefined
-      : schema.safeParse(parseJson(line.value)).data
+    if (line === undefined || line.done) return undefined
+    return schema.safeParse(parseJson(line.value)).data
   }
 
-  /** Closes the connection when everything was sent. */
+  /** Closes the connection after all pending data is sent. */
   end(): void {
     this.#socket.end(() => this.#socket.destroy())
   }

@@ -1,23 +1,23 @@
-/** Checks of ports before a node is started. */
+/** Port checks that run before a node is started. */
 import { once } from 'node:events'
 import { connect, createServer, type Server } from 'node:net'
 import { AetherError } from '../../base/fault.ts'
 import { errorMessage } from '../../base/text.ts'
 import { type Address, formatAddress, parseAddress } from '../../cluster/wire/index.ts'
 
-/** TCP sends its third attempt after three seconds. */
-const PROBE_MS = 4_000
+/** Probe timeout. It allows for TCP's third connection attempt, which comes after three seconds. */
+const PROBE_TIMEOUT_MS = 4_000
 
-/** Listens, and sends `word` to whoever connects. Rejects with the system's error. */
-export async function answerProbes(address: Address, word: string): Promise<Server> {
+/** Listens on `address`, and sends `nonce` to every client. Rejects with a system error. */
+export async function answerProbes(address: Address, nonce: string): Promise<Server> {
   const server = createServer((socket) => {
-    socket.on('error', () => {}).end(word, () => socket.destroy())
+    socket.on('error', () => {}).end(nonce, () => socket.destroy())
   })
   await once(server.listen(address), 'listening')
   return server
 }
 
-/** The refusal when `answerProbes` has failed at the cluster port. */
+/** Returns the error for a failure to listen on the cluster port. */
 export function portTaken(address: Address, cause: unknown): AetherError {
   return new AetherError(
     'listen-refused',
@@ -28,20 +28,20 @@ export function portTaken(address: Address, cause: unknown): AetherError {
 }
 
 /**
- * Why nothing answers at `address`, in words; undefined when something does. With `word`, the
- * answer must be that.
+ * Connects to `address`. Returns the reason for a failure, or undefined on success. If `nonce` is
+ * given, the server must respond with it.
  */
-export async function probe(address: string, word?: string): Promise<string | undefined> {
+export async function probe(address: string, nonce?: string): Promise<string | undefined> {
   const target = parseAddress(address)
   if (target === undefined || target.port === 0) return 'it is not in host:port format'
   const socket = connect(target).on('error', () => {})
-  const signal = AbortSignal.timeout(PROBE_MS)
+  const signal = AbortSignal.timeout(PROBE_TIMEOUT_MS)
   try {
-    const [answer] = await once(socket, word === undefined ? 'connect' : 'data', { signal })
-    return word === undefined || `${answer}` === word ? undefined : OTHER_PROGRAM
+    const [response] = await once(socket, nonce === undefined ? 'connect' : 'data', { signal })
+    return nonce === undefined || `${response}` === nonce ? undefined : OTHER_PROGRAM
   } catch (cause) {
     const { code = '', message } = cause as NodeJS.ErrnoException
-    if (signal.aborted) return socket.connecting ? NO_ANSWER : OTHER_PROGRAM
+    if (signal.aborted) return socket.connecting ? NO_RESPONSE : OTHER_PROGRAM
     return REASONS[code] ?? (message || code)
   } finally {
     socket.destroy()
@@ -49,7 +49,7 @@ export async function probe(address: string, word?: string): Promise<string | un
 }
 
 const OTHER_PROGRAM = 'another program or machine responds at that address'
-const NO_ANSWER = 'no response, possibly because of a firewall'
+const NO_RESPONSE = 'no response, possibly because of a firewall'
 
 const REASONS: Readonly<Record<string, string>> = {
   ECONNREFUSED: 'the connection is refused',

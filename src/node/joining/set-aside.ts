@@ -6,8 +6,8 @@ import { asOwner, ownerOf } from '../config/file-owner.ts'
 const PREFIX = 'before-join-'
 
 /**
- * Empties the data directory of a stopped node without deleting anything. Resolves with the folder
- * that has its content now. That folder is inside, because the directory may be a mount point.
+ * Moves the contents of a stopped node's data directory into a new subdirectory, and returns its
+ * path. A subdirectory is used because the data directory may be a mount point.
  */
 export function setDataAside(data: string): Promise<string> {
   return asOwner(ownerOf(data), async () => {

@@ -1,4 +1,4 @@
-/** Writes the settings, keys and enrollment with which a node becomes part of a cluster. */
+/** Writes the settings, keys and enrollment that make a node part of a cluster. */
 import {
   accessSync,
   constants,
@@ -24,16 +24,16 @@ import { isTable, type SettingValues } from '../config/shared-settings.ts'
 import { type LocalNode, settingsPathOf } from '../config/systemd-unit.ts'
 import type { Keys } from './messages.ts'
 
-/** A node's place in its cluster. */
+/** A node's identity, addresses and keys in its cluster. */
 export type Place = {
   readonly cluster: string
   readonly id: string
   readonly address: Address
   readonly listen: Address
   readonly enrollment: Enrollment
-  /** The names under which clients reach the node, unless its settings have some. */
+  /** Host names at which clients reach the node. Ignored if `hosts` is already set. */
   readonly hosts: readonly string[]
-  /** Copied from a member, unless the node's settings have them. */
+  /** Settings copied from a member. Existing settings take precedence. */
   readonly settings?: SettingValues
   readonly keys: Keys
 }
@@ -44,14 +44,17 @@ export type WrittenSettings = {
   readonly keyFiles: readonly string[]
   /** Whether the systemd unit runs this node. */
   readonly isUnit: boolean
-  /** Whether the node listened on loopback alone, and now takes requests from other machines. */
+  /**
+   * Whether the node listened only on loopback before, and will accept requests from other
+   * machines.
+   */
   readonly isOpened: boolean
 }
 
-type KeyFile = (name: string, key: string | undefined) => string | undefined
+type WriteKeyFile = (name: string, key: string | undefined) => string | undefined
 
-/** The keys of `[cluster]` that `write` sets or removes. Others, such as `zone`, are kept. */
-const PLACE_KEYS = [
+/** Keys of `[cluster]` that `write` sets or removes. Other keys, such as `zone`, are kept. */
+const MANAGED_KEYS = [
   'name',
   'id',
   'advertise',
@@ -65,40 +68,46 @@ const PLACE_KEYS = [
 
 const ENCRYPTION_KEY_FILES = ['encryption_key_file', 'previous_encryption_key_file']
 
-/** The settings of a node that is to found or join a cluster. What its operator wrote is kept. */
+/**
+ * The settings file of a node that is founding or joining a cluster. The operator's content is
+ * preserved.
+ */
 export class SettingsFile {
   readonly path: string
-  /** With the flags and variables. */
+  /** The effective settings, including flags and environment variables. */
   readonly config: Config
   readonly #node: LocalNode
-  readonly #before: Buffer | undefined
+  readonly #originalContent: Buffer | undefined
   readonly #file: Pick<TomlFile, 'table' | 'textWithout'>
   readonly #owner: Owner | undefined
 
-  /** Checks all that `write` needs. Throws an AetherError or the system's error. */
+  /** Checks all preconditions of `write`. Throws an AetherError or a system error. */
   constructor(node: LocalNode) {
     this.#node = node
     this.path = settingsPathOf(node)
-    this.#before = existsSync(this.path) ? readFileSync(this.path) : undefined
+    this.#originalContent = existsSync(this.path) ? readFileSync(this.path) : undefined
     this.config = this.read()
-    const file = this.#before && TomlFile.read(this.#before)
+    const file = this.#originalContent && TomlFile.read(this.#originalContent)
     this.#file = file?.ok ? file.value : { table: {}, textWithout: () => '' }
     this.#owner = node.unitUser ?? ownerOf(this.config.data, dirname(this.path))
     this.#check()
   }
 
-  /** Whether the settings have this key or section, in the file or elsewhere. */
+  /** Reports whether the key or section is set in the file, a variable or a flag. */
   has(name: string): boolean {
     return Object.keys(this.config.given.pick([name])).length > 0
   }
 
-  /** Whether a join replaces the encryption key: that of an earlier membership, or of the package. */
+  /**
+   * Reports whether joining may replace the encryption key, because an earlier membership or the
+   * Linux package generated it.
+   */
   get hasReplaceableKey(): boolean {
     const isGenerated = this.config.cluster !== undefined || this.#node.unitUser !== undefined
     return isGenerated && 'encryption_key_file' in this.#file.table
   }
 
-  /** Reads the settings as they are now. */
+  /** Reads the current settings. */
   read(): Config {
     const path = existsSync(this.path) ? this.path : devNull
     const config = readConfig({ ...this.#node.flags, config: path }, this.#node.env)
@@ -106,43 +115,46 @@ export class SettingsFile {
     return config.value
   }
 
-  /** Changes nothing unless the result is valid. Rejects as the constructor throws. */
-  async write(place: Place): Promise<WrittenSettings> {
-    const made: string[] = []
+  /**
+   * Writes the settings, keys and enrollment, and rolls back on failure. Rejects with an
+   * AetherError or a system error.
+   */
+  async write(membership: Place): Promise<WrittenSettings> {
+    const createdPaths: string[] = []
     const keyFiles: string[] = []
     const create = (path: string, content: string | Buffer) => {
       writeDurablySync(path, content, { mode: 0o600, owner: ifRoot(this.#owner) })
-      made.push(path)
+      createdPaths.push(path)
     }
-    const keyFile: KeyFile = (name, key) => {
+    const writeKeyFile: WriteKeyFile = (name, key) => {
       if (key === undefined) return undefined
       const content = Buffer.from(`${key}\n`, 'latin1')
-      const path = pathFor(join(dirname(this.path), name), content)
+      const path = keyFilePath(join(dirname(this.path), name), content)
       if (!existsSync(path)) create(path, content)
       keyFiles.push(path)
       return path
     }
-    const isOpened = !this.has('host') && !isLoopback(place.address.host)
+    const isOpened = !this.has('host') && !isLoopback(membership.address.host)
     try {
-      const text = this.#textFor(place, isOpened, keyFile)
-      if (this.#before === undefined) create(this.path, text)
+      const text = this.#render(membership, isOpened, writeKeyFile)
+      if (this.#originalContent === undefined) create(this.path, text)
       else replaceContent(this.path, text)
       const { data } = this.read()
-      // Last, since a waiting node starts as soon as it finds the enrollment.
+      // Enroll last, because a waiting node starts as soon as it finds the enrollment.
       makeOwnedDirectory(data, this.#owner)
-      await asOwner(ownerOf(data), () => enroll(localDisk, data, place.enrollment))
+      await asOwner(ownerOf(data), () => enroll(localDisk, data, membership.enrollment))
       const isUnit = this.#node.unitUser !== undefined
       return { config: this.path, data, keyFiles, isOpened, isUnit }
     } catch (cause) {
-      for (const path of made) rmSync(path)
-      if (this.#before !== undefined) replaceContent(this.path, this.#before)
+      for (const path of createdPaths) rmSync(path)
+      if (this.#originalContent !== undefined) replaceContent(this.path, this.#originalContent)
       throw cause
     }
   }
 
   #check(): void {
     const { data } = this.config
-    const variables = PLACE_KEYS.map((key) => `AETHER_CLUSTER_${key.toUpperCase()}`)
+    const variables = MANAGED_KEYS.map((key) => `AETHER_CLUSTER_${key.toUpperCase()}`)
     const variable = variables.find((name) => this.#node.env[name])
     if (variable !== undefined) {
       const message = `${variable} would override the settings that this command writes`
@@ -155,7 +167,8 @@ export class SettingsFile {
     for (const [name, value] of Object.entries(this.#flags)) {
       const written = this.#file.table[name]
       if (value === undefined || written === undefined) continue
-      if (value === (name === 'data' ? resolve(`${written}`) : written)) continue
+      const fileValue = name === 'data' ? resolve(`${written}`) : written
+      if (value === fileValue) continue
       const message = `${this.path} has ${name} = ${JSON.stringify(written)}`
       throw new AetherError(
         'settings-refused',
@@ -180,45 +193,50 @@ export class SettingsFile {
     return { data: data && this.config.data, port }
   }
 
-  #textFor(place: Place, isOpened: boolean, keyFile: KeyFile): string {
-    const { listen, hosts, keys, enrollment } = place
+  #render(membership: Place, isOpened: boolean, writeKeyFile: WriteKeyFile): string {
+    const { listen, hosts, keys, enrollment } = membership
     const flags = Object.entries(this.#flags).filter(([name]) => !(name in this.#file.table))
-    const copied = Object.entries(place.settings ?? {}).filter(([name]) => !this.has(name))
+    const copied = Object.entries(membership.settings ?? {}).filter(([name]) => !this.has(name))
     const replacesKey = enrollment.kind === 'join' && this.hasReplaceableKey
-    // In TOML a key after a section would belong to that section.
-    const top = linesOf({
+    const writesKey = replacesKey || this.config.encryptionKeys === undefined
+    // Top-level keys go first: in TOML, a key after a section header belongs to that section.
+    const topLevel = formatLines({
       ...Object.fromEntries(flags),
       host: isOpened ? listen.host : undefined,
       hosts: this.has('hosts') || hosts.length === 0 ? undefined : hosts,
       ...Object.fromEntries(copied.filter(([, value]) => !isTable(value))),
-      ...((replacesKey || this.config.encryptionKeys === undefined) && {
-        encryption_key_file: keyFile('encryption.key', keys.encryptionKey),
-        previous_encryption_key_file: keyFile('previous.key', keys.previousEncryptionKey),
+      ...(writesKey && {
+        encryption_key_file: writeKeyFile('encryption.key', keys.encryptionKey),
+        previous_encryption_key_file: writeKeyFile('previous.key', keys.previousEncryptionKey),
       }),
     })
     const replaced = ['cluster', ...(replacesKey ? ENCRYPTION_KEY_FILES : [])]
-    // The cluster has its administrator, so the token that the package generated has no effect.
+    // The cluster already has an administrator, so the token that the package generated is unused.
     if (replacesKey && this.config.cluster === undefined) replaced.push('admin_token_file')
-    const own = this.#file.textWithout((key) => isAmong(replaced, key)).trim()
+    const preserved = this.#file.textWithout((key) => isAmong(replaced, key)).trim()
     const sections = formatToml({
       ...Object.fromEntries(copied.filter(([, value]) => isTable(value))),
-      cluster: this.#sectionFor(place, keyFile),
+      cluster: this.#clusterSection(membership, writeKeyFile),
     })
-    return `${[top, own, sections].filter((part) => part !== '').join('\n\n')}\n`
+    const parts = [topLevel, preserved, sections].filter((part) => part !== '')
+    return `${parts.join('\n\n')}\n`
   }
 
-  #sectionFor({ cluster, id, address, listen, keys }: Place, keyFile: KeyFile): SettingValues {
-    const [, before] =
+  #clusterSection(
+    { cluster, id, address, listen, keys }: Place,
+    writeKeyFile: WriteKeyFile,
+  ): SettingValues {
+    const [, oldSection] =
       Object.entries(this.#file.table).find(([key]) => isSameName(key, 'cluster')) ?? []
-    const kept = Object.entries(before ?? {}).filter(([key]) => !isAmong(PLACE_KEYS, key))
+    const kept = Object.entries(oldSection ?? {}).filter(([key]) => !isAmong(MANAGED_KEYS, key))
     const advertise = formatAddress(address)
     return {
       name: cluster,
       id,
       advertise,
       listen: formatAddress(listen) === advertise ? undefined : formatAddress(listen),
-      secret_file: keyFile('cluster.secret', keys.secret),
-      previous_secret_file: keyFile('previous.secret', keys.previousSecret),
+      secret_file: writeKeyFile('cluster.secret', keys.secret),
+      previous_secret_file: writeKeyFile('previous.secret', keys.previousSecret),
       ...Object.fromEntries(kept),
     }
   }
@@ -228,18 +246,18 @@ function isAmong(names: readonly string[], key: string): boolean {
   return names.some((name) => isSameName(name, key))
 }
 
-/** Keeps the file's mode and owner, and a symbolic link to it. */
+/** Replaces a file's content, preserving its mode, its owner and any symbolic link to it. */
 export function replaceContent(path: string, content: string | Buffer): void {
   const file = statSync(path)
   writeDurablySync(realpathSync(path), content, { mode: file.mode, owner: ifRoot(file) })
 }
 
-/** Only root may give a file away. */
+/** Returns `owner` if this process is root, since only root can change a file's owner. */
 function ifRoot(owner: Owner | undefined): Owner | undefined {
   return process.getuid?.() === 0 ? owner : undefined
 }
 
-/** Checks the nearest existing parent of a path that is missing. */
+/** Throws if `path` is not writable. For a missing path, checks the nearest existing parent. */
 function checkWritable(path: string): void {
   let existing = path
   while (!existsSync(existing)) existing = dirname(existing)
@@ -251,19 +269,25 @@ function checkWritable(path: string): void {
   }
 }
 
-/** Texts, numbers and their lists are the same in JSON and in TOML. */
-function linesOf(settings: SettingValues): string {
+/**
+ * Formats settings as TOML lines. Strings, numbers and their arrays have the same syntax as in
+ * JSON.
+ */
+function formatLines(settings: SettingValues): string {
   return Object.entries(settings)
     .filter(([, value]) => value !== undefined)
     .map(([name, value]) => `${name} = ${JSON.stringify(value)}`)
     .join('\n')
 }
 
-/** `wanted`, or a name with a number if that has other content: no key is ever overwritten. */
-function pathFor(wanted: string, content: Buffer): string {
-  const { dir, name, ext } = parse(wanted)
+/**
+ * Returns `preferred`, or a numbered variant if that file has other content. Keys are never
+ * overwritten.
+ */
+function keyFilePath(preferred: string, content: Buffer): string {
+  const { dir, name, ext } = parse(preferred)
   for (let number = 1; ; number++) {
-    const path = number === 1 ? wanted : join(dir, `${name}-${number}${ext}`)
+    const path = number === 1 ? preferred : join(dir, `${name}-${number}${ext}`)
     if (!existsSync(path) || readFileSync(path).equals(content)) return path
   }
 }

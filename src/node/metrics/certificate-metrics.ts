@@ -1,9 +1,9 @@
 import { Gauge, type Registry } from 'prom-client'
 
-/** When the certificates that this node uses end, in Unix milliseconds by their setting or file. */
+/** Expiry times of this node's certificates in Unix milliseconds, keyed by setting or file. */
 type CertificateExpiries = ReadonlyMap<string, number>
 
-/** The metric of certificates; it has no values on a node without TLS. */
+/** Registers the certificate expiry metric. It has no values on a node without TLS. */
 export function showCertificates(registry: Registry, expiries: () => CertificateExpiries): void {
   new Gauge({
     name: 'aether_certificate_expiry_timestamp_seconds',
@@ -12,7 +12,9 @@ export function showCertificates(registry: Registry, expiries: () => Certificate
     registers: [registry],
     collect() {
       this.reset()
-      for (const [certificate, untilMs] of expiries()) this.set({ certificate }, untilMs / 1_000)
+      for (const [certificate, expiresMs] of expiries()) {
+        this.set({ certificate }, expiresMs / 1_000)
+      }
     },
   })
 }

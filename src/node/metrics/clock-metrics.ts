@@ -1,7 +1,7 @@
 import { Gauge, type Registry } from 'prom-client'
 import type { ClockStatus } from '../../cluster/time/index.ts'
 
-/** Metrics of the time that decides deletions, under `aether_clock_`. */
+/** Registers the `aether_clock_` metrics for the cluster time on which deletions are based. */
 export function showClocks(registry: Registry, status: () => ClockStatus): void {
   const registers = [registry]
   new Gauge({

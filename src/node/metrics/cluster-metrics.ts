@@ -3,7 +3,7 @@ import type { ConsensusMeter } from '../../cluster/control/consensus.driver.ts'
 import type { ClusterStatus, MemberStatus } from '../../cluster/membership/index.ts'
 import { DROP_REASONS, type FrameCounts } from '../../cluster/wire/index.ts'
 
-/** Metrics of the consensus log, under `aether_consensus_`. */
+/** Registers the `aether_consensus_` log metrics, and returns the meter that updates them. */
 export function consensusMeter(registry: Registry): ConsensusMeter {
   const registers = [registry]
   const slots = new Counter({
@@ -51,7 +51,7 @@ export function consensusMeter(registry: Registry): ConsensusMeter {
   }
 }
 
-/** Returns the function that counts a sync in the data directory. */
+/** Registers the disk sync histogram, and returns a function that records one sync. */
 export function syncMeter(registry: Registry): (durationMs: number) => void {
   const syncs = new Histogram({
     name: 'aether_disk_sync_duration_seconds',
@@ -63,7 +63,8 @@ export function syncMeter(registry: Registry): (durationMs: number) => void {
 }
 
 /**
- * Metrics of the nodes' progress and connections, under `aether_consensus_` and `aether_cluster_`.
+ * Registers the metrics for node progress and connections, under `aether_consensus_` and
+ * `aether_cluster_`.
  */
 export function showCluster(registry: Registry, cluster: ShownCluster): void {
   const registers = [registry]
@@ -85,10 +86,10 @@ export function showCluster(registry: Registry, cluster: ShownCluster): void {
       this.set(cluster.status().hasQuorum ? 1 : 0)
     },
   })
-  showDisk(registry, cluster.status)
-  showMemberFaults(registry, cluster.status)
-  showPeers(registry, cluster.status)
-  showPartitions(registry, cluster)
+  registerDiskMetrics(registry, cluster.status)
+  registerMemberFaultMetrics(registry, cluster.status)
+  registerPeerMetrics(registry, cluster.status)
+  registerPartitionMetrics(registry, cluster)
   new Counter({
     name: 'aether_cluster_frames_dropped_total',
     help: 'Undelivered frames between nodes, by reason.',
@@ -107,8 +108,8 @@ export type ShownCluster = {
   readonly partitions: { readonly led: number; readonly failovers: number }
 }
 
-/** Metrics of members and partitions, under `aether_cluster_` and `aether_partitions_`. */
-function showPartitions(registry: Registry, { status, partitions }: ShownCluster): void {
+/** Registers the member and partition metrics, under `aether_cluster_` and `aether_partitions_`. */
+function registerPartitionMetrics(registry: Registry, { status, partitions }: ShownCluster): void {
   const registers = [registry]
   new Gauge({
     name: 'aether_cluster_member_up',
@@ -161,9 +162,9 @@ function showPartitions(registry: Registry, { status, partitions }: ShownCluster
   })
 }
 
-/** The file system of this node's data, as measured some seconds ago. */
-function showDisk(registry: Registry, status: () => ClusterStatus): void {
-  const show = (name: string, help: string, key: 'diskFreeBytes' | 'diskTotalBytes') => {
+/** Registers the disk space metrics of the data directory. The values are a few seconds old. */
+function registerDiskMetrics(registry: Registry, status: () => ClusterStatus): void {
+  const register = (name: string, help: string, key: 'diskFreeBytes' | 'diskTotalBytes') => {
     new Gauge({
       name,
       help,
@@ -174,21 +175,24 @@ function showDisk(registry: Registry, status: () => ClusterStatus): void {
       },
     })
   }
-  show(
+  register(
     'aether_disk_free_bytes',
     'Free space on the file system of the data directory.',
     'diskFreeBytes',
   )
-  show(
+  register(
     'aether_disk_total_bytes',
     'Size of the file system of the data directory.',
     'diskTotalBytes',
   )
 }
 
-/** By member, since a node whose disk hangs may not answer a scrape itself. */
-function showMemberFaults(registry: Registry, status: () => ClusterStatus): void {
-  const show = (name: string, help: string, hasFault: (member: MemberStatus) => boolean) => {
+/**
+ * Registers fault metrics for all members, since a node with a stalled disk may not respond to a
+ * scrape.
+ */
+function registerMemberFaultMetrics(registry: Registry, status: () => ClusterStatus): void {
+  const register = (name: string, help: string, hasFault: (member: MemberStatus) => boolean) => {
     new Gauge({
       name,
       help,
@@ -200,19 +204,19 @@ function showMemberFaults(registry: Registry, status: () => ClusterStatus): void
       },
     })
   }
-  show(
+  register(
     'aether_cluster_member_disk_stalled',
     '1 if the member reports that its disk is too slow to flush writes (fsync), otherwise 0.',
     ({ isDiskStalled }) => isDiskStalled === true,
   )
-  show(
+  register(
     'aether_cluster_member_duplicated',
     'Whether the cluster is rejecting a second process that uses the same member ID (1 or 0).',
     ({ duplicateAt }) => duplicateAt !== undefined,
   )
 }
 
-function showPeers(registry: Registry, status: () => ClusterStatus): void {
+function registerPeerMetrics(registry: Registry, status: () => ClusterStatus): void {
   const peers = () => {
     const { members, self } = status()
     return members.filter(({ id }) => id !== self)

@@ -1,6 +1,6 @@
 import { Counter, Gauge, type Registry } from 'prom-client'
 
-type Measured = {
+type InstanceStats = {
   readonly id: string
   readonly blueprint: string
   readonly slice: string
@@ -10,9 +10,9 @@ type Measured = {
   readonly cpuMs: number
 }
 
-/** Metrics of the instances on this node. */
-export function showInstances(registry: Registry, instances: () => readonly Measured[]): void {
-  for (const { name, help, isTotal, measure } of SHOWN) {
+/** Registers the metrics of the instances on this node. */
+export function showInstances(registry: Registry, instances: () => readonly InstanceStats[]): void {
+  for (const { name, help, isTotal, measure } of METRICS) {
     const shared = {
       help,
       labelNames: ['instance', 'blueprint', 'slice'],
@@ -29,15 +29,15 @@ export function showInstances(registry: Registry, instances: () => readonly Meas
   }
 }
 
-type Shown = {
+type MetricDefinition = {
   readonly name: string
   readonly help: string
-  /** The value only grows, and is shown as the counter `<name>_total` too. */
+  /** Whether the value only increases. If so, it is also exported as the counter `<name>_total`. */
   readonly isTotal?: true
-  readonly measure: (instance: Measured) => number
+  readonly measure: (instance: InstanceStats) => number
 }
 
-const SHOWN: readonly Shown[] = [
+const METRICS: readonly MetricDefinition[] = [
   {
     name: 'healthy',
     help: 'Whether an instance on this node can accept requests: 1 or 0.',

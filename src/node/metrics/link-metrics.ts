@@ -3,7 +3,10 @@ import type { Link } from '../../api-types/links.ts'
 
 const LABELS = ['service', 'from', 'to', 'address'] as const
 
-/** Metrics of the links of the whole cluster, as in its status. The nodes' own have no `service`. */
+/**
+ * Registers metrics for all links in the cluster status. Node-to-node links have an empty `service`
+ * label.
+ */
 export function showLinks(registry: Registry, links: () => readonly Link[]): void {
   new Gauge({
     name: 'aether_link_up',

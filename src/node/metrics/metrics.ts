@@ -5,23 +5,23 @@ import { showJobs } from './job-metrics.ts'
 import { RequestHistory } from './request-history.ts'
 
 /**
- * Everything `/metrics` shows. One registry a node, so that several nodes may run in one process in
- * tests.
+ * All metrics served at `/metrics`. Each node has its own registry, so that tests can run several
+ * nodes in one process.
  */
 export class NodeMetrics {
   readonly history = new RequestHistory(Date.now())
   readonly #registry = new Registry()
   readonly #requests: Counter<'method' | 'status'>
   readonly #durations: Histogram<'method'>
-  /** Requests since the last update of the registry, by method and status. */
+  /** Request counts not yet added to the registry, by method and status. */
   readonly #counts = new Map<string, Map<number, number>>()
-  /** Durations that are not in the registry yet, in seconds by method. */
+  /** Request durations in seconds not yet added to the registry, by method. */
   readonly #recent = new Map<string, number[]>()
   #recentCount = 0
-  readonly #others: { text(): string }[] = []
-  /** Keyed by who runs them. */
+  readonly #textSources: { text(): string }[] = []
+  /** Job status sources, keyed by the component that runs the jobs. */
   readonly #jobs = new Map<string, () => readonly JobStatus[]>()
-  /** Keyed by the slice's name and the counter's. */
+  /** Slice counters, keyed by `<slice name> <counter name>`. */
   readonly #sliceCounters = new Map<string, Counter<string>>()
 
   constructor(version: string) {
@@ -44,7 +44,7 @@ export class NodeMetrics {
         'Status 0 means that the client disconnected first.',
       labelNames: ['method', 'status'],
       registers,
-      collect: () => this.#report(),
+      collect: () => this.#flushCounts(),
     })
     this.#durations = new Histogram({
       name: 'aether_http_request_duration_seconds',
@@ -52,75 +52,78 @@ export class NodeMetrics {
       labelNames: ['method'],
       buckets: [0.001, 0.005, 0.02, 0.1, 0.5, 2, 10, 60],
       registers,
-      collect: () => this.#observe(),
+      collect: () => this.#flushDurations(),
     })
   }
 
   /**
-   * Called for each answered request, so it only takes notes; the registry is updated when it is
-   * read, or for many requests at a time.
+   * Records a finished request. This is a hot path, so values are only buffered. They are added to
+   * the registry on a scrape, or when the buffer is full.
    */
   request(method: string, status: number, durationMs: number): void {
-    const known = KNOWN_METHODS.has(method) ? method : 'OTHER'
-    let byStatus = this.#counts.get(known)
+    const label = KNOWN_METHODS.has(method) ? method : 'OTHER'
+    let byStatus = this.#counts.get(label)
     if (byStatus === undefined) {
       byStatus = new Map()
-      this.#counts.set(known, byStatus)
+      this.#counts.set(label, byStatus)
     }
     byStatus.set(status, (byStatus.get(status) ?? 0) + 1)
-    const recent = this.#recent.get(known)
-    if (recent === undefined) this.#recent.set(known, [durationMs / 1_000])
+    const recent = this.#recent.get(label)
+    if (recent === undefined) this.#recent.set(label, [durationMs / 1_000])
     else recent.push(durationMs / 1_000)
     this.#recentCount++
-    if (this.#recentCount === RECENT_MAX) this.#observe()
+    if (this.#recentCount === RECENT_MAX) this.#flushDurations()
   }
 
-  /** Where further metrics are registered. */
+  /** The registry, for registering further metrics. */
   get registry(): Registry {
     return this.#registry
   }
 
-  /** The background jobs on this node. */
+  /** Returns the status of all background jobs on this node. */
   jobs(): JobStatus[] {
     return [...this.#jobs.values()].flatMap((statuses) => statuses())
   }
 
-  /** Shows the jobs of `owner`, instead of those that it had before. */
+  /** Sets the job status source of `owner`, replacing any earlier source. */
   showJobs(owner: string, statuses: () => readonly JobStatus[]): void {
     this.#jobs.set(owner, statuses)
   }
 
-  /** The metrics for a slice. A restarted slice continues with the same counters. */
+  /** Returns the metrics API for a slice. A restarted slice keeps its counters. */
   forSlice(slice: string): Metrics {
     return {
       counter: (name, help, labelNames) => {
-        const known = this.#sliceCounters.get(`${slice} ${name}`)
+        const existing = this.#sliceCounters.get(`${slice} ${name}`)
         const registers = [this.#registry]
-        const counter = known ?? new Counter<string>({ name, help, labelNames, registers })
+        const counter = existing ?? new Counter<string>({ name, help, labelNames, registers })
         this.#sliceCounters.set(`${slice} ${name}`, counter)
         return (labels, by = 1) => counter.inc({ ...labels }, by)
       },
       jobs: (statuses) => this.showJobs(slice, statuses),
-      gauge: this.#collected(Gauge),
-      total: this.#collected(Counter),
+      gauge: this.#registerCollected(Gauge),
+      total: this.#registerCollected(Counter),
     }
   }
 
-  /** Shows what others have measured, in the Prometheus text format. */
+  /** Adds a source of metrics that are already in the Prometheus text format, and returns it. */
   show<T extends { text(): string }>(other: T): T {
-    this.#others.push(other)
+    this.#textSources.push(other)
     return other
   }
 
-  /** The Prometheus text format. */
+  /** Returns all metrics in the Prometheus text format. */
   async text(): Promise<{ contentType: string; body: string }> {
     const own = await this.#registry.metrics()
-    const others = this.#others.map((other) => other.text())
+    const others = this.#textSources.map((other) => other.text())
     return { contentType: this.#registry.contentType, body: own + others.join('') }
   }
 
-  /** Registers a metric whose values are asked for with each scrape, in place of an earlier one. */
-  #collected(Metric: typeof Gauge | typeof Counter): NonNullable<Metrics['gauge']> {
+  /**
+   * Returns a function that registers a metric whose values are collected on each scrape. The
+   * metric replaces any earlier metric with the same name.
+   */
+  #registerCollected(Metric: typeof Gauge | typeof Counter): NonNullable<Metrics['gauge']> {
     return (name, help, labelNames, collect) => {
       this.#registry.removeSingleMetric(name)
       new Metric<string>({
@@ -137,14 +140,14 @@ export class NodeMetrics {
     }
   }
 
-  #report(): void {
+  #flushCounts(): void {
     for (const [method, byStatus] of this.#counts) {
       for (const [status, count] of byStatus) this.#requests.inc({ method, status }, count)
     }
     this.#counts.clear()
   }
 
-  #observe(): void {
+  #flushDurations(): void {
     for (const [method, recent] of this.#recent) {
       const durations = this.#durations.labels({ method })
       for (const seconds of recent) durations.observe(seconds)
@@ -154,14 +157,16 @@ export class NodeMetrics {
   }
 }
 
-/** A few kilobytes. Recording durations in batches takes a tenth of the time. */
+/**
+ * Size of the duration buffer, a few kilobytes. Recording durations in batches is ten times faster.
+ */
 const RECENT_MAX = 1_000
 
 /**
- * Each sample wakes the process up: the default of 10 ms takes a fifth of an idle node's processor
- * time.
+ * Event loop sampling interval. Each sample wakes the process, and the default of 10 ms accounts
+ * for a fifth of an idle node's CPU time.
  */
 const EVENT_LOOP_SAMPLE_MS = 100
 
-/** A client may send any method; only these become labels. */
+/** Methods that get their own label. Clients can send any method, so the rest count as `OTHER`. */
 const KNOWN_METHODS = new Set(['GET', 'HEAD', 'PUT', 'POST', 'DELETE', 'OPTIONS', 'PATCH'])

@@ -2,7 +2,7 @@ import { Counter, Gauge, type Registry } from 'prom-client'
 import type { ReplicationHealth } from '../../cluster/index.ts'
 import type { ClusterStatus } from '../../cluster/membership/index.ts'
 
-/** Metrics of this node's replicas, chunks and records. */
+/** Registers the metrics of this node's replicas, chunks and records. */
 export function showReplication(registry: Registry, health: () => ReplicationHealth): void {
   const registers = [registry]
   new Gauge({
@@ -20,66 +20,66 @@ export function showReplication(registry: Registry, health: () => ReplicationHea
     'Partitions that this node leads but is not serving yet.',
     {
       registers,
-      now: () => health().replicas.takingOver,
+      read: () => health().replicas.takingOver,
     },
   )
   gauge('aether_chunks_missing', 'Blob chunks that are missing from this node.', {
     registers,
-    now: () => health().chunks.missing,
+    read: () => health().chunks.missing,
   })
   counter('aether_takeovers_total', 'Partitions that this node has taken over from another node.', {
     registers,
-    now: () => health().replicas.takeovers,
+    read: () => health().replicas.takeovers,
   })
   counter(
     'aether_fenced_requests_total',
     'Requests from former primaries that this node has rejected.',
-    { registers, now: () => health().replicas.fenced },
+    { registers, read: () => health().replicas.fenced },
   )
   counter(
     'aether_quorum_refusals_total',
     'Requests that this node could not serve as primary because too few replicas responded.',
-    { registers, now: () => health().replicas.quorumRefusals },
+    { registers, read: () => health().replicas.quorumRefusals },
   )
   counter(
     'aether_chunks_repaired_total',
     'Missing or damaged chunks that this node fetched again from another node.',
-    { registers, now: () => health().chunks.repaired },
+    { registers, read: () => health().chunks.repaired },
   )
   gauge('aether_chunks_damaged', 'Chunks on this disk that are damaged and not repaired yet.', {
     registers,
-    now: () => health().chunks.damaged,
+    read: () => health().chunks.damaged,
   })
   gauge('aether_records_damaged', 'Records on this disk that are damaged and not repaired yet.', {
     registers,
-    now: () => health().records.damaged,
+    read: () => health().records.damaged,
   })
   counter('aether_records_repaired_total', 'Records that were restored from another node.', {
     registers,
-    now: () => health().records.repaired,
+    read: () => health().records.repaired,
   })
   gauge(
     'aether_scrub_finished_timestamp_seconds',
     'When the weekly scrub last finished reading all data on this node; ' +
       '0 before the first scrub.',
-    { registers, now: () => (health().scrubbedMs ?? 0) / 1_000 },
+    { registers, read: () => (health().scrubbedMs ?? 0) / 1_000 },
   )
 }
 
-/** Metrics of the whole cluster's copies, as in its status. */
+/** Registers the cluster-wide under-replication metrics, taken from the cluster status. */
 export function showCopies(registry: Registry, status: () => ClusterStatus): void {
   const registers = [registry]
-  for (const what of ['partitions', 'chunks'] as const) {
+  for (const kind of ['partitions', 'chunks'] as const) {
     new Gauge({
-      name: `aether_${what}_lacking_copies`,
-      help: `Under-replicated ${what} in the cluster, by number of intact copies.`,
+      name: `aether_${kind}_lacking_copies`,
+      help: `Under-replicated ${kind} in the cluster, by number of intact copies.`,
       labelNames: ['copies'],
       registers,
       collect() {
         this.reset()
-        // An alert needs its series before the first fault.
+        // Export zeros, because an alert needs its series to exist before the first failure.
         for (const copies of [0, 1, 2]) this.set({ copies }, 0)
-        for (const { copies, count } of status().copies[what]) this.set({ copies }, count)
+        for (const { copies, count } of status().copies[kind]) this.set({ copies }, count)
       },
     })
   }
@@ -88,7 +88,7 @@ export function showCopies(registry: Registry, status: () => ClusterStatus): voi
     'Time since under-replicated chunks were last counted; 0 if no count is available yet.',
     {
       registers,
-      now: () => (status().copies.chunksAgeMs ?? 0) / 1_000,
+      read: () => (status().copies.chunksAgeMs ?? 0) / 1_000,
     },
   )
   gauge(
@@ -96,7 +96,7 @@ export function showCopies(registry: Registry, status: () => ClusterStatus): voi
     'Whether the cluster checks for under-replicated chunks (1 or 0). An upgrade can suspend the check.',
     {
       registers,
-      now: () => Number(status().copies.isCounted),
+      read: () => Number(status().copies.isCounted),
     },
   )
   gauge(
@@ -104,32 +104,32 @@ export function showCopies(registry: Registry, status: () => ClusterStatus): voi
     'Size of blobs stored before Aether tracked blob references. These blobs can never be deleted.',
     {
       registers,
-      now: () => status().copies.unreferencedBytes,
+      read: () => status().copies.unreferencedBytes,
     },
   )
 }
 
-type Shown = { readonly registers: Registry[]; readonly now: () => number }
+type MetricSource = { readonly registers: Registry[]; readonly read: () => number }
 
-function gauge(name: string, help: string, { registers, now }: Shown): void {
+function gauge(name: string, help: string, { registers, read }: MetricSource): void {
   new Gauge({
     name,
     help,
     registers,
     collect() {
-      this.set(now())
+      this.set(read())
     },
   })
 }
 
-function counter(name: string, help: string, { registers, now }: Shown): void {
+function counter(name: string, help: string, { registers, read }: MetricSource): void {
   new Counter({
     name,
     help,
     registers,
     collect() {
       this.reset()
-      this.inc(now())
+      this.inc(read())
     },
   })
 }

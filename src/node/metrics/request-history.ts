@@ -1,22 +1,25 @@
 import type { NodeHistory, RequestStep } from '../../api-types/request-history.ts'
 
-/** As often as Prometheus is usually set to read a node. */
+/** Length of one history step, the same as a typical Prometheus scrape interval. */
 export const HISTORY_STEP_MS = 15_000
 
 export const HISTORY_WINDOW_MS = 3_600_000
 
-/** The buckets of durations: each is a fifth wider than the last, from 50 µs to over an hour. */
+/**
+ * Lowest duration bucket. Each bucket is about a fifth wider than the last, from 50 µs to over an
+ * hour.
+ */
 const SHORTEST_MS = 0.05
 const BUCKETS_PER_DOUBLING = 4
 const BUCKET_COUNT = 108
 
 /**
- * The requests, errors and latency of this node in the last hour, for the console's plots. It has
- * no timer, and takes a few kilobytes however many requests there are.
+ * This node's request count, error count and latency over the last hour, for the console's charts.
+ * It needs no timer, and takes a few kilobytes regardless of the request rate.
  */
 export class RequestHistory {
   readonly #sinceMs: number
-  /** The steps before the present one, oldest first. */
+  /** Completed steps, oldest first. */
   readonly #steps: RequestStep[] = []
   #timeMs = 0
   #requests = 0
@@ -27,12 +30,13 @@ export class RequestHistory {
     this.#sinceMs = nowMs
   }
 
-  /** Called for each request, so it only counts. Status 0: the client left first. */
+  /** Counts a request. This is a hot path. Status 0 means that the client disconnected first. */
   record(status: number, durationMs: number, nowMs: number): void {
     if (nowMs < this.#timeMs || nowMs >= this.#timeMs + HISTORY_STEP_MS) this.#beginStep(nowMs)
     this.#requests++
     if (status >= 500) this.#errors++
-    // Such as a log that was followed: how long its client stayed says nothing about the node.
+    // Skip the duration: it shows how long the client stayed, as when following a log, not the
+    // latency.
     if (status === 0) return
     const doublings = Math.log2(Math.max(durationMs / SHORTEST_MS, 1))
     const bucket = Math.min(Math.round(doublings * BUCKETS_PER_DOUBLING), BUCKET_COUNT - 1)
@@ -40,7 +44,7 @@ export class RequestHistory {
   }
 
   read(nowMs: number): NodeHistory {
-    const steps = [...this.#steps, this.#presentStep()].filter(({ timeMs, requests }) => {
+    const steps = [...this.#steps, this.#currentStep()].filter(({ timeMs, requests }) => {
       return requests > 0 && timeMs > nowMs - HISTORY_WINDOW_MS
     })
     return { sinceMs: this.#sinceMs, steps }
@@ -49,9 +53,9 @@ export class RequestHistory {
   #beginStep(nowMs: number): void {
     const timeMs = nowMs - (nowMs % HISTORY_STEP_MS)
     const steps = this.#steps
-    steps.push(this.#presentStep())
+    steps.push(this.#currentStep())
     if (steps.length > HISTORY_WINDOW_MS / HISTORY_STEP_MS) steps.shift()
-    // After the clock was set back, these would be in the future.
+    // Drop steps that lie in the future because the clock was set back.
     while ((steps.at(-1)?.timeMs ?? -1) >= timeMs) steps.pop()
     this.#timeMs = timeMs
     this.#requests = 0
@@ -59,7 +63,7 @@ export class RequestHistory {
     this.#durations.fill(0)
   }
 
-  #presentStep(): RequestStep {
+  #currentStep(): RequestStep {
     return {
       timeMs: this.#timeMs,
       requests: this.#requests,
@@ -70,11 +74,11 @@ export class RequestHistory {
   }
 
   #percentileMs(share: number): number | undefined {
-    let left = Math.ceil(share * this.#durations.reduce((sum, count) => sum + count, 0))
-    if (left === 0) return undefined
+    let remaining = Math.ceil(share * this.#durations.reduce((sum, count) => sum + count, 0))
+    if (remaining === 0) return undefined
     const bucket = this.#durations.findIndex((count) => {
-      left -= count
-      return left <= 0
+      remaining -= count
+      return remaining <= 0
     })
     return Number((SHORTEST_MS * 2 ** (bucket / BUCKETS_PER_DOUBLING)).toPrecision(3))
   }

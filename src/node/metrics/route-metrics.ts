@@ -8,11 +8,11 @@ import {
 
 const Counts = z.array(z.number())
 
-/** What a router sends: the traffic of all routes since it was started. */
+/** A router's report: the cumulative traffic of all routes since the router started. */
 export const ReportedTraffic = z.object({
   run: z.string(),
   ejected: z.number(),
-  // An older router does not report this.
+  // Older routers do not report this field.
   answered: z
     .array(
       z.object({
@@ -39,39 +39,39 @@ export const ReportedTraffic = z.object({
   ),
 })
 
-type Reported = z.infer<typeof ReportedTraffic>
+type TrafficReport = z.infer<typeof ReportedTraffic>
 
 /**
- * Metrics of the routes, as the router of this node has reported them last; for a moment there are
- * two.
+ * Route metrics from the latest reports of this node's router. Two routers may briefly run at the
+ * same time.
  */
 export class RouteMetrics {
-  /** Keyed by instance. */
-  readonly #reports = new Map<string, Reported>()
-  /** Of routers that have ended, so that no count goes back. */
-  readonly #past = new Map<string, RouteTraffic>()
+  /** Latest reports, keyed by router instance. */
+  readonly #reports = new Map<string, TrafficReport>()
+  /** Totals of routers that have exited, kept so that counters never decrease. */
+  readonly #retiredTotals = new Map<string, RouteTraffic>()
   readonly #running: () => readonly { readonly id: string }[]
 
   constructor(running: () => readonly { readonly id: string }[]) {
     this.#running = running
   }
 
-  report(instance: string, reported: Reported): void {
-    if (this.#reports.get(instance)?.run !== reported.run) this.#end(instance)
+  report(instance: string, reported: TrafficReport): void {
+    if (this.#reports.get(instance)?.run !== reported.run) this.#retire(instance)
     this.#reports.set(instance, reported)
   }
 
-  /** The Prometheus text format. */
+  /** Returns the metrics in the Prometheus text format. */
   text(): string {
     const ids = new Set(this.#running().map(({ id }) => id))
-    for (const id of this.#reports.keys()) if (!ids.has(id)) this.#end(id)
+    for (const id of this.#reports.keys()) if (!ids.has(id)) this.#retire(id)
     const reports = [...this.#reports.values()]
     if (reports.length === 0) return ''
     const sums = new Map<string, RouteTraffic>()
     for (const each of reports.flatMap(({ traffic }) => traffic)) add(sums, each)
-    for (const [name, past] of this.#past) {
-      // The route of these counts is gone.
-      if (!sums.has(name)) this.#past.delete(name)
+    for (const [name, past] of this.#retiredTotals) {
+      // Drop the totals of a route that has been removed.
+      if (!sums.has(name)) this.#retiredTotals.delete(name)
       else add(sums, past)
     }
     const ejected = reports.reduce((sum, report) => sum + report.ejected, 0)
@@ -86,23 +86,23 @@ export class RouteMetrics {
     return `${families.join('')}${EJECTED} ${ejected}\n`
   }
 
-  #end(instance: string): void {
+  #retire(instance: string): void {
     for (const each of this.#reports.get(instance)?.traffic ?? []) {
-      add(this.#past, { ...each, underWay: 0 })
+      add(this.#retiredTotals, { ...each, underWay: 0 })
     }
     this.#reports.delete(instance)
   }
 }
 
-function add(sums: Map<string, RouteTraffic>, more: RouteTraffic): void {
-  const name = nameOfTraffic(more)
-  const known = sums.get(name)
-  sums.set(name, known === undefined ? more : addTraffic(known, more))
+function add(sums: Map<string, RouteTraffic>, increment: RouteTraffic): void {
+  const name = nameOfTraffic(increment)
+  const existing = sums.get(name)
+  sums.set(name, existing === undefined ? increment : addTraffic(existing, increment))
 }
 
 function labelsOf({ route, blueprint, slice }: RouteTraffic): string {
   const labels = Object.entries({ route, blueprint, slice })
-  // A route may have any character in a blueprint.
+  // Escape the values, because a route in a blueprint may contain any character.
   return labels.map(([name, text]) => `${name}=${JSON.stringify(text)}`).join()
 }
 
@@ -121,7 +121,9 @@ const FAMILIES: readonly Family[] = [
     type: 'counter',
     help: "Client requests received by this node's router, by route and status class, such as 2xx.",
     values: ({ requests }) =>
-      requests.flatMap((value, at) => (at === 0 ? [] : { label: `,status="${at}xx"`, value })),
+      requests.flatMap((value, index) =>
+        index === 0 ? [] : { label: `,status="${index}xx"`, value },
+      ),
   },
   {
     name: 'aether_route_request_duration_seconds',
@@ -129,9 +131,9 @@ const FAMILIES: readonly Family[] = [
     help: 'Time from receiving the request headers to the end of the response.',
     values: ({ durations, seconds }) => {
       let count = 0
-      const buckets = durations.map((each, at) => {
+      const buckets = durations.map((each, index) => {
         count += each
-        return { suffix: '_bucket', label: `,le="${DURATIONS_S[at] ?? '+Inf'}"`, value: count }
+        return { suffix: '_bucket', label: `,le="${DURATIONS_S[index] ?? '+Inf'}"`, value: count }
       })
       return [...buckets, { suffix: '_sum', value: seconds }, { suffix: '_count', value: count }]
     },

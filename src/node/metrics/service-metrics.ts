@@ -1,7 +1,7 @@
 import { Gauge, type Registry } from 'prom-client'
 import type { ServiceServing } from '../../platform/services/services.driver.ts'
 
-/** Metrics of the services of the whole cluster, as in its status. */
+/** Registers the cluster-wide service availability metric, taken from the cluster status. */
 export function showServices(registry: Registry, serving: () => readonly ServiceServing[]): void {
   new Gauge({
     name: 'aether_service_up',

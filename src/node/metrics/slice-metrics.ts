@@ -4,19 +4,19 @@ const NAME = /^[a-zA-Z_:][\w:]*$/
 const LABEL = /^[a-zA-Z_]\w*$/
 
 /** Prefixes of the node's own metrics. */
-const OWN = /^(aether|nodejs|process)_/
+const RESERVED_PREFIX = /^(aether|nodejs|process)_/
 
-/** The time series of one instance; Prometheus keeps each for months. */
+/** Maximum number of time series per instance. Prometheus keeps each series for months. */
 const SERIES_MAX = 1_000
 
-/** What an instance sends: all its metrics with their current values. */
+/** An instance's report: all its metrics with their current values. */
 export const ReportedMetrics = z
   .array(
     z.strictObject({
       name: z
         .string()
         .regex(NAME)
-        .refine((name) => !OWN.test(name), 'is reserved for node metrics'),
+        .refine((name) => !RESERVED_PREFIX.test(name), 'is reserved for node metrics'),
       help: z.string().max(500).default(''),
       type: z.enum(['counter', 'gauge']),
       values: z.array(
@@ -32,26 +32,26 @@ export const ReportedMetrics = z
     `has more than ${SERIES_MAX} values`,
   )
 
-type Reported = z.infer<typeof ReportedMetrics>
+type MetricsReport = z.infer<typeof ReportedMetrics>
 
 type Instance = { readonly id: string; readonly blueprint: string; readonly slice: string }
 
-/** The metrics of slices on this node, as their instances have reported them last. */
+/** The latest metrics reported by the slice instances on this node. */
 export class SliceMetrics {
-  readonly #reports = new Map<string, Reported>()
+  readonly #reports = new Map<string, MetricsReport>()
   readonly #running: () => readonly Instance[]
 
   constructor(running: () => readonly Instance[]) {
     this.#running = running
   }
 
-  report(instance: string, metrics: Reported): void {
+  report(instance: string, metrics: MetricsReport): void {
     this.#reports.set(instance, metrics)
   }
 
   /**
-   * The Prometheus text format. Of a name that several slices use in different ways, the first one
-   * is shown.
+   * Returns the metrics in the Prometheus text format. If slices use the same name with different
+   * types, only the first type is included.
    */
   text(): string {
     const running = this.#running()
@@ -60,14 +60,16 @@ export class SliceMetrics {
     const byName = new Map<string, { readonly type: string; readonly lines: string[] }>()
     for (const { id, blueprint, slice } of running) {
       for (const { name, help, type, values } of this.#reports.get(id) ?? []) {
-        const head = [`# HELP ${name} ${escaped(help)}`, `# TYPE ${name} ${type}`]
-        const known = byName.get(name) ?? { type, lines: head }
-        byName.set(name, known)
-        if (known.type !== type) continue
+        const header = [`# HELP ${name} ${escaped(help)}`, `# TYPE ${name} ${type}`]
+        const family = byName.get(name) ?? { type, lines: header }
+        byName.set(name, family)
+        if (family.type !== type) continue
         for (const { labels, value } of values) {
-          const all = { ...labels, instance: id, blueprint, slice }
-          const text = Object.entries(all).map(([label, of]) => `${label}="${escaped(of)}"`)
-          known.lines.push(`${name}{${text.join()}} ${value}`)
+          const allLabels = { ...labels, instance: id, blueprint, slice }
+          const text = Object.entries(allLabels).map(
+            ([label, labelValue]) => `${label}="${escaped(labelValue)}"`,
+          )
+          family.lines.push(`${name}{${text.join()}} ${value}`)
         }
       }
     }

@@ -6,26 +6,31 @@ import type { Bundled } from '../../platform/services/catalog.driver.ts'
 import { readServiceJar } from '../../slice/jar.disk.ts'
 import type { OutdatedService } from '../api/admin/outdated-service.ts'
 
-/** By path, with the state of the file that was read. Reading a jar takes dozens of requests. */
-const known = new Map<string, { readonly state: string; readonly services: readonly Bundled[] }>()
+/**
+ * Parsed jars by path, with the file version that was read. Reading a jar takes dozens of I/O
+ * requests.
+ */
+const jarCache = new Map<string, ParsedJar>()
 
-/** The services whose jars lie in `directory` now, by what their manifests say. */
+type ParsedJar = { readonly state: string; readonly services: readonly Bundled[] }
+
+/** Lists the services whose jars are in `directory`, as described by their manifests. */
 export async function bundledServices(directory: string): Promise<readonly Bundled[]> {
   const files = (await readdir(directory).catch(() => [])).filter((name) => name.endsWith('.jar'))
   const found = files.sort().map(async (file) => {
     const path = join(directory, file)
     const { ino, size, ctimeMs } = (await stat(path).catch(() => undefined)) ?? {}
     const state = [ino, size, ctimeMs].join()
-    const before = known.get(path)
-    if (before?.state === state) return before.services
+    const cached = jarCache.get(path)
+    if (cached?.state === state) return cached.services
     const services = await servicesIn(path)
-    if (services.length > 0) known.set(path, { state, services })
+    if (services.length > 0) jarCache.set(path, { state, services })
     return services
   })
   return (await Promise.all(found)).flat()
 }
 
-/** None when the jar is no slice, or cannot be read. */
+/** Returns the service in a jar, or an empty list if the jar is unreadable or not a slice. */
 async function servicesIn(path: string): Promise<readonly Bundled[]> {
   const jar = await readServiceJar(path)
   if (!jar.ok || jar.value.manifest === undefined) return []
@@ -34,7 +39,7 @@ async function servicesIn(path: string): Promise<readonly Bundled[]> {
   return [{ name, version, descriptor, read: () => createReadStream(path) }]
 }
 
-/** Undefined unless a newer version than the running one is among `all`. */
+/** Describes the available upgrade if `all` has a newer version than the running version. */
 export function outdatedService(
   all: readonly Bundled[],
   { name, running, isInside }: { name: string; running: string | undefined; isInside: boolean },
@@ -44,7 +49,7 @@ export function outdatedService(
   return compareVersions(running, bundled) < 0 ? { name, running, bundled, isInside } : undefined
 }
 
-/** Two builds of one version are equal. Users may write `1.2`. */
+/** Compares versions, ignoring build metadata. Accepts short forms such as `1.2`. */
 export function compareVersions(a: string, b: string): number {
   const [first, second] = [a, b].map((text) => parse(text) ?? coerce(text) ?? '0.0.0')
   return compare(first ?? '', second ?? '')

@@ -1,4 +1,4 @@
-/** Where the listeners of a service are bound on this node. */
+/** Determines the addresses to which a service's listeners bind on this node. */
 import { hostname } from 'node:os'
 import { formatAddress, parseAddress } from '../../cluster/wire/index.ts'
 import type { ServiceSetup } from '../../platform/index.ts'
@@ -12,23 +12,31 @@ import {
 } from '../../slice/service/index.ts'
 import { isWildcard } from '../access/guard.ts'
 
-/** The addresses of the node itself. */
+/** The node's own addresses. */
 export type NodeAddresses = {
   readonly host: string
   readonly httpPort: number
-  /** Undefined for a single node. */
+  /** Cluster addresses. Undefined for a single node. */
   readonly cluster: { readonly listen: string; readonly address: string } | undefined
 }
 
 const LOOPBACK = '127.0.0.1'
 
-/** The runner passes its sockets as the files after standard error. */
+/**
+ * First file descriptor of the sockets that the runner passes to a process, right after standard
+ * error.
+ */
 const FIRST_FD = 3
 
-/** One for each of as many nodes as people start on one machine. */
+/**
+ * Number of consecutive ports to try: one for each node that users might start on a single machine.
+ */
 const PORTS_TRIED = 10
 
-/** The listeners as the process finds them, and the sockets that the runner opens for it. */
+/**
+ * Returns the listener configuration for the service's process, and the sockets that the runner
+ * must open for it.
+ */
 export function bindListeners(
   descriptor: ServiceDescriptor,
   settings: SettingValues,
@@ -39,12 +47,14 @@ export function bindListeners(
   for (const [name, listener] of Object.entries(descriptor.listeners)) {
     const { firstPort, onlyWith } = listener
     if (onlyWith !== undefined && !isGiven(settings[onlyWith])) continue
-    const given = givenPortOf(listener, settings)
+    const configuredPort = configuredPortOf(listener, settings)
     if (firstPort === undefined) {
-      listeners[name] = bindFixed(fixedPortOf(listener, settings, node.httpPort), given, node)
+      const port = fixedPortOf(listener, settings, node.httpPort)
+      listeners[name] = bindFixed(port, configuredPort, node)
     } else {
       listeners[name] = { bind: [{ fd: FIRST_FD + sockets.length }] }
-      sockets.push(given ? [given] : Array.from({ length: PORTS_TRIED }, (_, at) => firstPort + at))
+      const candidates = Array.from({ length: PORTS_TRIED }, (_, index) => firstPort + index)
+      sockets.push(configuredPort ? [configuredPort] : candidates)
     }
   }
   const [ports, tlsPorts] = sockets
@@ -52,35 +62,45 @@ export function bindListeners(
 }
 
 /**
- * Applications get this port when they start and keep it, so it has to be the same after every
- * restart. Without a setting it follows from the node's own.
+ * Returns a listener's fixed port: the configured port, or else an offset from the node's HTTP
+ * port. Applications receive the port at startup and keep it, so it must be stable across restarts.
  */
 export function fixedPortOf(listener: Listener, settings: SettingValues, httpPort: number): number {
   const { portOffset = 0 } = listener
   const above = httpPort + portOffset
-  return givenPortOf(listener, settings) ?? (above <= PORT_MAX ? above : httpPort - portOffset)
+  const defaultPort = above <= PORT_MAX ? above : httpPort - portOffset
+  return configuredPortOf(listener, settings) ?? defaultPort
 }
 
-/** The name or address under which other machines reach the node's `host`. */
+/** Returns the name or address at which other machines reach the node's `host`. */
 export function reachableHost({ host, cluster }: NodeAddresses): string {
-  return isWildcard(host) ? (parseAddress(cluster?.address ?? '')?.host ?? hostname()) : host
+  if (!isWildcard(host)) return host
+  return parseAddress(cluster?.address ?? '')?.host ?? hostname()
 }
 
-function givenPortOf({ portSetting }: Listener, settings: SettingValues): number | undefined {
+function configuredPortOf({ portSetting }: Listener, settings: SettingValues): number | undefined {
   return portSetting === undefined ? undefined : (settings[portSetting] as number | undefined)
 }
 
-/** For this machine and the other nodes; with a port of its own also for other machines. */
-function bindFixed(port: number, given: number | undefined, node: NodeAddresses): BoundListener {
+/**
+ * Binds a fixed port on loopback and on the cluster address. An explicitly configured port is also
+ * bound on the node's `host`.
+ */
+function bindFixed(
+  port: number,
+  configuredPort: number | undefined,
+  node: NodeAddresses,
+): BoundListener {
   const { host, cluster } = node
-  const inner = parseAddress(cluster?.listen ?? '')?.host ?? LOOPBACK
-  const others = [inner, ...(given === undefined ? [] : [host])].filter((it) => it !== 'localhost')
+  const clusterHost = parseAddress(cluster?.listen ?? '')?.host ?? LOOPBACK
+  const candidates = configuredPort === undefined ? [clusterHost] : [clusterHost, host]
+  const others = candidates.filter((it) => it !== 'localhost')
   const wildcard = others.find(isWildcard)
   const hosts = wildcard === undefined ? [...new Set([LOOPBACK, ...others])] : [wildcard]
-  const forPeers = cluster && { host: parseAddress(cluster.address)?.host ?? LOOPBACK, port }
+  const peerAddress = cluster && { host: parseAddress(cluster.address)?.host ?? LOOPBACK, port }
   return {
     bind: hosts.map((it) => ({ host: it, port })),
     port,
-    address: forPeers && formatAddress(forPeers),
+    address: peerAddress && formatAddress(peerAddress),
   }
 }

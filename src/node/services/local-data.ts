@@ -4,10 +4,10 @@ import type { Platform } from '../../platform/platform.driver.ts'
 import type { ServiceConnections } from '../../slice/context/server/connections.http.ts'
 import { platformCall } from './service-admin.ts'
 
-/** A service that hangs must not hold up a backup. */
-const LIST_MS = 15_000
+/** Timeout for listing a service's data, so that a hung service cannot block a backup. */
+const LIST_TIMEOUT_MS = 15_000
 
-const Listed = z.object({ items: z.array(z.string()) })
+const ListResponse = z.object({ items: z.array(z.string()) })
 
 /** Describes the data that exists only on the nodes' own disks, which backups leave out. */
 export async function listLocalData(
@@ -15,19 +15,19 @@ export async function listLocalData(
   connections: ServiceConnections,
 ): Promise<readonly string[]> {
   const directories = await platform.directories.list()
-  const ofSlices = directories.ok
+  const sliceData = directories.ok
     ? directories.value.flatMap(({ id, node, state }) =>
         state === 'deleting' ? [] : `the data directory of ${id} on ${node}`,
       )
     : ['all data directories of slices (listing them failed)']
-  const ofServices = [...platform.state.records.services].map(async ([name, { record }]) => {
+  const serviceData = [...platform.state.records.services].map(async ([name, { record }]) => {
     const { dataDirectory, dataMethod } = descriptorOf(name, record.current)
     if (!dataDirectory) return []
     const canList = dataMethod !== undefined && platform.services.isRequired(name)
     const items = canList ? await requestItems(connections, name, dataMethod) : undefined
     return items ?? [`the data directories of the service ${name}`]
   })
-  return [...ofSlices, ...(await Promise.all(ofServices)).flat()]
+  return [...sliceData, ...(await Promise.all(serviceData)).flat()]
 }
 
 async function requestItems(
@@ -36,8 +36,8 @@ async function requestItems(
   method: string,
 ): Promise<readonly string[] | undefined> {
   const deadline = Promise.withResolvers<undefined>()
-  using _timer = setTimeout(() => deadline.resolve(undefined), LIST_MS)
+  using _timer = setTimeout(() => deadline.resolve(undefined), LIST_TIMEOUT_MS)
   const call = connections.callAdmin(service, method, {}, platformCall()).catch(() => undefined)
   const result = await Promise.race([call, deadline.promise])
-  return result?.ok ? Listed.safeParse(result.value).data?.items : undefined
+  return result?.ok ? ListResponse.safeParse(result.value).data?.items : undefined
 }

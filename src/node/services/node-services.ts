@@ -27,21 +27,28 @@ export type NodeServicesOptions = {
   readonly report: Report
 }
 
-/** The node's HTTP server; its port is known before anything is started. */
-type HttpFacts = { readonly port: number; readonly tls: Certificates | undefined }
+/**
+ * The port and certificates of the node's HTTP server. The port is known before any service starts.
+ */
+type HttpInfo = { readonly port: number; readonly tls: Certificates | undefined }
 
 type Refusal = { readonly detail: string }
 
-/** Applies the configuration of this node to the descriptors of services. */
+/** Applies this node's configuration to service descriptors. */
 export class NodeServices implements ServiceHost {
-  #http: HttpFacts = { port: 0, tls: undefined }
+  #http: HttpInfo = { port: 0, tls: undefined }
   readonly #options: NodeServicesOptions
-  /** Keyed by the paths that a setting names. */
+  /** Open certificates, keyed by the paths in their setting. */
   readonly #certificates = new Map<string, Promise<Certificates>>()
-  /** By service. A setting of the type `certificates` has its `Certificates` here. */
+  /**
+   * Reloadable settings, keyed by service. A setting of type `certificates` holds a `Certificates`.
+   */
   readonly #reloaded = new Map<string, SettingValues>()
 
-  /** Rejects with `settings-refused` or `tls-refused` when a bundled service could not start. */
+  /**
+   * Validates the settings of the bundled services. Rejects with `settings-refused` or
+   * `tls-refused` if a service would not start.
+   */
   static async open(options: NodeServicesOptions): Promise<NodeServices> {
     const services = new NodeServices(options)
     try {
@@ -59,7 +66,7 @@ export class NodeServices implements ServiceHost {
     this.#options = options
   }
 
-  useHttp(http: HttpFacts): void {
+  useHttp(http: HttpInfo): void {
     this.#http = http
   }
 
@@ -68,23 +75,23 @@ export class NodeServices implements ServiceHost {
     descriptor: ServiceDescriptor,
   ): Promise<Result<ServiceSetup, Refusal>> {
     const { config, isLocal, report } = this.#options
-    const read = this.#read(service, descriptor, Object.keys(descriptor.settings))
+    const read = this.#readSettings(service, descriptor, Object.keys(descriptor.settings))
     if (!read.ok) return read
     const { values, others } = read.value
-    // Unknown settings may be meant for the service's next version.
+    // Only warn, because unknown settings may be meant for the service's next version.
     if (others.length > 0) report('warn', UNKNOWN_SETTINGS, { service, settings: others })
     try {
       const reloaded = await this.#openReloaded(descriptor, values)
-      // While two versions run, each finds its own settings.
+      // Merge with the existing settings, because two versions run side by side during an upgrade.
       this.#reloaded.set(service, { ...this.#reloaded.get(service), ...reloaded })
     } catch (cause) {
       return err({ detail: errorMessage(cause) })
     }
     const node = { host: config.host, httpPort: this.#http.port, cluster: config.cluster }
     const { listeners, listen } = bindListeners(descriptor, values, node)
-    const atStart = Object.entries(descriptor.settings).filter(([, it]) => !isReloaded(it))
+    const startupSettings = Object.entries(descriptor.settings).filter(([, it]) => !isReloaded(it))
     return ok({
-      settings: Object.fromEntries(atStart.map(([name]) => [name, values[name]])),
+      settings: Object.fromEntries(startupSettings.map(([name]) => [name, values[name]])),
       environment: {
         isLocal,
         host: reachableHost(node),
@@ -97,9 +104,9 @@ export class NodeServices implements ServiceHost {
 
   portsOf(service: string, descriptor: ServiceDescriptor) {
     const fixed = Object.entries(descriptor.listeners).filter(([, it]) => it.portOffset)
-    // A fault in another setting of the service does not keep applications from starting.
+    // Read only the port settings, so that an error in another setting does not block applications.
     const names = fixed.flatMap(([, it]) => [it.portSetting ?? [], it.onlyWith ?? []].flat())
-    const read = this.#read(service, descriptor, names)
+    const read = this.#readSettings(service, descriptor, names)
     if (!read.ok) return read
     const { values } = read.value
     const ports = fixed.map(
@@ -119,13 +126,13 @@ export class NodeServices implements ServiceHost {
 
   tls(): NodeTls {
     const text = (pem: Uint8Array) => Buffer.from(pem).toString()
-    const inner = this.#options.config.cluster?.tls
+    const clusterTls = this.#options.config.cluster?.tls
     const http = this.#http.tls?.current[0]
     return {
-      cluster: inner && {
-        certificate: text(inner.certificate),
-        key: text(inner.key),
-        authority: text(inner.authority),
+      cluster: clusterTls && {
+        certificate: text(clusterTls.certificate),
+        key: text(clusterTls.key),
+        authority: text(clusterTls.authority),
       },
       http: http && { certificate: http.chain, key: http.key },
     }
@@ -138,20 +145,24 @@ export class NodeServices implements ServiceHost {
     return secrets.map((secret) => derivePreSharedKey(secret, `service ${service}`))
   }
 
-  /** Of the certificates in use, which after a failed renewal are not those in the files. */
+  /**
+   * Returns the expiry times of the certificates in use. After a failed renewal, these differ from
+   * the files.
+   */
   certificateExpiries(): ReadonlyMap<string, number> {
     const { cluster, http } = this.tls()
     const expiries = new Map<string, number>()
-    const note = (setting: string, pem: string | undefined) => {
+    const addExpiry = (setting: string, pem: string | undefined) => {
       try {
         if (pem !== undefined) expiries.set(setting, new X509Certificate(pem).validToDate.getTime())
       } catch {
-        // TLS accepts an authority's file without a certificate; the other metrics must not fail.
+        // TLS accepts an authority file without a certificate. Skip it, so that the other metrics
+        // still work.
       }
     }
-    note('tls_certificate', http?.certificate)
-    note('cluster.tls_certificate', cluster?.certificate)
-    note('cluster.tls_authority', cluster?.authority)
+    addExpiry('tls_certificate', http?.certificate)
+    addExpiry('cluster.tls_certificate', cluster?.certificate)
+    addExpiry('cluster.tls_authority', cluster?.authority)
     for (const value of [...this.#reloaded.values()].flatMap(Object.values)) {
       if (!(value instanceof Certificates)) continue
       for (const { path, untilMs } of value.current) expiries.set(path, untilMs)
@@ -165,7 +176,10 @@ export class NodeServices implements ServiceHost {
     }
   }
 
-  /** A section of its own is checked strictly, as all other sections are. */
+  /**
+   * Validates a bundled service's settings. Unknown keys are errors only in a service's own
+   * top-level section, as in all other top-level sections.
+   */
   async #checkBundled(service: string, descriptor: ServiceDescriptor): Promise<void> {
     const { config } = this.#options
     const given = givenTableOf(config, service, descriptor.section)
@@ -177,7 +191,7 @@ export class NodeServices implements ServiceHost {
     await this.#openReloaded(descriptor, values.value)
   }
 
-  #read(service: string, descriptor: ServiceDescriptor, names: readonly string[]) {
+  #readSettings(service: string, descriptor: ServiceDescriptor, names: readonly string[]) {
     const { config, bundled } = this.#options
     const section = bundled.find(({ name }) => name === service)?.descriptor?.section
     const given = givenTableOf(config, service, section)
@@ -187,7 +201,10 @@ export class NodeServices implements ServiceHost {
     return values.ok ? ok({ values: values.value, others: selected.others }) : values
   }
 
-  /** The node reads the certificates, since the user of a service may not. */
+  /**
+   * Returns the reloadable settings, with certificates opened. The node reads the certificates,
+   * because the service's user may not have permission.
+   */
   async #openReloaded(
     { settings }: ServiceDescriptor,
     values: SettingValues,
@@ -196,12 +213,13 @@ export class NodeServices implements ServiceHost {
     for (const [name, setting] of Object.entries(settings)) {
       if (!isReloaded(setting)) continue
       const value = values[name]
-      reloaded[name] = setting.type === 'certificates' ? await this.#open(value as string[]) : value
+      reloaded[name] =
+        setting.type === 'certificates' ? await this.#openCertificates(value as string[]) : value
     }
     return reloaded
   }
 
-  #open(given: readonly string[]): Promise<Certificates> {
+  #openCertificates(given: readonly string[]): Promise<Certificates> {
     const paths = given.map((path) => resolve(path))
     const key = JSON.stringify(paths)
     const opening = this.#certificates.get(key) ?? Certificates.open(paths, this.#options.report)

@@ -3,8 +3,8 @@ import { bundledServices } from './bundled.ts'
 import { NodeServices } from './node-services.ts'
 
 /**
- * The ports at which other nodes reach the services in `directory` on a node with these settings,
- * each with the name of its service. Rejects as `NodeServices.open` does.
+ * Returns the ports at which other nodes would reach the services in `directory`, each with its
+ * service name. Rejects like `NodeServices.open`.
  */
 export async function peerPortsOf(
   config: Config,
@@ -18,6 +18,7 @@ export async function peerPortsOf(
     return found?.ok ? Object.values(found.value).map((port) => [port, name] as const) : []
   })
   await services.close()
-  // With port 0 they follow from the one that the system chooses at the start.
+  // With port 0, the service ports are unknown: they depend on the port that the OS picks at
+  // startup.
   return new Map(config.port === 0 ? [] : ports)
 }

@@ -17,17 +17,20 @@ export type ServiceAdminOptions = {
   readonly bundled: readonly Bundled[]
 }
 
-/** The admin methods of the services that run in processes of their own. */
+/** The admin methods of services that run in separate processes. */
 export class ServiceAdmin {
   readonly #options: ServiceAdminOptions
-  /** Keyed by service, with the jar that they are from. */
-  readonly #known = new Map<string, AdminService & { readonly digest: string | undefined }>()
+  /** Cached methods by service, with the digest of the jar that they came from. */
+  readonly #cache = new Map<string, AdminService & { readonly digest: string | undefined }>()
 
   constructor(options: ServiceAdminOptions) {
     this.#options = options
   }
 
-  /** Bundled services are listed before they run, so that their routes can say how to get them. */
+  /**
+   * Lists the services. Bundled services are included even if they are not running, so that their
+   * routes can explain how to install them.
+   */
   services(): readonly AdminService[] {
     const { platform, bundled } = this.#options
     const installed = [...platform.state.records.services].flatMap(([name, { record }]) =>
@@ -43,15 +46,15 @@ export class ServiceAdmin {
     const { platform, bundled } = this.#options
     const version = platform.services.versionHere(name)
     const digest = version?.jar.digest
-    const known = this.#known.get(name)
-    if (known !== undefined && known.digest === digest) return known
+    const cached = this.#cache.get(name)
+    if (cached !== undefined && cached.digest === digest) return cached
     const descriptor = version?.descriptor ?? bundled.find((it) => it.name === name)?.descriptor
     const methods = describedMethods(descriptor?.admin ?? [], (method, input, call) =>
       this.#call(name, method, input, call),
     )
     const outdated = outdatedService(bundled, { name, running: version?.version, isInside: false })
     const service = { name, methods, panels: descriptor?.panels, outdated, digest }
-    this.#known.set(name, service)
+    this.#cache.set(name, service)
     return service
   }
 
@@ -68,12 +71,15 @@ export class ServiceAdmin {
     if (platform.services.versionHere(service)?.descriptor !== undefined) {
       return connections.callAdmin(service, method, input, call)
     }
-    const ask = (name: string, body: string) => calls.ask(call.principal, name, body, ANSWER_MS)
-    return callReleasedAdmin(platform, ask, { service, method, input })
+    const callMethod = (name: string, body: string) =>
+      calls.ask(call.principal, name, body, RESPONSE_TIMEOUT_MS)
+    return callReleasedAdmin(platform, callMethod, { service, method, input })
   }
 }
 
-/** A call that the platform makes itself, which is not audited. */
+/**
+ * Returns the context for an admin call that the platform makes itself. Such calls are not audited.
+ */
 export function platformCall(): AdminCall {
   return {
     principal: createPrincipal({
@@ -81,13 +87,16 @@ export function platformCall(): AdminCall {
       isAnonymous: false,
       permissions: [{ action: 'administer' }],
     }),
-    signal: AbortSignal.timeout(PLATFORM_CALL_MS),
+    signal: AbortSignal.timeout(PLATFORM_CALL_TIMEOUT_MS),
     progress: () => {},
     audit: async () => {},
   }
 }
 
-/** A method that hangs is called again. One that deletes much goes on where it was. */
-const PLATFORM_CALL_MS = 10 * 60_000
+/**
+ * Timeout for the platform's own calls, after which a method is called again. A long deletion then
+ * resumes where it stopped.
+ */
+const PLATFORM_CALL_TIMEOUT_MS = 10 * 60_000
 
-const ANSWER_MS = 10_000
+const RESPONSE_TIMEOUT_MS = 10_000

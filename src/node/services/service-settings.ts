@@ -1,4 +1,4 @@
-/** The settings of a service in `aether.toml`, checked against its descriptor. */
+/** Reads a service's settings from `aether.toml`, and validates them against its descriptor. */
 import * as z from 'zod/mini'
 import { ok, type Result } from '../../base/result.ts'
 import { snakeCase } from '../../base/text.ts'
@@ -12,16 +12,19 @@ import {
 import { type Config, SETTING_NAMES } from '../config/config.ts'
 import { type ConfigRefusal, refuse } from '../config/given.ts'
 
-/** The table that the operator has written for a service. */
+/** The unvalidated TOML table for a service. */
 export type GivenTable = {
-  /** `['services', name]`, or the service's own section. */
+  /** Location of the table: `['services', name]`, or the service's own section. */
   readonly path: readonly string[]
   readonly table: unknown
 }
 
 type Sources = Pick<Config, 'given' | 'services'>
 
-/** `section` is the one that the service's bundled jar claims, if any. */
+/**
+ * Finds a service's table. `section` is the top-level section that its bundled jar declares, if
+ * any.
+ */
 export function givenTableOf(
   { given, services }: Sources,
   service: string,
@@ -37,7 +40,7 @@ export function givenTableOf(
   return refuse(given.locate(sentence, path, []))
 }
 
-/** Splits off the keys that are not among `names`. */
+/** Keeps the keys that are in `names`, and lists the remaining keys in `others`. */
 export function selectKeys(
   { path, table }: GivenTable,
   names: readonly string[],
@@ -51,27 +54,30 @@ export function selectKeys(
   }
 }
 
-/** The values with their defaults. A refusal names the line, the value and what is expected. */
+/**
+ * Validates the table and applies defaults. An error names the line, the value and what is
+ * expected.
+ */
 export function checkSettings(
   { given }: Sources,
   { path, table }: GivenTable,
   descriptor: ServiceDescriptor,
 ): Result<SettingValues, ConfigRefusal> {
-  // Under its whole name, so that messages have that.
+  // Nest the table under its full name, so that error messages include that name.
   const name = path.join('.')
   const schema = z.object({ [name]: schemaOfSettings(descriptor.settings) })
   const read = readSettings(schema, { [name]: table })
   if (read.issues !== undefined) {
-    const faults = read.issues.map(({ message, path: inner = [] }) => {
+    const errors = read.issues.map(({ message, path: inner = [] }) => {
       const issue = { message, path: [...path, ...inner.slice(1)] }
       return given.explain(issue, SETTINGS_VENDOR, SETTING_NAMES)
     })
-    return refuse(...faults)
+    return refuse(...errors)
   }
   const values = read.value[name] ?? {}
   for (const { portSetting = '', onlyWith } of Object.values(descriptor.listeners)) {
-    if (onlyWith === undefined || isGiven(values[onlyWith]) || !isGiven(values[portSetting]))
-      continue
+    if (onlyWith === undefined || isGiven(values[onlyWith])) continue
+    if (!isGiven(values[portSetting])) continue
     const key = snakeCase(portSetting)
     const sentence = `${key} needs ${snakeCase(onlyWith)} in the same section`
     return refuse(given.locate(sentence, [...path, key], []))

@@ -3,7 +3,7 @@ import type { TokenStore } from '../access/token-store.ts'
 
 const converted = new WeakMap<object, readonly ServiceToken[]>()
 
-/** The tokens that services accept: the same array until one of them changes. */
+/** Returns the tokens that services accept. The same array is returned until a token changes. */
 export function serviceTokens({ all }: TokenStore): readonly ServiceToken[] {
   const tokens =
     converted.get(all) ??
