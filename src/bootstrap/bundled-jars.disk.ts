@@ -4,8 +4,8 @@ import { AetherError } from '../base/fault.ts'
 import { INSTALL_AGAIN } from '../slice/jar.disk.ts'
 
 /**
- * The file `<name>-<version>.jar` of the highest version. Rejects with `slice-refused` when there
- * is none.
+ * Returns the name of the `<name>-<version>.jar` file with the highest version. Rejects with
+ * `slice-refused` if the directory has no such file.
  */
 export async function newestJar(directory: string, name: string): Promise<string> {
   const found = (await filesIn(directory))
@@ -21,7 +21,7 @@ export async function newestJar(directory: string, name: string): Promise<string
   )
 }
 
-/** A directory that is not there has no files. */
+/** Lists the files in a directory. A missing directory counts as empty. */
 async function filesIn(directory: string): Promise<string[]> {
   try {
     return await readdir(directory)

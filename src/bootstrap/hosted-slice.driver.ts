@@ -19,33 +19,33 @@ import { INSTALL_AGAIN, loadSlice, readSliceJar, type SliceJar } from '../slice/
 import { newestJar } from './bundled-jars.disk.ts'
 
 export type SliceSources = {
-  /** Where the jars that came with this distribution are. */
+  /** Directory of the jars that ship with this distribution. */
   readonly bundled: string
-  /** Where modules are written before they are imported. */
+  /** Directory to which modules are extracted before they are imported. */
   readonly modules: string
   readonly log: Log
-  /** Adds to a loaded slice what its release did not have yet. */
+  /** Wraps a slice from an older release to add the features that it is missing. */
   readonly adapt?: (slice: Slice) => Promise<Slice>
 }
 
 export type SlicePlatform = {
   /**
-   * Opened for each start of a slice. `close` removes the mounts and resolves when no request is
-   * being handled.
+   * Opens the HTTP mounts for one start of a slice. `close` removes the mounts and resolves when no
+   * request is in flight.
    */
   readonly mountsOf: (name: string) => HttpMounts & { close(): Promise<void> }
-  /** The slice's context, apart from the identity in the jar. */
+  /** Creates the slice's context, given the identity from its jar. */
   readonly contextOf: (identity: InlineContext['identity'], http: HttpMounts) => InlineContext
 }
 
 type Loaded = {
   readonly file: string
-  /** Without the bytes of its module, which are not needed once it is imported. */
+  /** Jar metadata. The module's bytes are dropped, since they are not needed after the import. */
   readonly jar: Omit<SliceJar, 'module'>
   readonly slice: Slice
 }
 
-/** One slice on this node, from its jar to its end. */
+/** A slice that runs inside the node's process. Manages its lifecycle: load, start and stop. */
 export class HostedSlice {
   readonly name: string
   readonly #sources: SliceSources
@@ -63,35 +63,35 @@ export class HostedSlice {
     return this.#state
   }
 
-  /** The digest of its jar, once that is loaded. */
+  /** Digest of the loaded jar. Undefined until the slice is loaded. */
   get digest(): string | undefined {
     return this.#loaded?.jar.digest
   }
 
-  /** The path of the loaded jar, and the version that its manifest names. */
+  /** Path and manifest version of the loaded jar. */
   get origin(): { readonly file: string; readonly version: string } | undefined {
     return this.#loaded && { file: this.#loaded.file, version: this.#loaded.jar.manifest.version }
   }
 
-  /** The slice's settings, if it has any; known once it is loaded. */
+  /** The slice's settings. Undefined if it has none or is not loaded yet. */
   get settings(): SliceSettings | undefined {
     return this.#loaded?.slice.settings
   }
 
-  /** The admin methods of the loaded jar. They refuse calls while the slice is not ACTIVE. */
+  /** Admin methods of the loaded jar. They return `unavailable` unless the slice is ACTIVE. */
   get adminMethods(): readonly AdminMethod[] {
     return this.#adminMethods
   }
 
   /**
-   * Loads the jar, or the newest bundled one; resolves in LOADED, or rejects in FAILED: with
-   * `slice-refused` when there is none to run. A slice that does not run begins its life anew with
-   * another jar.
+   * Loads `file`, or the newest bundled jar by default. Resolves in state LOADED or rejects in
+   * state FAILED, with `slice-refused` if there is no usable jar. A slice that is not running can
+   * be loaded again from another jar.
    */
   async load(file?: string): Promise<void> {
     assert(this.#state !== 'ACTIVE', `cannot load ${this.name} while it is running`)
     this.#state = 'LOAD'
-    await this.#perform(async () => {
+    await this.#runStep(async () => {
       const path = file ?? (await this.#newestBundled())
       const jar = await this.#readJar(path)
       const found = await loadSlice(jar, this.#sources.modules)
@@ -101,9 +101,9 @@ export class HostedSlice {
     })
   }
 
-  /** Activates the loaded slice; resolves in ACTIVE, or rejects in FAILED. */
+  /** Starts the loaded slice. Resolves in state ACTIVE or rejects in state FAILED. */
   async start({ mountsOf, contextOf }: SlicePlatform): Promise<void> {
-    this.#enter('activate')
+    this.#transition('activate')
     const { jar, slice } = this.#loaded as Loaded
     const { groupId, artifactId, version } = jar.manifest
     const artifact = `${groupId}:${artifactId}:${version}`
@@ -112,7 +112,7 @@ export class HostedSlice {
     const mounts = mountsOf(name)
     this.#mounts = mounts
     try {
-      await this.#perform(() => slice.start(contextOf({ name, artifact, digest }, mounts)))
+      await this.#runStep(() => slice.start(contextOf({ name, artifact, digest }, mounts)))
     } catch (cause) {
       void mounts.close()
       throw cause
@@ -120,19 +120,19 @@ export class HostedSlice {
     this.#sources.log.info({ slice: name, artifact, digest }, 'slice active')
   }
 
-  /** Deactivates the slice; resolves when it has stopped and can be started again. */
+  /** Stops the slice if it is active. Resolves when it can be started again. */
   async stop(): Promise<void> {
     if (this.#state !== 'ACTIVE') return
-    this.#enter('deactivate')
-    await this.#perform(async () => {
+    this.#transition('deactivate')
+    await this.#runStep(async () => {
       await this.#mounts?.close()
       await this.#loaded?.slice.stop()
     })
   }
 
   /**
-   * Calls one of its methods; rejects when it is not ACTIVE, has none of that name, or refuses the
-   * input.
+   * Calls a method of the slice. Rejects if the slice is not ACTIVE, the method does not exist, or
+   * the input is invalid.
    */
   async call(method: string, input: unknown): Promise<unknown> {
     const found = this.#loaded?.slice.methods[method]
@@ -176,30 +176,33 @@ export class HostedSlice {
     return jar.value
   }
 
-  /** Runs the work with a time limit, and enters the state that follows from its outcome. */
-  async #perform(work: () => Promise<void>): Promise<void> {
-    this.#enter('begin')
+  /** Runs a lifecycle step with a timeout, then enters the next state or FAILED. */
+  async #runStep(work: () => Promise<void>): Promise<void> {
+    this.#transition('begin')
     const limitMs = limitMsOf(this.#state) ?? 0
     try {
-      await within(limitMs, work(), `${this.name} ${this.#state}`)
+      await withTimeout(limitMs, work(), `${this.name} ${this.#state}`)
     } catch (cause) {
-      this.#enter('failed')
+      this.#transition('failed')
       throw cause
     }
-    this.#enter('done')
+    this.#transition('done')
   }
 
-  #enter(input: LifecycleInput): void {
+  #transition(input: LifecycleInput): void {
     const next = step(this.#state, input)
     if (next === undefined) throw new Error(`${this.name} cannot ${input} in ${this.#state}`)
     this.#state = next
   }
 }
 
-function within<T>(limitMs: number, work: Promise<T>, what: string): Promise<T> {
+function withTimeout<T>(limitMs: number, work: Promise<T>, description: string): Promise<T> {
   let timer: NodeJS.Timeout
   const limit = new Promise<never>((_, reject) => {
-    timer = setTimeout(() => reject(new Error(`${what} took more than ${limitMs} ms`)), limitMs)
+    timer = setTimeout(
+      () => reject(new Error(`${description} took more than ${limitMs} ms`)),
+      limitMs,
+    )
   })
   return Promise.race([work, limit]).finally(() => clearTimeout(timer))
 }

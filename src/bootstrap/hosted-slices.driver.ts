@@ -6,8 +6,9 @@ import { AetherError } from '../base/fault.ts'
 import { HostedSlice, type SlicePlatform, type SliceSources } from './hosted-slice.driver.ts'
 
 /**
- * The slices that run inside this node, in the order of their start. A failed one is reported and
- * does not affect the others, but the node is not ready without it. If all fail, the node stops.
+ * The slices that run inside this node, in start order. A failed slice is logged and does not
+ * affect the other slices, but keeps the node from becoming ready. If all slices fail, the node
+ * stops.
  */
 export class HostedSlices implements Iterable<HostedSlice> {
   readonly #sources: SliceSources
@@ -22,7 +23,7 @@ export class HostedSlices implements Iterable<HostedSlice> {
     return this.#slices[Symbol.iterator]()
   }
 
-  /** The slice of this name, which must be one of those above. */
+  /** Returns the slice with this name, which must have been passed to the constructor. */
   named(name: string): HostedSlice {
     const found = this.#slices.find((slice) => slice.name === name)
     assert(
@@ -32,23 +33,23 @@ export class HostedSlices implements Iterable<HostedSlice> {
     return found
   }
 
-  /** Why the node is not fully ready; undefined when it is. */
+  /** Returns the reason why the node is not fully ready, or undefined if it is ready. */
   notReadyReason(): string | undefined {
-    const missing = this.#slices.find(({ state }) => state !== 'ACTIVE')
-    return missing === undefined ? undefined : `${missing.name} is not active`
+    const inactive = this.#slices.find(({ state }) => state !== 'ACTIVE')
+    return inactive === undefined ? undefined : `${inactive.name} is not active`
   }
 
   /**
-   * Loads each, if nothing else is said from its bundled jar. Rejects with the first failure when
-   * none could be loaded.
+   * Loads every slice, by default from its bundled jar. Rejects with the first error if no slice
+   * could be loaded.
    */
   load(work = (slice: HostedSlice) => slice.load()): Promise<void> {
     return this.#forEach(work)
   }
 
   /**
-   * Starts each that is loaded, if nothing else is said. Rejects with the first failure when none
-   * could be started.
+   * Starts every loaded slice. `work` overrides how a slice is started. Rejects with the first
+   * error if no slice could be started.
    */
   async start(
     platform: SlicePlatform,
@@ -58,19 +59,19 @@ export class HostedSlices implements Iterable<HostedSlice> {
     await this.#removeOldModules()
   }
 
-  /** Stops each that runs, in the opposite order. */
+  /** Stops the running slices in reverse start order. */
   stop(): Promise<void> {
     return closeInOrder(this.#slices.map((slice) => () => slice.stop()).reverse())
   }
 
   async #forEach(work: (slice: HostedSlice) => Promise<void>): Promise<void> {
     const failures = new Map<HostedSlice, unknown>()
-    const able = this.#slices.filter(({ state }) => state !== 'FAILED')
-    for (const slice of able) {
+    const candidates = this.#slices.filter(({ state }) => state !== 'FAILED')
+    for (const slice of candidates) {
       await work(slice).catch((cause: unknown) => failures.set(slice, cause))
     }
-    if (failures.size > 0 && failures.size === able.length)
-      throw failures.get(able[0] as HostedSlice)
+    if (failures.size > 0 && failures.size === candidates.length)
+      throw failures.get(candidates[0] as HostedSlice)
     for (const [{ name }, cause] of failures) {
       const detail =
         cause instanceof AetherError ? { reason: cause.message, next: cause.next } : { err: cause }
@@ -81,12 +82,13 @@ export class HostedSlices implements Iterable<HostedSlice> {
     }
   }
 
-  /** Removes modules of other versions. */
+  /** Removes the extracted modules of jars that are not loaded. */
   async #removeOldModules(): Promise<void> {
     const { modules } = this.#sources
     const digests = new Set(this.#slices.map(({ digest }) => digest))
     for (const name of await readdir(modules)) {
-      // What is remembered of a slice has its name, which is no digest.
+      // Modules are named by digest. The `<slice>.json` files beside them hold saved state and must
+      // stay.
       if (!digests.has(name) && !name.endsWith('.json'))
         await rm(join(modules, name), { recursive: true, force: true })
     }

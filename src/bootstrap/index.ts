@@ -1,2 +1,2 @@
-/** The one service that a node knows by name: all others are loaded from it. */
+/** The only service that a node knows by name. All other services are loaded from it. */
 export const REPOSITORY_SERVICE = 'artifact-repo'
