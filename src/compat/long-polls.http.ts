@@ -1,4 +1,7 @@
-/** The requests by which processes without a feed follow the cluster, and the calls to them. */
+/**
+ * Long-poll endpoints through which 0.2.0 services, which have no feed, follow the cluster state.
+ * Also adapts admin calls to those services.
+ */
 
 import type { ServerResponse } from 'node:http'
 import type { Endpoint } from '../api-types/endpoint.ts'
@@ -13,7 +16,7 @@ import { CACHING, ROUTING } from './released-services.ts'
 
 type Capabilities = Readonly<Record<'calls' | 'hosts' | 'prefixes', boolean>>
 
-/** What these requests need of the platform. */
+/** The parts of the platform that the long polls depend on. */
 export type ReleasedPlatform = {
   readonly feed: {
     view(service: string): ServiceView | undefined
@@ -44,13 +47,16 @@ export function longPolls(platform: ReleasedPlatform): readonly LongPoll[] {
   return [poll(ROUTING, '/routes', serveRoutes), poll(CACHING, '/caches', serveCaches)]
 }
 
-/** Makes an ordinary call, `<service>/<method>`, and resolves with the JSON of its result. */
+/** Calls the slice method `<service>/<method>` and resolves with its result as JSON. */
 type Call = (
   name: string,
   body: string,
 ) => Promise<Result<unknown, { readonly kind: string; readonly detail: string }>>
 
-/** The caches without a descriptor have their admin methods as ordinary ones, behind a key. */
+/**
+ * Calls an admin method of the 0.2.0 caching service, which exposes its admin methods as ordinary
+ * methods protected by a key.
+ */
 export async function callReleasedAdmin(
   platform: ReleasedPlatform,
   call: Call,
@@ -67,7 +73,10 @@ function adminKeyOf(platform: ReleasedPlatform): string {
   return platform.credentials.tokenOf(`service.${CACHING}.administration`)
 }
 
-/** Answers when the routes differ from `after`, or when the router may be idle by now. */
+/**
+ * Serves the route table. Responds when its version differs from `after`, or after one wait if the
+ * router has to report again whether it is idle.
+ */
 async function serveRoutes(
   { request, response }: Exchange,
   query: URLSearchParams,
@@ -97,9 +106,10 @@ async function serveRoutes(
     return { ...table, edge, version: `${table.version}.${edge.version}` }
   }
   const isLeaving = (target: object) => 'isLeaving' in target && target.isLeaving === true
-  const table = await poll(response, platform, current, (found, waits) => {
+  const table = await poll(response, platform, current, (found, waitCount) => {
     if (found.version !== after) return true
-    return waits > 0 && (busy.length > 0 || found.routes.some((it) => it.targets.some(isLeaving)))
+    if (waitCount === 0) return false
+    return busy.length > 0 || found.routes.some((route) => route.targets.some(isLeaving))
   })
   if (table !== undefined && request.headers['if-none-match'] === `"${table.version}"`) {
     response.writeHead(304).end()
@@ -121,7 +131,8 @@ async function serveCaches(
     const view = platform.feed.view(CACHING)
     return view && versioned({ ...cacheConfigOf(view), key: adminKeyOf(platform) })
   }
-  send(response, await poll(response, platform, current, (it) => it.version !== query.get('after')))
+  const hasChanged = ({ version }: { version: string }) => version !== query.get('after')
+  send(response, await poll(response, platform, current, hasChanged))
   return undefined
 }
 
@@ -150,18 +161,21 @@ function cacheConfigOf(view: ServiceView) {
   }
 }
 
-/** Resolves with the current value when it is due, or after a while; undefined if there is none. */
+/**
+ * Polls `current` until `isDue` accepts the value, `WAIT_MS` elapses, the client disconnects or the
+ * node stops. Resolves with the latest value, which may be undefined.
+ */
 async function poll<T>(
   response: ServerResponse,
   { stopping, changes }: ReleasedPlatform,
   current: () => T | undefined,
-  isDue: (value: T, waits: number) => boolean,
+  isDue: (value: T, waitCount: number) => boolean,
 ): Promise<T | undefined> {
   const deadline = performance.now() + WAIT_MS
-  for (let waits = 0; ; waits++) {
+  for (let waitCount = 0; ; waitCount++) {
     const value = current()
-    const isOver = response.destroyed || stopping.aborted || performance.now() > deadline
-    if (isOver || (value !== undefined && isDue(value, waits))) return value
+    const shouldStop = response.destroyed || stopping.aborted || performance.now() > deadline
+    if (shouldStop || (value !== undefined && isDue(value, waitCount))) return value
     await changes.next(RECHECK_MS)
   }
 }
@@ -170,14 +184,20 @@ function versioned<T extends object>(value: T): T & { readonly version: string }
   return { ...value, version: sha256Hex(JSON.stringify(value)).slice(0, 16) }
 }
 
-/** After 503 a process goes on with what it has, and asks again. */
+/**
+ * Sends `value` as JSON, or 503 if it is undefined. After a 503, a service keeps its current state
+ * and retries.
+ */
 function send(response: ServerResponse, value: object | undefined): void {
   response.writeHead(value === undefined ? 503 : 200, { 'Content-Type': 'application/json' })
   response.end(JSON.stringify(value ?? {}))
 }
 
-/** The processes wait for 35 s. */
+/** Maximum duration of a long poll. The services time out after 35 s. */
 const WAIT_MS = 25_000
 
-/** A router reports with its next request, and an instance that leaves waits for that. */
+/**
+ * Interval between checks. It is short because a router reports only with its next request, and a
+ * draining instance waits for that report.
+ */
 const RECHECK_MS = 100

@@ -1,18 +1,21 @@
-/** The placement and the status of the caches, as older nodes and processes read and write them. */
+/** Converts the placement and status of the caching service to and from the 0.2.0 formats. */
 import type { Placement, ServiceStatus } from '../slice/service/index.ts'
 import { CACHING } from './released-services.ts'
 
-/** What the caches report today in the place of `canColocate`. */
+/** Feature name that corresponds to the 0.2.0 flags `canColocate` and `colocatesDatabases`. */
 const COLOCATION = 'colocated-databases'
 
 type ReleasedPlacement = Placement & { readonly colocatesDatabases?: true | undefined }
 
 export type ReleasedStatus = ServiceStatus & { readonly canColocate?: true | undefined }
 
-/** In the report of a node. */
+/** The 0.2.0 fields of a node's host report. */
 export type ReleasedHostFields = { readonly caches?: ReleasedStatus | undefined }
 
-/** The control key of a service's placement, whose ordinary key is `key`. */
+/**
+ * Returns the control key of a service's placement: the 0.2.0 key for the caching service, and
+ * `key` for all other services.
+ */
 export function placementKeyOf(service: string, key: string): string {
   return service === CACHING ? 'platform/caches' : key
 }
@@ -21,7 +24,10 @@ export function toReleasedPlacement(placement: Placement): ReleasedPlacement {
   return { ...placement, colocatesDatabases: hasColocation(placement) }
 }
 
-/** An older node may have changed `colocatesDatabases` and left `features` as it was. */
+/**
+ * Converts a stored placement. `colocatesDatabases` takes precedence, because an older node may
+ * have changed it without updating `features`.
+ */
 export function fromReleasedPlacement(stored: ReleasedPlacement): Placement {
   const { colocatesDatabases, ...placement } = stored
   return { ...placement, features: withColocation(stored.features, colocatesDatabases) }
@@ -34,7 +40,7 @@ export function releasedHostFields(
   return { caches: status && { ...status, canColocate: hasColocation(status) } }
 }
 
-/** The status of a service in the report of an older node. */
+/** Extracts a service's status from the host report of a 0.2.0 node. */
 export function releasedStatusOf(
   service: string,
   { caches }: ReleasedHostFields,
@@ -48,6 +54,9 @@ function hasColocation({ features }: Pick<Placement, 'features'>): true | undefi
   return features?.includes(COLOCATION) || undefined
 }
 
-function withColocation(features: readonly string[] = [], has = false): readonly string[] {
-  return [...features.filter((it) => it !== COLOCATION), ...(has ? [COLOCATION] : [])].sort()
+function withColocation(features: readonly string[] = [], isColocated = false): readonly string[] {
+  return [
+    ...features.filter((it) => it !== COLOCATION),
+    ...(isColocated ? [COLOCATION] : []),
+  ].sort()
 }

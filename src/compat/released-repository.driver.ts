@@ -3,19 +3,19 @@ import { RepositoryAdmin } from '../maven/admin/admin.driver.ts'
 import type { Backend } from '../maven/index.ts'
 import { methodClient, type Principal, type Slice } from '../slice/index.ts'
 
-const NEWER_NEEDED =
+const UPGRADE_REQUIRED =
   'This operation requires a newer version of the artifact-repo service. To upgrade: aether infra upgrade artifact-repo'
 
-/** Gives an `artifact-repo` of release 0.2.0 the admin methods, on top of its slice methods. */
+/** Adds admin methods to a 0.2.0 `artifact-repo`, implemented on top of its slice methods. */
 export function withAdminMethods(slice: Slice): Slice {
   const admin = new RepositoryAdmin()
   const backend = methodClient<Backend>(async (name, input) => {
-    // The released jar's search would show everything to a caller who may read only a part.
+    // The 0.2.0 search would show everything to a caller who may read only some repositories.
     const { caller } = input as { caller?: Principal }
-    if (caller?.may('read') === false) return err({ kind: 'forbidden', detail: NEWER_NEEDED })
+    if (caller?.may('read') === false) return err({ kind: 'forbidden', detail: UPGRADE_REQUIRED })
     const method = slice.methods[name]
     if (method !== undefined) return method.invoke(input)
-    throw new Error(NEWER_NEEDED)
+    throw new Error(UPGRADE_REQUIRED)
   })
   return {
     settings: slice.settings,

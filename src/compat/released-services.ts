@@ -1,4 +1,4 @@
-/** What the platform of 0.2.0 knew of its services by name. */
+/** Descriptors and configuration for the services that were hard-coded in the 0.2.0 platform. */
 import { assert } from '../base/assert.ts'
 import { utf8 } from '../base/bytes.ts'
 import {
@@ -42,16 +42,18 @@ const DESCRIPTORS = new Map([
   ],
 ])
 
-const parsed = new Map<string, ServiceDescriptor>()
+const descriptorCache = new Map<string, ServiceDescriptor>()
 
-/** For a jar without a descriptor. Services of users have the defaults. */
+/**
+ * Returns the descriptor for a service whose jar has none. User-defined services get the defaults.
+ */
 export function releasedDescriptor(service: string): ServiceDescriptor {
   const text = DESCRIPTORS.get(service) ?? ''
-  const known = parsed.get(text)
-  if (known !== undefined) return known
+  const cached = descriptorCache.get(text)
+  if (cached !== undefined) return cached
   const read = parseDescriptor(utf8(text))
   assert(read.ok, `the descriptor for ${service} is valid`)
-  parsed.set(text, read.value)
+  descriptorCache.set(text, read.value)
   return read.value
 }
 
@@ -62,8 +64,8 @@ type Setup = {
 }
 
 /**
- * The configuration's JSON equals that of 0.2.0 byte for byte: otherwise the runner would restart
- * the process.
+ * Returns the configuration of a 0.2.0 service. Its JSON must match what 0.2.0 produced byte for
+ * byte, or the runner would restart the process.
  */
 export function releasedConfiguration(service: string, setup: Setup): SettingValues {
   const { settings, environment, listen } = setup
