@@ -9,7 +9,7 @@ import type { InstanceReport } from '../state/report.ts'
 import type { PlatformState } from '../state/state.driver.ts'
 import { type Plan, SERVICE_OWNER, type Task, tasksOf } from './tasks.ts'
 
-/** How a slice is started on this node. */
+/** The parameters for starting a slice's process on this node. */
 export type Launch = Pick<
   InstanceSpec,
   'command' | 'args' | 'env' | 'cwd' | 'user' | 'memoryBytes' | 'listen' | 'files' | 'verbatimEnv'
@@ -18,13 +18,13 @@ export type Launch = Pick<
 export type AgentOptions = {
   readonly self: NodeId
   readonly state: PlatformState
-  /** Fetches the jar and prepares it; may take a while, and is called again after a failure. */
+  /** Fetches and prepares the jar. May be slow, and is retried after a failure. */
   readonly prepare: (task: Task) => Promise<Result<Launch, { readonly detail: string }>>
   /** Sends the runner the complete list of instances. */
   readonly run: (specs: readonly InstanceSpec[]) => void
-  /** Whether the instance has requests under way, or may still get some. */
+  /** Reports whether the instance has requests in flight or may still receive new requests. */
   readonly isBusy: (id: string) => boolean
-  /** How long the instance keeps running when this node is silent or cut off. */
+  /** Returns how long the instance keeps running when this node is unresponsive or partitioned. */
   readonly outlivesNodeMs: (task: Task) => number | undefined
   /** Called when the state of an instance has changed. */
   readonly changed: () => void
@@ -32,21 +32,21 @@ export type AgentOptions = {
 }
 
 /**
- * Runs the instances that are assigned to this node: prepares them, and keeps the runner's list up
- * to date. An instance that leaves or is replaced first answers its requests.
+ * Runs the instances that are assigned to this node: prepares them and keeps the runner's instance
+ * list up to date. An instance is drained before it is removed or replaced.
  */
 export class Agent {
   readonly #options: AgentOptions
   readonly #clock: MonotonicClock
-  /** By `launchOf`. */
+  /** Pending and finished preparations, keyed by `launchKey`. */
   readonly #launches = new Map<string, Preparation>()
-  /** The last list for the runner, by instance. */
+  /** The specs last sent to the runner, by instance id. */
   #specs: ReadonlyMap<string, InstanceSpec> = new Map()
-  /** Since when an instance gets no new requests. */
-  readonly #leaving = new Map<string, number>()
+  /** Time at which each draining instance stopped receiving new requests, by instance id. */
+  readonly #drainStartMs = new Map<string, number>()
   #statuses: readonly InstanceStatus[] = []
   #seen: Readonly<Record<string, number>> = {}
-  #isFirst = true
+  #isFirstUpdate = true
   #isClosed = false
   #timer: Timer | undefined
 
@@ -56,60 +56,67 @@ export class Agent {
     options.state.onChange(() => this.update())
   }
 
-  /** Takes a report of the runner. */
+  /** Records the instance statuses that the runner has reported. */
   noteStatuses(statuses: readonly InstanceStatus[]): void {
     this.#statuses = statuses
     this.#options.changed()
   }
 
-  /** By blueprint, the revision of the current assignment. */
+  /** Revision of the assignment that this node has acted on, by blueprint. */
   get seen(): Readonly<Record<string, number>> {
     return this.#seen
   }
 
-  /** The state of all instances that this node runs or is about to run. */
+  /** Returns the state of all instances that this node runs or is about to run. */
   reports(): readonly InstanceReport[] {
     const { tasks } = this.#plan()
     const running = new Map(this.#statuses.map((status) => [status.id, status]))
-    const owners = new Map(tasks.map((task) => [task.id, task]))
-    const ended = this.#statuses.filter(({ id }) => !owners.has(id)).map(reportOfUnknownInstance)
+    const tasksById = new Map(tasks.map((task) => [task.id, task]))
+    const unassigned = this.#statuses
+      .filter(({ id }) => !tasksById.has(id))
+      .map(reportOfUnknownInstance)
     return [
       ...tasks.flatMap((task) => {
-        const status = running.get(task.id) ?? this.#statusOfWaiting(task)
+        const status = running.get(task.id) ?? this.#pendingStatus(task)
         return status === undefined ? [] : [reportOf(status, task.blueprint, task.slice.name)]
       }),
-      ...ended,
+      ...unassigned,
     ]
   }
 
-  /** Compares the assignments with the runner's list, and sends a new one if they differ. */
+  /**
+   * Recomputes the instance list from the assignments, and sends it to the runner if it has
+   * changed.
+   */
   update(): void {
-    // A node that stops before it has read the records must not take them for empty.
+    // A node that stops before it has read the records must not treat them as empty.
     if (this.#isClosed) return
     const { tasks, remnants, seen } = this.#plan()
     for (const task of tasks) this.#prepare(task)
-    const launches = new Set(tasks.map(launchOf))
+    const launches = new Set(tasks.map(launchKey))
     for (const key of this.#launches.keys()) if (!launches.has(key)) this.#launches.delete(key)
-    // Instances from before this process started stop unless they are in the first list.
+    // The runner stops surviving instances that are missing from the first list, so that list has
+    // to wait until all preparations have finished.
     const isPreparing = [...this.#launches.values()].some(({ outcome }) => outcome === undefined)
-    const isFirst = this.#isFirst
+    const isFirst = this.#isFirstUpdate
     if (isFirst && isPreparing) return
-    this.#isFirst = false
+    this.#isFirstUpdate = false
     this.#seen = seen
     const specs = [
       ...tasks.flatMap((task) => this.#specOf(task) ?? []),
       ...remnants.flatMap((remnant) => this.#specOfRemnant(remnant) ?? []),
     ]
-    for (const id of this.#leaving.keys()) {
-      if (!specs.some((spec) => spec.id === id)) this.#leaving.delete(id)
+    for (const id of this.#drainStartMs.keys()) {
+      if (!specs.some((spec) => spec.id === id)) this.#drainStartMs.delete(id)
     }
-    const isSame =
+    const isUnchanged =
       specs.length === this.#specs.size && specs.every((spec) => this.#specs.get(spec.id) === spec)
     this.#specs = new Map(specs.map((spec) => [spec.id, spec]))
-    // An empty first list counts too: it ends what the previous process of this node has left.
-    if (isFirst || !isSame) this.#options.run(specs)
+    // Send the first list even if it is empty: it stops instances left by the previous node
+    // process.
+    if (isFirst || !isUnchanged) this.#options.run(specs)
     this.#options.changed()
-    if (this.#leaving.size > 0) this.#updateLater()
+    if (this.#drainStartMs.size > 0) this.#updateLater()
   }
 
   close(): void {
@@ -126,21 +133,25 @@ export class Agent {
     this.#timer = this.#clock.after(POLL_INTERVAL_MS, () => this.update())
   }
 
-  /** Undefined for an instance that does not run yet, or no longer. */
+  /**
+   * Returns the runner's spec for a task, or undefined if the instance is not prepared yet or has
+   * finished draining.
+   */
   #specOf(task: Task): InstanceSpec | undefined {
     const { id, slice, isLeaving } = task
     const outlivesNodeMs = this.#options.outlivesNodeMs(task)
     const known = this.#specs.get(id)
-    // A slice can become a singleton while its process goes on.
+    // The lease changes when a slice becomes a singleton, without a restart of its process.
     const isOutdated = known !== undefined && known.outlivesNodeMs !== outlivesNodeMs
     const current = isOutdated ? { ...known, outlivesNodeMs } : known
     const isReplaced = current !== undefined && buildIn(current.revision) !== slice.build
-    if ((isLeaving || isReplaced) && current !== undefined && !this.#hasDrained(id)) return current
+    const mustDrain = current !== undefined && (isLeaving || isReplaced)
+    if (mustDrain && !this.#hasDrained(id)) return current
     if (isLeaving) return undefined
-    const launch = this.#launches.get(launchOf(task))?.outcome
-    const isPreparedAnew = launch?.ok && launch.value.env !== current?.env
-    if (current !== undefined && !isReplaced && !isPreparedAnew) return current
-    this.#leaving.delete(id)
+    const launch = this.#launches.get(launchKey(task))?.outcome
+    const hasNewLaunch = launch?.ok && launch.value.env !== current?.env
+    if (current !== undefined && !isReplaced && !hasNewLaunch) return current
+    this.#drainStartMs.delete(id)
     if (!launch?.ok) return current
     return {
       ...launch.value,
@@ -162,25 +173,27 @@ export class Agent {
     return current !== undefined && isLeaving && this.#hasDrained(id) ? undefined : current
   }
 
-  /** Whether a leaving instance has answered its requests. */
+  /**
+   * Reports whether an instance has finished its requests. The first call starts the drain timer.
+   */
   #hasDrained(id: string): boolean {
     const now = this.#clock.nowMs()
-    const since = this.#leaving.get(id) ?? now
-    this.#leaving.set(id, since)
-    if (now - since < REPORT_WAIT_MS) return false
+    const since = this.#drainStartMs.get(id) ?? now
+    this.#drainStartMs.set(id, since)
+    if (now - since < DRAIN_MIN_MS) return false
     return !this.#options.isBusy(id) || now - since >= DRAIN_MAX_MS
   }
 
   #prepare(task: Task): void {
-    const key = launchOf(task)
+    const key = launchKey(task)
     if (this.#launches.has(key)) return
     const preparation: Preparation = { outcome: undefined }
     this.#launches.set(key, preparation)
-    // A fault of one slice must not end the node.
-    const failed = (cause: Error) => err({ detail: cause.message })
+    // An error in one slice must not crash the node.
+    const toFailure = (cause: Error) => err({ detail: cause.message })
     void this.#options
       .prepare(task)
-      .catch(failed)
+      .catch(toFailure)
       .then((outcome) => {
         preparation.outcome = outcome
         if (this.#launches.get(key) !== preparation) return
@@ -194,12 +207,13 @@ export class Agent {
       })
   }
 
-  /** The status of an instance that the runner does not know yet. */
-  #statusOfWaiting(task: Task): InstanceStatus | undefined {
+  /** Returns a placeholder status for an instance that the runner has not reported yet. */
+  #pendingStatus(task: Task): InstanceStatus | undefined {
     const { id, slice } = task
     if (task.isLeaving) return undefined
-    const outcome = this.#launches.get(launchOf(task))?.outcome
+    const outcome = this.#launches.get(launchKey(task))?.outcome
     const hasFailed = outcome?.ok === false
+    const pendingReason = outcome === undefined ? PREPARING : undefined
     return {
       id,
       revision: slice.build,
@@ -209,25 +223,25 @@ export class Agent {
       restarts: 0,
       memoryBytes: 0,
       cpuMs: 0,
-      reason: hasFailed ? outcome.error.detail : outcome === undefined ? PREPARING : undefined,
+      reason: hasFailed ? outcome.error.detail : pendingReason,
     }
   }
 }
 
 /**
- * Each instance is prepared by itself, since it has a working directory of its own. A service is
- * prepared again when its record gets the descriptor that it lacked.
+ * Returns the key of a task's preparation. Each instance is prepared separately, since it has its
+ * own working directory. A service is prepared again when a descriptor is added to its record.
  */
-function launchOf({ id, slice: { build }, service }: Task): string {
+function launchKey({ id, slice: { build }, service }: Task): string {
   return `${id} ${build} ${service?.isDeclared ?? false}`
 }
 
 type Preparation = {
-  /** Undefined while it is under way. */
+  /** Undefined while the preparation is in progress. */
   outcome: Result<Launch, { readonly detail: string }> | undefined
 }
 
-/** A report about an instance that still runs but is no longer assigned. */
+/** Builds the report for an instance that is still running but is not assigned to this node. */
 function reportOfUnknownInstance(status: InstanceStatus): InstanceReport {
   const [blueprint = '', slice = ''] = status.id.split('.')
   return reportOf(status, blueprint, slice)
@@ -239,8 +253,8 @@ function reportOf(status: InstanceStatus, blueprint: string, slice: string): Ins
 }
 
 /**
- * The runner also replaces an instance when its user changes, and a service when its settings or
- * its node's address change.
+ * Returns the spec revision, whose change makes the runner replace the instance. It covers the
+ * build and the OS user, and for a service also its settings and its node's address.
  */
 function revisionOf({ blueprint, slice }: Task, { user, env }: Launch): string {
   const settings = ['AETHER_SLICE', 'AETHER_URL', 'AETHER_SERVICE'].flatMap((it) => env[it] ?? [])
@@ -255,7 +269,10 @@ function buildIn(revision: string): string {
   return revision.split('/', 1)[0] ?? ''
 }
 
-/** An application finishes its requests before SIGTERM, but a service only after it. */
+/**
+ * Returns the time from SIGTERM to SIGKILL. An application is drained before SIGTERM, but a service
+ * drains after it and needs extra time.
+ */
 function graceMsOf({ blueprint, slice }: Task): number {
   const drainMs = blueprint === SERVICE_OWNER ? DRAIN_MAX_MS : 0
   return drainMs + (slice.stopTimeoutMs ?? DEFAULT_STOP_TIMEOUT_MS)
@@ -263,13 +280,13 @@ function graceMsOf({ blueprint, slice }: Task): number {
 
 const PREPARING = 'its jar is being downloaded and prepared'
 
-/** By then every router has heard that it gets no more requests. */
-const REPORT_WAIT_MS = 1_000
+/** Minimum drain time, after which every router knows that the instance takes no new requests. */
+const DRAIN_MIN_MS = 1_000
 
-/** A download that takes longer is cut off. */
+/** Maximum drain time. Longer requests, such as downloads, are aborted. */
 const DRAIN_MAX_MS = 30_000
 
 const POLL_INTERVAL_MS = 100
 
-/** After a jar could not be fetched or prepared. */
+/** Delay before a failed jar fetch or preparation is retried. */
 const RETRY_MS = 5_000

@@ -7,13 +7,13 @@ import { isSliceUser } from './users.disk.ts'
 
 type InstanceCredentialsOptions = {
   readonly state: PlatformState
-  /** As `Platform.isKnown`. */
+  /** Reports whether this node has learned the cluster's instances since it started. */
   readonly isKnown: () => boolean
-  /** Whether instances may run on this node, as users of their own. */
+  /** Reports whether instances may be running on this node as separate OS users. */
   readonly hasSliceUsers: () => boolean
 }
 
-/** Recognises the requests of instances, by their tokens or by their sockets. */
+/** Identifies requests from instances by their token or by the owner of their socket. */
 export class InstanceCredentials {
   readonly #options: InstanceCredentialsOptions
 
@@ -21,13 +21,18 @@ export class InstanceCredentials {
     this.#options = options
   }
 
-  /** The principal's name for a token that an instance shows; undefined when it is none. */
+  /**
+   * Returns the blueprint or service that owns an instance token, or undefined for any other token.
+   */
   ownerOf(token: string): string | undefined {
     const { key } = this.#options.state.records
     return key === undefined ? undefined : ownerOfToken(Buffer.from(key, 'hex'), token)
   }
 
-  /** Whether a version of the blueprint that may have instances requires the service inside. */
+  /**
+   * Reports whether any version of the blueprint that may have instances requires the repository
+   * service, which runs inside the node.
+   */
   requiresRepository(blueprint: string): boolean {
     const { blueprints, services } = this.#options.state.records
     const record = blueprints.get(blueprint)?.record
@@ -36,20 +41,24 @@ export class InstanceCredentials {
     )
   }
 
-  /** The token of the instances of a blueprint or service. */
+  /** Returns the token for the instances of a blueprint or service. */
   tokenOf(owner: string): string {
     return makeInstanceToken(Buffer.from(this.#options.state.records.key ?? '', 'hex'), owner)
   }
 
-  /** Whether it may have an owner once this node knows its instances. */
+  /**
+   * Reports whether the token looks like an instance token that this node cannot verify yet,
+   * because it is still starting.
+   */
   mayOwnLater(token: string): boolean {
     return !this.#options.isKnown() && isInstanceToken(token)
   }
 
   /**
-   * Whether a connection comes from an instance on this machine, judged by the user of its process.
-   * Always false when slices have no users of their own: then instances have the rights of every
-   * local program. Undefined when `findIsInstance` has to be asked.
+   * Reports whether a connection comes from an instance on this machine, based on the OS user of
+   * the peer process. Always false if slices have no separate users: instances then have the same
+   * permissions as any local program. Returns undefined if the owner is not cached; call
+   * `findIsInstance` in that case.
    */
   isInstance(socket: Socket): boolean | undefined {
     if (!this.#options.hasSliceUsers()) return false
@@ -63,8 +72,9 @@ export class InstanceCredentials {
 }
 
 /**
- * Fails closed: an instance could get the rights of local programs by not waiting for the answer,
- * through a redirected port, or while the node is out of file descriptors.
+ * Reports whether a socket's owner could be an instance. Fails closed: otherwise an instance could
+ * gain the permissions of local programs by closing its socket before the response, by using a
+ * redirected port, or while the node is out of file descriptors.
  */
 function mayBeInstance(owner: SocketOwner): boolean {
   return typeof owner === 'number' ? isSliceUser(owner) : owner !== 'elsewhere'

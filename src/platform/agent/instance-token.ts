@@ -1,17 +1,22 @@
 import { createHmac, timingSafeEqual } from 'node:crypto'
 import { utf8 } from '../../base/bytes.ts'
 
-/** The token with which an instance calls its node: `aether_run_<owner>_<mac>`. */
+/**
+ * Returns the token with which an instance authenticates to its node: `aether_run_<owner>_<mac>`.
+ */
 export function makeInstanceToken(key: Uint8Array, owner: string): string {
   return `${PREFIX}${owner}_${deriveSecret(key, owner)}`
 }
 
-/** Whether it looks like one, of whatever cluster. */
+/** Reports whether `token` has the prefix of an instance token. Does not verify it. */
 export function isInstanceToken(token: string): boolean {
   return token.startsWith(PREFIX)
 }
 
-/** The blueprint or service whose instance has `token`; undefined for other tokens. */
+/**
+ * Verifies an instance token and returns its blueprint or service. Returns undefined for any other
+ * token.
+ */
 export function ownerOfToken(key: Uint8Array, token: string): string | undefined {
   const [, owner = '', mac = ''] = /^aether_run_([a-z0-9.-]+)_([0-9a-f]{64})$/.exec(token) ?? []
   const expected = utf8(deriveSecret(key, owner))
@@ -19,14 +24,20 @@ export function ownerOfToken(key: Uint8Array, token: string): string | undefined
   return given.length === expected.length && timingSafeEqual(given, expected) ? owner : undefined
 }
 
-/** How a service of this name is called where blueprints are too: none of them can have a dot. */
+/**
+ * Returns the owner name of a service. It cannot collide with a blueprint name, since blueprint
+ * names have no dots.
+ */
 export function serviceOwner(service: string): string {
   return `service.${service}`
 }
 
 const PREFIX = 'aether_run_'
 
-/** In hex. A label with a space in it is no owner, so its secret is part of no token. */
+/**
+ * Derives a hex secret from `key` and `label`. A label that contains a space is not a valid owner,
+ * so its secret never appears in a token.
+ */
 export function deriveSecret(key: Uint8Array, label: string): string {
   return createHmac('sha256', key).update(label).digest('hex')
 }

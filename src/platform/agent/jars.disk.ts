@@ -14,54 +14,55 @@ import { decodeClassPathList } from '../state/class-path-list.ts'
 import type { Jar } from '../state/records.ts'
 
 /**
- * The jars that this node runs, as files named by their digests; each comes from the blob store
- * once. A file from before this process is checked before its first use, and fetched again if it is
- * damaged.
+ * Local cache of the jars that this node runs, named by digest. Each jar is fetched from the blob
+ * store once. A file left by an earlier process is verified before its first use, and fetched again
+ * if it is corrupt.
  */
 export class JarFiles {
   readonly #blobs: BlobStore
   readonly #directory: string
   readonly #fetches = new SingleFlight<Result<string, { readonly detail: string }>>()
 
-  /** The digests of the files that this process has written or checked. */
+  /** Digests of the files that this process has written or verified. */
   readonly #verified = new Set<string>()
 
   /**
-   * By digest, when each was needed last; of those before this process nothing is known but that
-   * they may still end.
+   * Time of last use, by digest. Files left by an earlier process have no entry. They count as used
+   * at process start, since instances that are shutting down may still need them.
    */
-  readonly #neededMs = new Map<string, number>()
+  readonly #lastUsedMs = new Map<string, number>()
 
   constructor(blobs: BlobStore, directory: string) {
     this.#blobs = blobs
     this.#directory = directory
   }
 
-  /** The path of the jar, which is there when it resolves with ok. */
+  /** Returns the local path of a jar, fetching it first if necessary. */
   async path(digest: Digest): Promise<Result<string, { readonly detail: string }>> {
-    this.#neededMs.set(digest, performance.now())
+    this.#lastUsedMs.set(digest, performance.now())
     const path = this.#pathOf(digest)
     if (this.#verified.has(digest) && (await exists(path))) return ok(path)
     return this.#fetches.of(digest, () => this.#fetch(digest, path))
   }
 
-  /** The files of the jars that a list names, in their order. */
+  /** Fetches the jars of a class path list and returns their files in class path order. */
   async classPath(list: Digest): Promise<Result<readonly Library[], { readonly detail: string }>> {
     const file = await this.path(list)
     if (!file.ok) return file
-    const jars = await this.#listedIn(list)
+    const jars = await this.#readList(list)
     if (jars === undefined) return err({ detail: 'its dependency list cannot be read' })
     let failure: { readonly detail: string } | undefined
     await concurrently(jars, FETCHES_MAX, async ({ artifact, digest }) => {
-      const fetched = failure === undefined ? await this.path(digest) : undefined
-      if (fetched?.ok === false) failure = { detail: `${artifact}: ${fetched.error.detail}` }
+      if (failure !== undefined) return
+      const fetched = await this.path(digest)
+      if (!fetched.ok) failure = { detail: `${artifact}: ${fetched.error.detail}` }
     })
     if (failure !== undefined) return err(failure)
     return ok(jars.map(({ artifact, digest }) => ({ artifact, path: this.#pathOf(digest) })))
   }
 
-  /** Undefined when this node does not have the list, or it is damaged. */
-  #listedIn(list: Digest): Promise<readonly Jar[] | undefined> {
+  /** Reads a class path list. Resolves with undefined if its local file is missing or corrupt. */
+  #readList(list: Digest): Promise<readonly Jar[] | undefined> {
     return readFile(this.#pathOf(list))
       .then(decodeClassPathList)
       .catch(() => undefined)
@@ -72,18 +73,19 @@ export class JarFiles {
   }
 
   /**
-   * Removes all other jars and what was made of them, some time after they were needed last: a
-   * version that is on its way out may still load classes, and one that is being applied is not in
-   * the records yet. `lists` stay with the jars that they name.
+   * Keeps `digests`, `lists` and the jars in those lists. Removes all other jars and their
+   * extracted files once they have been unused for `RETENTION_MS`. The delay is needed because a
+   * stopping version may still load classes, and a version that is being applied is not in the
+   * records yet.
    */
   async keep(digests: ReadonlySet<Digest>, lists: readonly Digest[] = []): Promise<void> {
-    const listed = await Promise.all(lists.map((list) => this.#listedIn(list)))
+    const listed = await Promise.all(lists.map((list) => this.#readList(list)))
     const dependencies = listed.flatMap((jars = []) => jars.map(({ digest }) => digest))
     const now = performance.now()
-    for (const digest of [...digests, ...lists, ...dependencies]) this.#neededMs.set(digest, now)
+    for (const digest of [...digests, ...lists, ...dependencies]) this.#lastUsedMs.set(digest, now)
     for (const name of await readdir(this.#directory).catch(() => [])) {
       const digest = name.slice(0, DIGEST_LENGTH)
-      if (now - (this.#neededMs.get(digest) ?? 0) < KEPT_MS) continue
+      if (now - (this.#lastUsedMs.get(digest) ?? 0) < RETENTION_MS) continue
       this.#verified.delete(digest)
       await rm(join(this.#directory, name), { recursive: true, force: true })
     }
@@ -91,10 +93,11 @@ export class JarFiles {
 
   async #fetch(digest: Digest, path: string): Promise<Result<string, { readonly detail: string }>> {
     try {
-      if ((await digestOfFile(path).catch(() => undefined)) !== digest) {
+      const digestOnDisk = await digestOfFile(path).catch(() => undefined)
+      if (digestOnDisk !== digest) {
         await mkdir(this.#directory, { recursive: true })
         await this.#removeUnfinished(digest)
-        // The users of instances read it.
+        // World-readable, because instances may run as other users.
         await writeDurably(path, this.#read(digest), { mode: 0o644 })
       }
       this.#verified.add(digest)
@@ -104,7 +107,7 @@ export class JarFiles {
     }
   }
 
-  /** Removes what a killed process has left of its fetch. */
+  /** Removes the temporary files that a killed process left while it fetched this jar. */
   async #removeUnfinished(digest: Digest): Promise<void> {
     for (const name of await readdir(this.#directory)) {
       const isUnfinished = name.startsWith(`${digest}.jar.`) && name.endsWith(UNFINISHED)
@@ -135,11 +138,13 @@ export class JarFiles {
 
 const DIGEST_LENGTH = 64
 
-/** Enough to hide the delay of other nodes; each holds up to a chunk in memory. */
+/**
+ * Concurrent fetches: enough to hide network latency. Each fetch holds up to one chunk in memory.
+ */
 const FETCHES_MAX = 4
 
-/** Longer than a version takes to end, and than a blueprint takes to be applied. */
-const KEPT_MS = 10 * 60_000
+/** How long unused jars are kept. Longer than it takes to stop a version or apply a blueprint. */
+const RETENTION_MS = 10 * 60_000
 
 function reasonOf(error: { readonly kind: string; readonly reason?: string }): string {
   return error.reason ?? (error.kind === 'missing' ? 'no node has it' : 'it is damaged')

@@ -11,16 +11,16 @@ import type { PlatformPeers } from '../state/peers.driver.ts'
 export type InstanceLine = LogLine & { readonly instance: string }
 
 export type LogsOptions = {
-  /** The data directory. */
+  /** The node's data directory. */
   readonly directory: string
   readonly peers: PlatformPeers
-  /** The other nodes that are up. */
+  /** Returns the other nodes that are up. */
   readonly others: () => readonly NodeId[]
 }
 
 /**
- * What instances have written, wherever they run or ran. `owner` is a blueprint,
- * `<blueprint>.<slice>`, or an instance.
+ * Reads the logs of current and past instances from all nodes. The `owner` parameter of each method
+ * is a blueprint, `<blueprint>.<slice>`, or an instance id.
  */
 export class InstanceLogs {
   readonly #options: LogsOptions
@@ -30,45 +30,50 @@ export class InstanceLogs {
   }
 
   /**
-   * The last lines of this node's instances, the oldest first, and no more than fit into a message.
-   * With `afterMs` only those that came later, and none that another may still come before.
+   * Returns the last lines of this node's instances, oldest first, limited to what fits in one
+   * message. With `afterMs`, returns only later lines, and holds back lines so recent that an
+   * earlier line could still be written.
    */
   async here(owner: string, count: number, afterMs?: number): Promise<readonly InstanceLine[]> {
     const { directory } = this.#options
-    const untilMs = afterMs === undefined ? Number.POSITIVE_INFINITY : Date.now() - SETTLED_MS
-    const known = await readdir(join(directory, 'instances')).catch(() => [])
+    const untilMs = afterMs === undefined ? Number.POSITIVE_INFINITY : Date.now() - WRITE_DELAY_MS
+    const instanceIds = await readdir(join(directory, 'instances')).catch(() => [])
     let lines: readonly InstanceLine[] = []
-    // One after the other: together they may be larger than the memory.
-    for (const instance of known.filter((id) => id === owner || id.startsWith(`${owner}.`))) {
+    // Read the logs sequentially: together they may not fit in memory.
+    for (const instance of instanceIds.filter((id) => id === owner || id.startsWith(`${owner}.`))) {
       const log = await readLog(logDirectory(directory, instance), count)
       const wanted = log.filter(({ timeMs }) => timeMs > (afterMs ?? 0) && timeMs < untilMs)
       const added = wanted.map((line) => ({ ...line, instance }))
-      if (added.length > 0) lines = newest(inOrder([...lines, ...added]), count)
+      if (added.length > 0) lines = newest(sortByTime([...lines, ...added]), count)
     }
     return lines
   }
 
-  /** The last lines of all nodes' instances. A node that does not answer is left out. */
+  /** Returns the last lines from all nodes. Skips nodes that do not respond. */
   async last(owner: string, count: number): Promise<readonly InstanceLine[]> {
     return (await this.gather(owner, count)).lines
   }
 
-  /** As `last`, with the nodes that are up and have not answered. */
+  /**
+   * Returns the last lines from all nodes, and in `silent` the nodes that are up but did not
+   * respond.
+   */
   async gather(owner: string, count: number, sinceMs?: number) {
     const sources = this.#sources()
-    const answers = await Promise.all(sources.map(({ read }) => read(owner, count)))
+    const responses = await Promise.all(sources.map(({ read }) => read(owner, count)))
     return {
-      lines: newestSince(inOrder(answers.flatMap((it) => it ?? [])), count, sinceMs),
-      silent: sources.flatMap(({ node }, at) => (node && answers[at] === undefined ? node : [])),
+      lines: newestSince(sortByTime(responses.flatMap((it) => it ?? [])), count, sinceMs),
+      silent: sources.flatMap(({ node }, at) => (node && responses[at] === undefined ? node : [])),
     }
   }
 
   /**
-   * The last lines of an instance before it ended for this reason, short enough to be kept with its
-   * blueprint. It may have been started again since; that start says nothing about the reason.
+   * Returns the last lines that an instance logged before it exited with `reason`, truncated to fit
+   * in the blueprint's record. Lines from a later restart are left out, since they do not explain
+   * the exit.
    */
   async excerpt(instance: string, count: number, reason?: string): Promise<readonly string[]> {
-    const lines = await this.last(instance, count + LINES_SINCE_MAX)
+    const lines = await this.last(instance, count + LINES_AFTER_EXIT_MAX)
     const end = lines.findLastIndex(({ stream, text }) => stream === 'aether' && text === reason)
     return lines
       .slice(0, end < 0 ? lines.length : end + 1)
@@ -76,31 +81,31 @@ export class InstanceLogs {
       .map(({ text }) => {
         return stripVTControlCharacters(text)
           .replace(/\p{Cc}+/gu, ' ')
-          .slice(0, EXCERPT_UNITS)
+          .slice(0, EXCERPT_LINE_CHARS_MAX)
       })
   }
 
-  /** The last lines, and all that follow until `signal` aborts. */
+  /** Yields the last lines, then all new lines until `signal` aborts. */
   async *follow(
     owner: string,
     count: number,
     signal: AbortSignal,
     sinceMs?: number,
   ): AsyncGenerator<InstanceLine> {
-    /** When the last line of each node came that was given out. */
-    const seenMs = new Map<NodeId | undefined, number>()
+    /** Timestamp of the last line read from each node. */
+    const cursorsMs = new Map<NodeId | undefined, number>()
     while (!signal.aborted) {
       const found = this.#sources().map(async ({ node, read }) => {
-        const afterMs = seenMs.get(node)
-        // One at least, to know what comes later.
-        const limit = afterMs === undefined ? Math.max(count, 1) : AT_ONCE_MAX
+        const afterMs = cursorsMs.get(node)
+        // Request at least one line, whose timestamp is the cursor for the next poll.
+        const limit = afterMs === undefined ? Math.max(count, 1) : LINES_PER_POLL_MAX
         const lines = await read(owner, limit, afterMs ?? 0)
         if (lines === undefined) return []
-        seenMs.set(node, lines.at(-1)?.timeMs ?? afterMs ?? 0)
+        cursorsMs.set(node, lines.at(-1)?.timeMs ?? afterMs ?? 0)
         return afterMs === undefined ? newest(lines, count) : lines
       })
-      const isFirst = seenMs.size === 0
-      const lines = inOrder((await Promise.all(found)).flat())
+      const isFirst = cursorsMs.size === 0
+      const lines = sortByTime((await Promise.all(found)).flat())
       yield* isFirst
         ? newestSince(lines, count, sinceMs)
         : lines.filter(({ timeMs }) => timeMs >= (sinceMs ?? 0))
@@ -110,22 +115,24 @@ export class InstanceLogs {
 
   #sources(): readonly Source[] {
     const { peers, others } = this.#options
-    const elsewhere = others().map((node): Source => {
+    const remoteSources = others().map((node): Source => {
       const read: Source['read'] = async (owner, lines, afterMs) => {
         const request = { kind: 'log', owner, lines, afterMs } as const
-        const answer = await peers.ask<readonly InstanceLine[]>(node, request)
-        return answer.ok ? answer.value : undefined
+        const response = await peers.ask<readonly InstanceLine[]>(node, request)
+        return response.ok ? response.value : undefined
       }
       return { node, read }
     })
-    return [{ node: undefined, read: (...asked) => this.here(...asked) }, ...elsewhere]
+    return [{ node: undefined, read: (...args) => this.here(...args) }, ...remoteSources]
   }
 }
 
 type Source = {
-  /** Undefined for this one. */
+  /** Undefined for the local node. */
   readonly node: NodeId | undefined
-  /** As `here`; undefined when the node does not answer. */
+  /**
+   * Reads the node's lines like `readLocal`. Resolves with undefined if the node does not respond.
+   */
   readonly read: (
     owner: string,
     count: number,
@@ -133,21 +140,24 @@ type Source = {
   ) => Promise<readonly InstanceLine[] | undefined>
 }
 
-function inOrder(lines: readonly InstanceLine[]): readonly InstanceLine[] {
+function sortByTime(lines: readonly InstanceLine[]): readonly InstanceLine[] {
   return [...lines].sort((a, b) => a.timeMs - b.timeMs)
 }
 
-/** The last `count` lines, or fewer when these are too long. */
+/** Returns the last `count` lines, or fewer if they would not fit in one response. */
 function newest(lines: readonly InstanceLine[], count: number): readonly InstanceLine[] {
   let first = lines.length
-  for (let units = 0; first > 0 && lines.length - first < count; first--) {
-    units += (lines[first - 1]?.text.length ?? 0) + LINE_UNITS
-    if (units > ANSWER_UNITS_MAX) break
+  for (let chars = 0; first > 0 && lines.length - first < count; first--) {
+    chars += (lines[first - 1]?.text.length ?? 0) + LINE_OVERHEAD_CHARS
+    if (chars > RESPONSE_CHARS_MAX) break
   }
   return lines.slice(first)
 }
 
-/** Selects the newest lines since a time, after a notice if they fill a whole response. */
+/**
+ * Returns the newest lines since `sinceMs`. Prepends a notice if earlier lines may have been cut
+ * off.
+ */
 function newestSince(
   lines: readonly InstanceLine[],
   count: number,
@@ -157,28 +167,34 @@ function newestSince(
   const [first] = kept
   if (sinceMs === undefined || first === undefined) return kept
   if (first.timeMs < sinceMs) return kept.filter(({ timeMs }) => timeMs >= sinceMs)
-  const units = kept.reduce((sum, { text }) => sum + text.length + LINE_UNITS, 0)
-  if (kept.length < count && units < FULL_UNITS) return kept
+  const chars = kept.reduce((sum, { text }) => sum + text.length + LINE_OVERHEAD_CHARS, 0)
+  if (kept.length < count && chars < FULL_RESPONSE_CHARS) return kept
   const text = `only the newest ${kept.length} lines are shown; earlier lines may be missing`
   return [{ ...first, stream: 'aether', text }, ...kept]
 }
 
-/** A message between nodes has 9 MB at most, and a character of a JSON text six bytes. */
-const ANSWER_UNITS_MAX = 1_400_000
-/** A response of this size may have had no room for one more long line. */
-const FULL_UNITS = 0.9 * ANSWER_UNITS_MAX
-/** A line without its text. */
-const LINE_UNITS = 150
+/**
+ * Maximum response size in UTF-16 code units. A message between nodes is limited to 9 MB, and a
+ * code unit takes up to six bytes in JSON.
+ */
+const RESPONSE_CHARS_MAX = 1_400_000
+/** Size from which a response counts as full, since another long line might not have fit. */
+const FULL_RESPONSE_CHARS = 0.9 * RESPONSE_CHARS_MAX
+/** Size of a line's metadata, excluding its text. */
+const LINE_OVERHEAD_CHARS = 150
 
-/** More than a program writes before it has started or failed again. */
-const LINES_SINCE_MAX = 500
+/**
+ * Extra lines to search for an exit message. More than a program logs until it has restarted or
+ * failed again.
+ */
+const LINES_AFTER_EXIT_MAX = 500
 
-/** Twenty of these are kept in a record. */
-const EXCERPT_UNITS = 300
+/** Maximum length of an excerpt line. A record stores twenty such lines. */
+const EXCERPT_LINE_CHARS_MAX = 300
 
-/** People read no faster; a burst is cut to its newest lines. */
-const AT_ONCE_MAX = 2_000
+/** Maximum lines per node and poll when following. A larger burst is cut to its newest lines. */
+const LINES_PER_POLL_MAX = 2_000
 const POLL_MS = 400
 
-/** A runner takes less to write down a line. */
-const SETTLED_MS = 100
+/** Upper bound on the time that a runner takes to write a line to the log. */
+const WRITE_DELAY_MS = 100

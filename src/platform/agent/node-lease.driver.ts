@@ -5,36 +5,36 @@ import type { ClusterAdmin } from '../../cluster/membership/index.ts'
 import { leaderAmong } from '../scheduler/leader.ts'
 
 export type NodeLeaseOptions = {
-  /** No other node ever takes over what this one runs. */
+  /** True for a standalone node, whose instances no other node can take over. */
   readonly isAlone: boolean
   readonly members: Pick<ClusterAdmin, 'status'>
   /**
-   * Sends a heartbeat to a member; `isBack`: after an interruption. Resolves with whether it has
-   * answered.
+   * Sends a heartbeat to a member, and resolves with whether the member responded. `isBack` marks
+   * the heartbeat that announces this node's return after an interruption.
    */
   readonly sendHeartbeat: (member: NodeId, isBack: boolean) => Promise<boolean>
-  /** Reads what this node is to run; resolves with whether that worked. */
+  /** Reads this node's assignments, and resolves with whether the read succeeded. */
   readonly read: () => Promise<boolean>
-  /** The lease is valid again, and this node's assignments have been read. */
+  /** Called when the lease is valid again and the assignments have been reread. */
   readonly renewed: () => void
   readonly clock?: MonotonicClock
 }
 
 /**
- * Whether this node may still run the instances assigned to it. Other nodes take them over some
- * time after they last heard of this node, so a majority of the voters must have answered it
- * recently. The clock decides, not the failure detector, which excuses stalls of this node. After
- * an interruption nothing starts until the reconciler knows that this node is back and the records
- * have been read again.
+ * The lease that allows this node to run its assigned instances. Other nodes take the instances
+ * over some time after their last contact with this node, so the lease requires a recent heartbeat
+ * response from a majority of the voters. It is based on the clock rather than on the failure
+ * detector, which tolerates stalls of this node. After an interruption, nothing starts until the
+ * reconciler knows that this node is back and the records have been reread.
  */
 export class NodeLease {
   readonly #options: NodeLeaseOptions
   readonly #clock: MonotonicClock
-  /** When the last heartbeat that the member has answered was sent. */
-  readonly #heardMs = new Map<NodeId, number>()
-  /** Whether the records were read since the last interruption. */
-  #isKnown = false
-  #breaks = 0
+  /** Send time of the latest heartbeat that each member has acknowledged. */
+  readonly #acknowledgedMs = new Map<NodeId, number>()
+  /** Whether the records have been read since the last interruption. */
+  #hasFreshRecords = false
+  #interruptions = 0
   #isRenewing = false
   #timer: Timer | undefined
 
@@ -50,19 +50,19 @@ export class NodeLease {
   }
 
   get holds(): boolean {
-    return this.#options.isAlone || (this.#isKnown && this.#isHeard())
+    return this.#options.isAlone || (this.#hasFreshRecords && this.#hasRecentQuorum())
   }
 
   /**
-   * How long ago a majority of the voters has surely heard this node: they have answered what it
-   * sent then. Infinite until they do.
+   * Age of the latest heartbeat that a majority of the voters has acknowledged, measured from when
+   * it was sent. Infinite until there is such a heartbeat.
    */
   get heardAgoMs(): number {
     const { self, members } = this.#options.members.status()
     const nowMs = this.#clock.nowMs()
     const ages = members
       .filter(({ role }) => role === 'voter')
-      .map(({ id }) => (id === self ? 0 : nowMs - (this.#heardMs.get(id) ?? NEVER)))
+      .map(({ id }) => (id === self ? 0 : nowMs - (this.#acknowledgedMs.get(id) ?? NEVER)))
       .sort((a, b) => a - b)
     return ages[Math.floor(ages.length / 2)] ?? Number.POSITIVE_INFINITY
   }
@@ -72,42 +72,43 @@ export class NodeLease {
   }
 
   #sendHeartbeat(): void {
-    if (!this.#isHeard()) {
-      this.#isKnown = false
-      this.#breaks++
+    if (!this.#hasRecentQuorum()) {
+      this.#hasFreshRecords = false
+      this.#interruptions++
     }
     const sentMs = this.#clock.nowMs()
-    const others = this.#others()
-    // The first member of a cluster that is to grow.
-    if (others.length === 0 && !this.#isKnown) void this.#renew()
+    const others = this.#otherVoters()
+    // The only voter of a new cluster gets no responses that would trigger the renewal.
+    if (others.length === 0 && !this.#hasFreshRecords) void this.#renew()
     for (const { id } of others) {
-      void this.#options.sendHeartbeat(id, false).then((hasAnswered) => {
-        if (!hasAnswered) return
-        this.#heardMs.set(id, Math.max(sentMs, this.#heardMs.get(id) ?? NEVER))
-        if (!this.#isKnown) void this.#renew()
+      void this.#options.sendHeartbeat(id, false).then((hasResponded) => {
+        if (!hasResponded) return
+        this.#acknowledgedMs.set(id, Math.max(sentMs, this.#acknowledgedMs.get(id) ?? NEVER))
+        if (!this.#hasFreshRecords) void this.#renew()
       })
     }
   }
 
   async #renew(): Promise<void> {
-    if (this.#isRenewing || !this.#isHeard()) return
+    if (this.#isRenewing || !this.#hasRecentQuorum()) return
     this.#isRenewing = true
-    const breaks = this.#breaks
-    // While this node was away, the leader was one of the others.
-    const leader = leaderAmong(this.#others())
-    const isMet = leader === undefined || (await this.#options.sendHeartbeat(leader, true))
-    const isRead = isMet && (await this.#options.read())
+    const interruptionsAtStart = this.#interruptions
+    // During the interruption, one of the other voters was the leader.
+    const leader = leaderAmong(this.#otherVoters())
+    const isLeaderNotified =
+      leader === undefined || (await this.#options.sendHeartbeat(leader, true))
+    const isRead = isLeaderNotified && (await this.#options.read())
     this.#isRenewing = false
-    if (!isRead || breaks !== this.#breaks || !this.#isHeard()) return
-    this.#isKnown = true
+    if (!isRead || interruptionsAtStart !== this.#interruptions || !this.#hasRecentQuorum()) return
+    this.#hasFreshRecords = true
     this.#options.renewed()
   }
 
-  #isHeard(): boolean {
+  #hasRecentQuorum(): boolean {
     return this.heardAgoMs < FRESH_MS
   }
 
-  #others() {
+  #otherVoters() {
     const { self, members } = this.#options.members.status()
     return members.filter(({ id, role }) => role === 'voter' && id !== self)
   }
@@ -117,7 +118,7 @@ const HEARTBEAT_MS = 500
 const NEVER = Number.NEGATIVE_INFINITY
 
 /**
- * A heartbeat may take half a second. What may exist only once depends on this: see
- * `SINGLETON_LEASE_MS`.
+ * Maximum age of the majority's acknowledgment, which allows half a second for a heartbeat's round
+ * trip. The singleton guarantee depends on this value: see `SINGLETON_LEASE_MS`.
  */
 const FRESH_MS = 1_000

@@ -24,29 +24,29 @@ import { SliceUsers } from './users.disk.ts'
 
 export type PreparationOptions = {
   readonly self: NodeId
-  /** The data directory. */
+  /** The node's data directory. */
   readonly directory: string
   readonly state: PlatformState
   readonly jars: JarFiles
-  /** Whether each slice runs as a user of its own. */
+  /** Whether each slice runs as a separate OS user. */
   readonly hasUsers: boolean
   readonly host: ServiceHost
-  /** Where instances reach this node. */
+  /** Returns the URL at which instances reach this node. */
   readonly url: () => string
 }
 
 type Refusal = { readonly detail: string }
 
-/** What differs between applications and services. */
+/** The launch settings that are computed differently for applications and services. */
 type Setup = {
   readonly env: Readonly<Record<string, string>>
   readonly config: Readonly<Record<string, unknown>>
   readonly listen?: Launch['listen']
-  /** Memory outside the heap, beyond that of the slice. */
+  /** Off-heap memory, added to the slice's memory limit. */
   readonly extraBytes?: number
 }
 
-/** Prepares slices on this node: their jars, users, directories and environment. */
+/** Prepares slices for launch on this node: their jars, OS users, directories and environment. */
 export class Preparation {
   readonly #options: PreparationOptions
   readonly #users: SliceUsers
@@ -56,43 +56,49 @@ export class Preparation {
     this.#users = new SliceUsers(options.directory)
   }
 
-  /** Lets instances pass through the data directory to their own files, without seeing others. */
-  #openDirectories(): void {
+  /**
+   * Creates the shared directories, with permissions that let an instance reach its own files but
+   * not list those of other instances.
+   */
+  #createDirectories(): void {
     const { directory } = this.#options
-    const rights = [
+    const modes = [
       [directory, 0o711],
       [join(directory, 'instances'), 0o711],
       [join(directory, 'jars'), 0o755],
     ] as const
-    for (const [path, mode] of rights) {
+    for (const [path, mode] of modes) {
       mkdirSync(path, { recursive: true })
       if (this.#options.hasUsers) chmodSync(path, mode)
     }
   }
 
-  /** Resolves when the task can be started, or with the reason why not. */
+  /** Prepares a task, and resolves with its launch parameters or the reason why it cannot start. */
   async prepare(task: Task, isRunnerOutdated: boolean): Promise<Result<Launch, Refusal>> {
     const { directory, url } = this.#options
     const { slice, blueprint, id, service } = task
     const { records } = this.#options.state
     const { key = '' } = records
     if (usesProgramSettings(slice) && isRunnerOutdated) return err(OUTDATED_RUNNER)
-    this.#openDirectories()
+    this.#createDirectories()
     const jar = await this.#options.jars.path(slice.jar.digest)
     if (!jar.ok) return jar
     const { dependencies } = slice
     const libraries = dependencies && (await this.#options.jars.classPath(dependencies.list.digest))
     if (libraries?.ok === false) return libraries
-    const given = settingsOf(slice, secretsFor(slice, records))
-    if (!given.ok) return given
-    const setup = service ? await this.#setUpService(slice.name, service) : this.#setUp(task)
+    const instanceSettings = settingsOf(slice, secretsFor(slice, records))
+    if (!instanceSettings.ok) return instanceSettings
+    const setup = service
+      ? await this.#setUpService(slice.name, service)
+      : this.#setUpApplication(task)
     if (!setup.ok) return setup
     const { env, config, listen, extraBytes = 0 } = setup.value
     const owner = service ? serviceOwner(slice.name) : blueprint
     const user = this.#options.hasUsers ? await this.#users.of(`${owner}.${slice.name}`) : undefined
     const data = slice.hasData ? dataPath(directory, id) : undefined
     if (data !== undefined) {
-      if (this.#hasExisted(task) && !existsSync(data)) return err(this.#awaitDirectory(id, data))
+      if (this.#hadDataDirectory(task) && !existsSync(data))
+        return err(this.#reportMissingDirectory(id, data))
       await makeDataDirectory(data, user)
     }
     const launch = await prepareLaunch({
@@ -111,7 +117,7 @@ export class Preparation {
       name: slice.isNamed && slice.name,
       stopTimeoutMs: slice.stopTimeoutMs,
       args: slice.args,
-      env: { ...env, ...given.value.env },
+      env: { ...env, ...instanceSettings.value.env },
       files: slice.files,
       instance: service ? undefined : { id, isAssigned: (other) => this.#isAssigned(other) },
       config,
@@ -123,14 +129,16 @@ export class Preparation {
       user,
       memoryBytes: slice.memoryBytes + extraBytes,
       listen,
-      files: given.value.files,
-      // A module's `config` has no placeholders.
-      verbatimEnv: [...given.value.verbatimEnv, 'AETHER_SLICE', 'AETHER_SERVICE'],
+      files: instanceSettings.value.files,
+      // These variables carry the slice's `config`, in which placeholders are not expanded.
+      verbatimEnv: [...instanceSettings.value.verbatimEnv, 'AETHER_SLICE', 'AETHER_SERVICE'],
     })
   }
 
-  /** An application gets the variables of the services that its blueprint requires. */
-  #setUp({ blueprint, slice }: Task): Result<Setup, Refusal> {
+  /**
+   * Builds an application's setup, with the variables of the services that its blueprint requires.
+   */
+  #setUpApplication({ blueprint, slice }: Task): Result<Setup, Refusal> {
     const { host, state } = this.#options
     const { blueprints, services, clientKeys, key = '' } = state.records
     const record = blueprints.get(blueprint)?.record
@@ -142,8 +150,8 @@ export class Preparation {
       const ports = host.portsOf(service, descriptor)
       if (!ports.ok) return ports
       const { salt } = clientKeyOf(clientKeys, service, blueprint)
-      const own = { key, salt, ports: ports.value }
-      Object.assign(env, variablesFor(blueprint, service, descriptor, own))
+      const credentials = { key, salt, ports: ports.value }
+      Object.assign(env, variablesFor(blueprint, service, descriptor, credentials))
     }
     return ok({ env, config: configOf(slice, secretsFor(slice, state.records)) })
   }
@@ -164,15 +172,18 @@ export class Preparation {
     return ok({ env, config: settings, listen, extraBytes })
   }
 
-  #hasExisted({ id, blueprint }: Task): boolean {
+  #hadDataDirectory({ id, blueprint }: Task): boolean {
     const { self, state } = this.#options
     return directoriesOf(blueprint, state.records).some(
       (it) => isSamePlace(it, { id, node: self }) && it.onDisk !== undefined,
     )
   }
 
-  /** Creates the folder into which a missing directory is to be moved, and says how to continue. */
-  #awaitDirectory(id: string, path: string): Refusal {
+  /**
+   * Creates the parent of a missing data directory, and returns an error that explains how to
+   * restore or discard the data.
+   */
+  #reportMissingDirectory(id: string, path: string): Refusal {
     const { self } = this.#options
     mkdirSync(dirname(path), { recursive: true })
     const restore = `mv <old data directory>/instances/${id}/data ${shellWord(path)}`

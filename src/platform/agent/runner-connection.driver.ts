@@ -8,16 +8,16 @@ import type { NodeLease } from './node-lease.driver.ts'
 import { mayOverlap } from './tasks.ts'
 
 export type RunnerConnectionOptions = {
-  /** The data directory. */
+  /** The node's data directory. */
   readonly directory: string
   readonly lease: NodeLease
   readonly onState: (statuses: readonly InstanceStatus[]) => void
   readonly report: Report
 }
 
-/** The runner of this node, which is started with the first instance. */
+/** Connection to this node's runner. The runner is started lazily, with the first instance. */
 export class RunnerConnection {
-  /** Undefined until it is connected. */
+  /** Undefined until the connection is established. */
   runner: Runners | undefined
   readonly #options: RunnerConnectionOptions
   readonly #hadRunnerAtStart: boolean
@@ -29,22 +29,25 @@ export class RunnerConnection {
     this.#hadRunnerAtStart = this.#hasRunner()
   }
 
-  /** Also before `resume`: the repository serves by then, and instances outlive a restart. */
+  /**
+   * Whether instances may be running. Valid even before `resume`, because instances survive a node
+   * restart and the repository already serves requests by then.
+   */
   get mayHaveInstances(): boolean {
     return this.#hadRunnerAtStart || this.runner !== undefined
   }
 
-  /** Whether the runner of an earlier process of this node has yet to be asked what it runs. */
+  /** Whether a runner survives from an earlier node process and is not connected yet. */
   get isResuming(): boolean {
     return this.#hadRunnerAtStart && this.runner === undefined
   }
 
-  /** Connects to the runner that an earlier process of this node has left, if there is one. */
+  /** Connects to the runner left by an earlier node process, if there is one. */
   async resume(): Promise<void> {
     if (this.#hasRunner()) await this.#connect()
   }
 
-  /** Sends the complete list of what has to run. */
+  /** Sends the runner the complete list of instances that should run. */
   async run(specs: readonly InstanceSpec[]): Promise<void> {
     this.#specs = specs
     if (specs.length === 0 && !this.#hasRunner()) return
@@ -69,10 +72,12 @@ export class RunnerConnection {
     await this.runner?.untilOnly(ids, this.stopTimeoutMs)
   }
 
-  /** Leaves the instances to the runner, or stops them. */
-  async close(endsInstances: boolean): Promise<void> {
+  /**
+   * Disconnects from the runner. The instances keep running unless `shouldStopInstances` is set.
+   */
+  async close(shouldStopInstances: boolean): Promise<void> {
     this.#options.lease.close()
-    if (endsInstances) await this.runner?.quit()
+    if (shouldStopInstances) await this.runner?.quit()
     else this.runner?.close()
   }
 

@@ -1,4 +1,4 @@
-/** Finds and ends the processes of a data directory: its node, its runner and their instances. */
+/** Finds and stops the processes of a data directory: the node, its runners and their instances. */
 import { readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { ChangeSignal } from '../../base/change-signal.ts'
@@ -15,34 +15,46 @@ export type { ProcessIdentity }
 
 export type NodeProcess = ProcessIdentity & {
   readonly url: string
-  /** The node has had a signal to stop; another one would end it without waiting for requests. */
+  /**
+   * Whether the node has received a stop signal. A second signal would make it exit without
+   * draining requests.
+   */
   readonly isStopping: boolean
-  /** How long the stop may take. Nodes of 0.6.0 and earlier omit it. */
+  /** Maximum duration of the shutdown. Nodes of 0.6.0 and earlier omit it. */
   readonly stopMs?: number | undefined
 }
 
-/** The identity of this process, which a later one with the same number does not have. */
+/**
+ * Returns this process's pid and start time. The start time distinguishes it from a later process
+ * with the same pid.
+ */
 export async function ownIdentity(): Promise<ProcessIdentity> {
   const table = await listProcesses().catch(() => [])
   return { pid: process.pid, start: table.find(({ pid }) => pid === process.pid)?.start ?? '' }
 }
 
-/** Whether that process runs on this machine. */
+/** Reports whether the process is running on this machine. */
 export async function isRunning({ pid, start }: ProcessIdentity): Promise<boolean> {
   return (await listProcesses()).some((entry) => entry.pid === pid && entry.start === start)
 }
 
-/** Notes which process is the node of `data`. On a full disk the node runs without the note. */
+/**
+ * Records the node process of the data directory `data`. Ignores errors, so that a node can run on
+ * a full disk.
+ */
 export function recordNode(data: string, node: NodeProcess): void {
   try {
     const record = JSON.stringify({ ...node, inode: statSync(data).ino })
     writeFileSync(join(data, NODE_FILE), record, { mode: 0o600 })
   } catch {
-    // `aether stop --server` still reaches it.
+    // Without the record, `aether stop --server` can still stop the node.
   }
 }
 
-/** The latest node of `data`, running or not. A copy of a data directory has none. */
+/**
+ * Returns the last recorded node process of `data`, whether or not it is running. Returns undefined
+ * for a copy of a data directory.
+ */
 export function readNode(data: string): NodeProcess | undefined {
   try {
     const { inode, ...node } = JSON.parse(readFileSync(join(data, NODE_FILE), 'utf8'))
@@ -52,18 +64,24 @@ export function readNode(data: string): NodeProcess | undefined {
   }
 }
 
-/** Whether an instance that was started for `data`, or for the original of this copy, runs. */
+/**
+ * Reports whether any instance started for `data` is running. For a copied data directory, this
+ * includes the instances of the original.
+ */
 export async function hasRunningInstances(data: string): Promise<boolean> {
   const instances = usedRunnerHomes(data).flatMap((home) => readRecord(home).instances)
   return (await Promise.all(instances.map(isRunning))).includes(true)
 }
 
-/** The last step of a node that leaves instances running: lets systemd start the next one. */
+/**
+ * Releases the cgroup so that systemd can start the next node process. Must be the last step of a
+ * node that exits with instances still running.
+ */
 export function releaseCgroup(): void {
   CgroupTree.inUse()?.disableControllers()
 }
 
-/** Stops the runners of `data` and all instances, and resolves with whether there were any. */
+/** Stops the runners of `data` and their instances. Resolves with whether anything was running. */
 export async function stopRunner(data: string): Promise<boolean> {
   const found = await Promise.all(usedRunnerHomes(data).map((home) => stopRunnerIn(data, home)))
   return found.includes(true)
@@ -72,7 +90,8 @@ export async function stopRunner(data: string): Promise<boolean> {
 async function stopRunnerIn(data: string, home: string): Promise<boolean> {
   const { runner, instances } = readRecord(home)
   if (runner === undefined) return false
-  // Through its socket, which a copy of the directory does not have.
+  // Use the socket rather than the pid: a copied directory has no live socket, so the original's
+  // runner is not affected.
   if (await stopThroughSocket(data, home)) return true
   if (await isRunning(runner)) return false
   const leftovers = await Promise.all(instances.map(isRunning))
@@ -80,11 +99,14 @@ async function stopRunnerIn(data: string, home: string): Promise<boolean> {
   return leftovers.includes(true)
 }
 
-/** Gives each instance its own grace period, which the runner would shorten when it quits. */
+/**
+ * Stops the instances first, then the runner. This gives each instance its full grace period, which
+ * a quitting runner would shorten.
+ */
 async function stopThroughSocket(data: string, home: string): Promise<boolean> {
   const reported = new ChangeSignal(systemClock)
-  let count = 0
-  let reports = 0
+  let instanceCount = 0
+  let reportCount = 0
   const client = await Runner.connect({
     directory: data,
     home,
@@ -92,22 +114,26 @@ async function stopThroughSocket(data: string, home: string): Promise<boolean> {
     heardAgoMs: () => Number.POSITIVE_INFINITY,
     mayOverlap: () => false,
     onState: (statuses) => {
-      count = statuses.length
-      reports++
+      instanceCount = statuses.length
+      reportCount++
       reported.notify()
     },
     onFailure: () => {},
   })
-  const hadInstances = count > 0
+  const hadInstances = instanceCount > 0
   client.stopAll()
-  while (count > 0) {
-    const seen = reports
-    if (!(await reported.until(() => reports > seen, REPORT_TIMEOUT_MS))) break
+  while (instanceCount > 0) {
+    const previousCount = reportCount
+    const hasReported = await reported.until(() => reportCount > previousCount, REPORT_TIMEOUT_MS)
+    if (!hasReported) break
   }
   return (await client.quit()) || hadInstances
 }
 
-/** A runner reports at least every five seconds. One that is silent for much longer is frozen. */
+/**
+ * A runner reports at least every five seconds. A runner that is silent for this long is considered
+ * hung.
+ */
 const REPORT_TIMEOUT_MS = 20_000
 
 const NODE_FILE = 'node-process.json'

@@ -3,58 +3,69 @@ import { type Socket, SocketAddress } from 'node:net'
 import { endianness, networkInterfaces } from 'node:os'
 
 /**
- * The user whose process has the other end of a connection, or why there is none.
+ * The user id of the process at the peer end of a connection, or the reason why there is none.
  *
- * - `elsewhere`: that end is on another machine.
- * - `closed`: that end is closed, and Linux no longer says whose it was.
- * - `unlisted`: that end is on this machine, but the list of sockets lacks it, as after a redirect
- *   of the port.
- * - `unknown`: the list cannot be read now, for want of a file descriptor for example.
+ * - `elsewhere`: the peer is on another machine.
+ * - `closed`: the peer has closed its socket, so Linux does not report the owner.
+ * - `unlisted`: the peer is local but missing from the socket table, as after a port redirect.
+ * - `unknown`: the socket table cannot be read, for example when no file descriptor is available.
  */
 export type SocketOwner = number | 'elsewhere' | 'closed' | 'unlisted' | 'unknown'
 
-/** Undefined until `ownerOfSocket` has found the owner of a local connection. */
+/**
+ * Returns the owner if it is known without reading the socket table. For a local connection,
+ * returns undefined until `ownerOfSocket` has found the owner.
+ */
 export function knownOwnerOfSocket(socket: Socket): SocketOwner | undefined {
-  const owner = known.get(socket)
+  const owner = ownerCache.get(socket)
   if (owner !== undefined || isLocal(socket)) return owner
-  known.set(socket, 'elsewhere')
+  ownerCache.set(socket, 'elsewhere')
   return 'elsewhere'
 }
 
-/** Linux takes 10 to 50 ms to list all sockets of the machine, which happens in another thread. */
+/**
+ * Looks up and caches the owner of a socket. Linux takes 10 to 50 ms to list all sockets, so the
+ * table is read off the main thread.
+ */
 export async function ownerOfSocket(socket: Socket): Promise<SocketOwner> {
   const owner = knownOwnerOfSocket(socket) ?? (await readOwner(socket))
-  if (owner !== 'unknown') known.set(socket, owner)
+  if (owner !== 'unknown') ownerCache.set(socket, owner)
   return owner
 }
 
-const known = new WeakMap<Socket, SocketOwner>()
+const ownerCache = new WeakMap<Socket, SocketOwner>()
 
 type Endpoint = { readonly address: string; readonly port: number }
 
-/** Linux lists a page at a time, and may skip a socket when others close meanwhile. */
+/**
+ * Lookup attempts. Linux lists sockets a page at a time, and may skip a socket if others close
+ * during the read.
+ */
 const ATTEMPTS = 3
 
-/** Addresses change rarely, and listing them takes as long as a small request. */
-const ADDRESSES_KEPT_MS = 1_000
+/**
+ * Cache lifetime of the local addresses. They rarely change, and listing them takes as long as a
+ * small request.
+ */
+const ADDRESS_CACHE_MS = 1_000
 
-let own = { addresses: new Set<string>(), untilMs: 0 }
+let addressCache = { addresses: new Set<string>(), untilMs: 0 }
 
-/** True too when that cannot be told. */
+/** Reports whether the peer is on this machine. Returns true if that cannot be determined. */
 function isLocal({ localAddress, remoteAddress }: Socket): boolean {
   if (localAddress === undefined || remoteAddress === undefined) return true
-  const ends = [localAddress, remoteAddress].map(plainAddress)
+  const ends = [localAddress, remoteAddress].map(normalizeAddress)
   if (ends[0] === ends[1] || ends.some((address) => /^(?:127\.|::1$)/.test(address))) return true
-  return ownAddresses()?.has(plainAddress(remoteAddress)) ?? true
+  return ownAddresses()?.has(normalizeAddress(remoteAddress)) ?? true
 }
 
-/** Undefined if they cannot be listed. */
+/** Returns this machine's IP addresses, or undefined if they cannot be listed. */
 function ownAddresses(): ReadonlySet<string> | undefined {
-  if (performance.now() < own.untilMs) return own.addresses
+  if (performance.now() < addressCache.untilMs) return addressCache.addresses
   try {
     const listed = Object.values(networkInterfaces()).flatMap((each) => each ?? [])
     const addresses = new Set(listed.map(({ address }) => address))
-    own = { addresses, untilMs: performance.now() + ADDRESSES_KEPT_MS }
+    addressCache = { addresses, untilMs: performance.now() + ADDRESS_CACHE_MS }
     return addresses
   } catch {
     return undefined
@@ -64,34 +75,38 @@ function ownAddresses(): ReadonlySet<string> | undefined {
 async function readOwner(socket: Socket): Promise<SocketOwner> {
   const { localAddress, localPort = 0, remoteAddress, remotePort = 0 } = socket
   if (localAddress === undefined || remoteAddress === undefined) return 'closed'
-  const here = { address: plainAddress(localAddress), port: localPort }
-  const there = { address: plainAddress(remoteAddress), port: remotePort }
+  const nodeEnd = { address: normalizeAddress(localAddress), port: localPort }
+  const peerEnd = { address: normalizeAddress(remoteAddress), port: remotePort }
   for (let attempt = 1; ; attempt++) {
-    const owner = await lookUpOwner(here, there)
-    const isDoubtful = owner === 'closed' || owner === 'unlisted'
-    if (!isDoubtful || attempt === ATTEMPTS) return owner
+    const owner = await lookUpOwner(nodeEnd, peerEnd)
+    const mayBeSkipped = owner === 'closed' || owner === 'unlisted'
+    if (!mayBeSkipped || attempt === ATTEMPTS) return owner
   }
 }
 
-async function lookUpOwner(here: Endpoint, there: Endpoint): Promise<SocketOwner> {
+async function lookUpOwner(nodeEnd: Endpoint, peerEnd: Endpoint): Promise<SocketOwner> {
   let isConnected = false
-  for (const list of LISTS) {
-    const text = await list.read()
+  for (const table of SOCKET_TABLES) {
+    const text = await table.read()
     if (text === undefined) return 'unknown'
-    for (const line of linesWithPort(text, there.port)) {
+    for (const line of linesWithPort(text, peerEnd.port)) {
       // sl local_address rem_address st tx:rx tr:when retrnsmt uid timeout inode …
       const [, local = '', remote = '', , , , , uid, , inode] = line.trim().split(/\s+/)
-      // A socket that no process holds has no inode, and may be listed as root's.
-      if (isAt(local, there) && isAt(remote, here)) return inode === '0' ? 'closed' : Number(uid)
-      isConnected ||= isAt(local, here) && isAt(remote, there)
+      // A socket that no process holds has inode 0, and may be listed as owned by root.
+      if (matchesEndpoint(local, peerEnd) && matchesEndpoint(remote, nodeEnd))
+        return inode === '0' ? 'closed' : Number(uid)
+      isConnected ||= matchesEndpoint(local, nodeEnd) && matchesEndpoint(remote, peerEnd)
     }
   }
-  // A reset takes both ends off the list.
+  // A TCP reset removes both ends from the table.
   return isConnected ? 'unlisted' : 'closed'
 }
 
-/** One read at a time. The connections that arrive meanwhile share the next one. */
-class SocketList {
+/**
+ * A socket table in `/proc`. Only one read runs at a time, and callers that arrive during a read
+ * share the next read.
+ */
+class SocketTable {
   readonly #path: string
   #latest: Promise<unknown> = Promise.resolve()
   #next: Promise<string | undefined> | undefined
@@ -100,7 +115,10 @@ class SocketList {
     this.#path = path
   }
 
-  /** Undefined if it cannot be read. Empty on a system without it, such as Linux without IPv6. */
+  /**
+   * Reads the table, or resolves with undefined on an error. A table that does not exist, as on
+   * Linux without IPv6, is empty.
+   */
   read(): Promise<string | undefined> {
     this.#next ??= this.#latest.then(() => {
       this.#next = undefined
@@ -113,18 +131,24 @@ class SocketList {
   }
 }
 
-const LISTS = ['/proc/net/tcp', '/proc/net/tcp6'].map((path) => new SocketList(path))
+const SOCKET_TABLES = ['/proc/net/tcp', '/proc/net/tcp6'].map((path) => new SocketTable(path))
 
-/** A search, since splitting a list of thousands of sockets would stop the event loop. */
-function* linesWithPort(list: string, port: number): Iterable<string> {
-  const wanted = `:${port.toString(16).toUpperCase().padStart(4, '0')} `
-  for (let at = list.indexOf(wanted); at >= 0; at = list.indexOf(wanted, at + 1)) {
-    yield list.slice(list.lastIndexOf('\n', at) + 1, list.indexOf('\n', at))
+/**
+ * Yields the lines that contain `port`. Uses `indexOf`, because splitting a table of thousands of
+ * sockets would block the event loop.
+ */
+function* linesWithPort(table: string, port: number): Iterable<string> {
+  const needle = `:${port.toString(16).toUpperCase().padStart(4, '0')} `
+  for (let at = table.indexOf(needle); at >= 0; at = table.indexOf(needle, at + 1)) {
+    yield table.slice(table.lastIndexOf('\n', at) + 1, table.indexOf('\n', at))
   }
 }
 
-/** `listed` is an address and a port in hex, the address in words of the machine's byte order. */
-function isAt(listed: string, { address, port }: Endpoint): boolean {
+/**
+ * Reports whether a table entry matches an endpoint. `listed` is `<address>:<port>` in hex, with
+ * the address as 32-bit words in host byte order.
+ */
+function matchesEndpoint(listed: string, { address, port }: Endpoint): boolean {
   const colonAt = listed.indexOf(':')
   if (Number.parseInt(listed.slice(colonAt + 1), 16) !== port) return false
   return addressOf(listed.slice(0, colonAt)) === address
@@ -135,10 +159,13 @@ function addressOf(hex: string): string {
   if (endianness() === 'LE') bytes.swap32()
   if (bytes.length === 4) return bytes.join('.')
   const address = bytes.toString('hex').replace(/.{4}(?!$)/g, '$&:')
-  return plainAddress(new SocketAddress({ address, family: 'ipv6' }).address)
+  return normalizeAddress(new SocketAddress({ address, family: 'ipv6' }).address)
 }
 
-/** Without a zone, and an IPv4 address as itself: the two ends may be of different families. */
-function plainAddress(address: string): string {
+/**
+ * Strips the IPv6 zone and the IPv4-mapped prefix, since the two ends of a connection may use
+ * different address families.
+ */
+function normalizeAddress(address: string): string {
   return address.replace(/^::ffff:(?=\d+\.)|%.*$/g, '')
 }

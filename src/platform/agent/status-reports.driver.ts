@@ -14,13 +14,14 @@ export type StatusReportsOptions = {
   readonly members: Pick<ClusterAdmin, 'status' | 'downMs'>
   readonly peers: PlatformPeers
   readonly isKnownByAll: (feature: 'instances') => boolean
-  /** This node's own. */
+  /** Returns this node's current report. */
   readonly report: () => NodeReport
-  /** While true, a report would lack the instances that have outlived a restart of this node. */
-  readonly isResuming?: () => boolean
   /**
-   * Resolves when this node knows which versions of Java it has, which is checked only when needed.
+   * Reports whether this node is still reconnecting to its runner. A report would then miss the
+   * instances that survived the restart.
    */
+  readonly isResuming?: () => boolean
+  /** Detects the installed Java versions. Detection runs only when it is needed. */
   readonly findJavas: () => Promise<void>
   /** Called after each new report. */
   readonly changed: () => void
@@ -32,11 +33,11 @@ export class StatusReports {
   readonly #options: StatusReportsOptions
   readonly #clock: MonotonicClock
   readonly #reports = new Map<NodeId, NodeReport>()
-  /** Since when a member is not up, by this process's clock. */
+  /** Time since which each member has been down, by this process's clock. */
   readonly #downSince = new Map<NodeId, number>()
-  /** Every node that was a member, or had instances, since this process has started. */
-  readonly #known = new Set<NodeId>()
-  /** When this process first found that a node is no member. */
+  /** Every node that has been a member or had instances since this process started. */
+  readonly #knownNodes = new Set<NodeId>()
+  /** Time at which this process first noticed that a node is not a member. */
   readonly #removedSince = new Map<NodeId, number>()
   #latest: readonly NodeReport[] | undefined
   #published = ''
@@ -47,75 +48,88 @@ export class StatusReports {
     this.#clock = options.clock ?? systemClock
   }
 
-  /** `restarting` names the node that an administrator has asked to restart, until it is ready. */
+  /**
+   * Registers a callback that returns the node that an administrator is restarting, until that node
+   * is ready again.
+   */
   useRestarts(restarting: () => string | undefined): void {
     this.#restarting = restarting
   }
 
-  /** The node that restarts by plan, for as long as its instances go on without it. */
+  /**
+   * Returns the node that is in a planned restart, as long as its instances' lease has not expired.
+   */
   restartingNode(): NodeId | undefined {
-    const asked = this.#restarting()
-    if (asked === undefined) return undefined
-    return this.hosts().find(({ id, downMs }) => id === asked && downMs < LEASE_MS)?.id
+    const restartingId = this.#restarting()
+    if (restartingId === undefined) return undefined
+    return this.hosts().find(({ id, downMs }) => id === restartingId && downMs < LEASE_MS)?.id
   }
 
-  /** Sends this node's report to the others, if it has changed. */
+  /** Sends this node's report to the other nodes if it has changed. */
   publish(): void {
     if (this.#options.isResuming?.()) return
     const report = this.#options.report()
-    this.#keep(report)
+    this.#store(report)
     const text = JSON.stringify(report)
     // No blueprint exists until all nodes support `instances`. The report stays unsent until then.
     if (text === this.#published || !this.#options.isKnownByAll('instances')) return
     this.#published = text
-    for (const id of this.#others()) void this.#options.peers.ask(id, { kind: 'report', report })
+    for (const id of this.#otherLiveNodes())
+      void this.#options.peers.ask(id, { kind: 'report', report })
     this.#options.changed()
   }
 
-  /** A node marked down sent a heartbeat: restart its takeover timer. */
+  /** Restarts the takeover timer of a node that is marked down but has sent a heartbeat. */
   noteHeartbeat(id: NodeId): void {
     if (this.#downSince.has(id)) this.#downSince.set(id, this.#clock.nowMs())
   }
 
-  /** A node with instances is a host, even if it was removed before this process started. */
+  /**
+   * Records that a node has instances. It then counts as a host, even if it was removed from the
+   * cluster before this process started.
+   */
   noteAssigned(id: NodeId): void {
-    this.#known.add(id)
+    this.#knownNodes.add(id)
   }
 
   heard(report: NodeReport): void {
-    this.#keep(report)
+    this.#store(report)
     this.#options.changed()
   }
 
-  /** Asks all nodes that are up. Resolves when each has answered or taken too long. */
+  /**
+   * Requests a report from every node that is up. Resolves when each node has responded or timed
+   * out.
+   */
   async ask(): Promise<void> {
     await this.#options.findJavas()
     this.publish()
-    const answers = this.#others().map((id) =>
+    const responses = this.#otherLiveNodes().map((id) =>
       this.#options.peers.ask<NodeReport>(id, { kind: 'tell' }),
     )
-    for (const answer of await Promise.all(answers)) {
-      if (answer.ok) this.#keep(answer.value)
+    for (const response of await Promise.all(responses)) {
+      if (response.ok) this.#store(response.value)
     }
   }
 
   /**
-   * The latest report of each node: another array whenever one has come, and whether the node is up
-   * or not.
+   * The latest report of each node, including nodes that are down. The array keeps its identity
+   * until a new report arrives.
    */
   get reports(): readonly NodeReport[] {
     this.#latest ??= [...this.#reports.values()]
     return this.#latest
   }
 
-  #keep(report: NodeReport): void {
-    // After a restart a node reports before its router, which has kept running, has reconnected.
+  #store(report: NodeReport): void {
+    // A restarted node reports before its surviving router has reconnected, so keep the previous
+    // router status.
     const router = report.host.router ?? this.hostReport(report.node)?.router
     this.#reports.set(report.node, { ...report, host: { ...report.host, router } })
     this.#latest = undefined
   }
 
-  /** All reported instances, with whether their node is up. */
+  /** Returns all reported instances, each with its node and whether that node is up. */
   instances(): readonly (InstanceReport & { readonly node: NodeId; readonly isNodeUp: boolean })[] {
     const up = new Set(this.hosts().flatMap(({ id, downMs }) => (downMs === 0 ? id : [])))
     return [...this.#reports.values()].flatMap(({ node, instances }) =>
@@ -123,7 +137,7 @@ export class StatusReports {
     )
   }
 
-  /** Whether it is a member with which this node has contact. */
+  /** Reports whether `node` is a member that is neither down nor suspected. */
   isReached(node: NodeId): boolean {
     const { members } = this.#options.members.status()
     return members.some(({ id, state }) => id === node && state !== 'down' && state !== 'suspected')
@@ -133,7 +147,7 @@ export class StatusReports {
     return this.#reports.get(id)?.host
   }
 
-  /** What the process of a service on that node has reported last. */
+  /** Returns the latest status that a service has reported on the given node. */
   serviceStatus(id: NodeId, service: string): ServiceStatus | undefined {
     const host = this.hostReport(id)
     if (host?.services === undefined) return host && releasedStatusOf(service, host)
@@ -141,17 +155,17 @@ export class StatusReports {
   }
 
   /**
-   * All members as hosts, and those that were removed a moment ago: they may still run something. A
-   * host without a report has no room.
+   * Returns all members as hosts, plus removed members, which may still be running instances. A
+   * host that has not reported has no memory available.
    */
   hosts(): readonly Host[] {
     const now = this.#clock.nowMs()
     const { members } = this.#options.members.status()
     for (const { id } of members) {
-      this.#known.add(id)
+      this.#knownNodes.add(id)
       this.#removedSince.delete(id)
     }
-    const removed = [...this.#known]
+    const removed = [...this.#knownNodes]
       .filter((id) => !members.some((member) => member.id === id))
       .map((id) => ({ id, state: 'down' as const, vitals: undefined, isDraining: false }))
     return [...members, ...removed].map(({ id, state, vitals, isDraining = false }) => {
@@ -172,9 +186,9 @@ export class StatusReports {
   }
 
   /**
-   * The member may have been up since the last call, or during a stall of this node, and renewed
-   * its lease. So only the time counts for which the failure detector has seen it down, or
-   * the time since its removal.
+   * Updates the time since which a member counts as down. The member may have come back and renewed
+   * its lease since the last call, or while this node was stalled. So this counts only the downtime
+   * that the failure detector has observed, or the time since the member's removal.
    */
   #noteDown(id: NodeId, nowMs: number): void {
     const observedMs = this.#options.members.downMs(id) ?? this.#removedMs(id, nowMs)
@@ -187,14 +201,14 @@ export class StatusReports {
     return nowMs - sinceMs
   }
 
-  /** Warnings for administrators. */
+  /** Returns warnings for administrators about nodes whose instances have no separate OS users. */
   notes(): readonly string[] {
     const nodes = this.hosts().map(({ id }) => id)
     const reasonOf = (id: NodeId) => this.hostReport(id)?.withoutUsers
     const reasons = new Set(nodes.flatMap((id) => reasonOf(id) ?? []))
     return [...reasons].map((reason) => {
-      const where = nodes.filter((id) => reasonOf(id) === reason).join(', ')
-      return `on ${where} all applications run as the node's own user (${reason}): each application can read the data of the node and of the other applications`
+      const nodeNames = nodes.filter((id) => reasonOf(id) === reason).join(', ')
+      return `on ${nodeNames} all applications run as the node's own user (${reason}): each application can read the data of the node and of the other applications`
     })
   }
 
@@ -210,7 +224,7 @@ export class StatusReports {
     )
   }
 
-  #others(): NodeId[] {
+  #otherLiveNodes(): NodeId[] {
     const { self, members } = this.#options.members.status()
     return members.flatMap(({ id, state }) => (id !== self && state !== 'down' ? id : []))
   }

@@ -14,38 +14,35 @@ import {
 } from '../state/records.ts'
 import { revisionsInUse } from '../state/revisions.ts'
 
-/** One instance that this node is to run. */
+/** An instance that this node should run. */
 export type Task = {
   readonly id: string
   readonly blueprint: string
   readonly slice: DeployedSlice
   readonly isLeaving: boolean
-  /** The descriptor of a service. `isDeclared`: the descriptor is the one in its jar. */
+  /** Set for services only. `isDeclared` is true if the descriptor comes from the service's jar. */
   readonly service?: { readonly descriptor: ServiceDescriptor; readonly isDeclared: boolean }
 }
 
 export type Plan = {
   readonly tasks: readonly Task[]
   /**
-   * Instances of versions that no record describes any more: the blueprint was deleted, or changed
-   * again before all were replaced. Nothing can start them, and those that run go on until they are
-   * to leave.
+   * Instances whose version is missing from the records, because the blueprint was deleted or was
+   * changed again in the middle of a rollout. They cannot be started, but running instances
+   * continue until they are marked as leaving.
    */
   readonly remnants: readonly Pick<Task, 'id' | 'isLeaving'>[]
   readonly seen: Readonly<Record<string, Revision>>
 }
 
-/**
- * The tasks of `node`: the instances that are assigned to it, and the services that every node
- * runs.
- */
+/** Returns the tasks of `node`: its assigned instances, and the services that run on every node. */
 export function tasksOf(node: NodeId, records: Records): Plan {
   const tasks: Task[] = []
   const remnants: Instance[] = []
   for (const [blueprint, { record }] of records.assignments) {
-    const known = records.blueprints.get(blueprint)?.record
+    const blueprintRecord = records.blueprints.get(blueprint)?.record
     for (const instance of record.instances.filter((it) => it.node === node)) {
-      const slice = sliceOf(known, instance.build)
+      const slice = sliceOf(blueprintRecord, instance.build)
       if (slice === undefined) remnants.push(instance)
       else tasks.push({ id: instance.id, blueprint, slice, isLeaving: instance.isLeaving })
     }
@@ -58,7 +55,10 @@ export function tasksOf(node: NodeId, records: Records): Plan {
   }
 }
 
-/** The services that blueprints need, or that have yet to delete the data of one. */
+/**
+ * Returns the services that a blueprint requires, or that still have to delete the data of a
+ * deleted blueprint.
+ */
 export function requiredBy(records: Records): ReadonlySet<string> {
   const { blueprints, cleanups } = records
   const versions = [...blueprints.keys()].flatMap((name) => revisionsInUse(name, records))
@@ -68,7 +68,7 @@ export function requiredBy(records: Records): ReadonlySet<string> {
   ])
 }
 
-/** A service that nobody requires does not run. */
+/** Returns the tasks for the required services. A service that nothing requires does not run. */
 function serviceTasks(node: NodeId, records: Records): Task[] {
   const required = requiredBy(records)
   return [...records.services]
@@ -83,7 +83,7 @@ function serviceTasks(node: NodeId, records: Records): Task[] {
 function serviceTask(node: NodeId, name: string, version: ServiceVersion): Task {
   const { jar } = version
   const descriptor = descriptorOf(name, version)
-  // Another version under the same id starts when the one before has ended.
+  // Versions that share an id run one after the other, so overlapping versions need distinct ids.
   const suffix = descriptor.upgrade === 'overlap' ? `.${jar.digest.slice(0, 8)}` : ''
   return {
     id: `${name}.${node}${suffix}`,
@@ -107,7 +107,7 @@ function serviceTask(node: NodeId, name: string, version: ServiceVersion): Task 
   }
 }
 
-/** The jars of all that runs or may run without being applied again. */
+/** Returns the digests of all jars that are running or may start without another apply. */
 export function digestsIn({ blueprints, services }: Records): ReadonlySet<Digest> {
   const versions = [...blueprints.values()].flatMap(({ record }) => versionsIn(record))
   const slices = versions.flatMap((version) => version.slices)
@@ -118,7 +118,9 @@ export function digestsIn({ blueprints, services }: Records): ReadonlySet<Digest
   return new Set(jars.map(({ digest }) => digest))
 }
 
-/** The lists of the dependencies of those jars. */
+/**
+ * Returns the digests of the class path lists of all blueprint versions that may have instances.
+ */
 export function classPathListsIn({ blueprints }: Records): readonly Digest[] {
   const versions = [...blueprints.values()].flatMap(({ record }) => versionsIn(record))
   return versions.flatMap(({ slices }) =>
@@ -126,14 +128,14 @@ export function classPathListsIn({ blueprints }: Records): readonly Digest[] {
   )
 }
 
-/** Where instances of services are listed; no blueprint can have this name. */
+/** Pseudo-blueprint that owns the instances of services. It is not a valid blueprint name. */
 export const SERVICE_OWNER = '(platform)'
 
 const SERVICE_START_MS = 30_000
 
 /**
- * How long an instance outlives its node, which falls silent when another one may take over.
- * Undefined for a service that has no lease.
+ * Returns how long an instance keeps running after its node stops renewing the lease, which the
+ * node does when another node might take over. Returns undefined for a service without a lease.
  */
 export function leaseMsOf({ service, slice }: Task): number | undefined {
   if (service?.descriptor.lease === false) return undefined
@@ -141,19 +143,19 @@ export function leaseMsOf({ service, slice }: Task): number | undefined {
 }
 
 /**
- * What may exist only once has ended 8 s after a majority has last heard this node: 1 s until the
- * node falls silent (`FRESH_MS`), this long until its runner acts, and 2 s for the end itself.
- * Others start it after 8.7 s at the earliest: 0.7 s until they find this node down, and
- * `TAKEOVER_MS`. Less would end it when its node restarts.
+ * Lease of a singleton. The instance has exited 8 s after the last heartbeat that a majority
+ * acknowledged: 1 s until the node stops renewing (`FRESH_MS`), this lease, and 2 s to stop the
+ * process. Other nodes start a replacement after 8.7 s at the earliest: 0.7 s to detect the
+ * failure, plus `TAKEOVER_MS`. A shorter lease would not survive a node restart.
  */
 const SINGLETON_LEASE_MS = 5_000
 /**
- * Of all others. It counts from when a majority has last heard this node, however late that
- * answers.
+ * Lease of all other instances. It counts from the last heartbeat that a majority acknowledged,
+ * however late the responses arrive.
  */
 export const LEASE_MS = 20_000
 
-/** Whether two of the instance may run for a moment. */
+/** Reports whether two copies of the instance may briefly run at the same time. */
 export function mayOverlap({ outlivesNodeMs }: Pick<InstanceSpec, 'outlivesNodeMs'>): boolean {
   return outlivesNodeMs === LEASE_MS
 }

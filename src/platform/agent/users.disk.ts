@@ -11,15 +11,15 @@ import { serviceOwner } from './instance-token.ts'
 export type User = { readonly uid: number; readonly gid: number }
 
 /**
- * The system users of slices, one for each slice of a blueprint, so that none can read the files of
- * another. They have only numbers and cannot log in. A number is never reused, since files may be
- * left that belong to it.
+ * Allocates an OS user to each slice of a blueprint, so that slices cannot read each other's files.
+ * The users are only numeric ids and cannot log in. An id is never reused, since it may still own
+ * files.
  */
 export class SliceUsers {
   readonly #root: string
   readonly #file: string
-  readonly #turn = new Mutex()
-  #numbers: ReadonlyMap<string, number> | undefined
+  readonly #mutex = new Mutex()
+  #uids: ReadonlyMap<string, number> | undefined
 
   /** `root` is the node's data directory. */
   constructor(root: string) {
@@ -27,63 +27,72 @@ export class SliceUsers {
     this.#file = join(root, 'instances', 'users.json')
   }
 
-  /** Returns the user of `<blueprint>.<slice>`. A new number is on the disk before it is used. */
+  /**
+   * Returns the user of `<blueprint>.<slice>`. A new id is written to disk before it is returned.
+   */
   of(owner: string): Promise<User> {
-    return this.#turn.run(async () => {
-      this.#numbers ??= await this.#load()
-      const known = this.#numbers.get(owner)
-      if (known !== undefined) return { uid: known, gid: known }
-      const next = Math.max(UID_MIN - 1, ...this.#numbers.values()) + 1
+    return this.#mutex.run(async () => {
+      this.#uids ??= await this.#load()
+      const existing = this.#uids.get(owner)
+      if (existing !== undefined) return { uid: existing, gid: existing }
+      const next = Math.max(UID_MIN - 1, ...this.#uids.values()) + 1
       if (next > UID_MAX)
         throw new Error(
           `this node has no user IDs left: all ${next - UID_MIN} are assigned to slices`,
         )
-      this.#numbers = await this.#save(new Map(this.#numbers).set(owner, next))
+      this.#uids = await this.#save(new Map(this.#uids).set(owner, next))
       return { uid: next, gid: next }
     })
   }
 
   /**
-   * Reads the file, and restores what is missing in it from the owners of directories. Each slice
-   * then gets the user to whom its files belong.
+   * Reads the id file, and recovers missing entries from directory ownership, so that each slice
+   * keeps the user that owns its files.
    */
   async #load(): Promise<ReadonlyMap<string, number>> {
-    const numbers = await readNumbers(this.#file)
-    const savedCount = numbers.size
+    const uids = await readUids(this.#file)
+    const savedCount = uids.size
     for (const { path, instance } of await ownedDirectories(this.#root)) {
       const { uid = 0 } = (await lstat(path).catch(ignoreMissing)) ?? {}
-      if (!isSliceUser(uid) || [...numbers.values()].includes(uid)) continue
+      if (!isSliceUser(uid) || [...uids.values()].includes(uid)) continue
       const owner = instance === undefined ? undefined : ownerOf(instance)
-      // A number without a slice is only reserved.
-      numbers.set(owner === undefined || numbers.has(owner) ? `#${uid}` : owner, uid)
+      // An id that cannot be matched to a slice is reserved under a placeholder name.
+      const key = owner === undefined || uids.has(owner) ? `#${uid}` : owner
+      uids.set(key, uid)
     }
-    return numbers.size === savedCount ? numbers : this.#save(numbers)
+    return uids.size === savedCount ? uids : this.#save(uids)
   }
 
-  async #save(numbers: ReadonlyMap<string, number>): Promise<ReadonlyMap<string, number>> {
-    await writeDurably(this.#file, JSON.stringify(Object.fromEntries(numbers)))
-    return numbers
+  async #save(uids: ReadonlyMap<string, number>): Promise<ReadonlyMap<string, number>> {
+    await writeDurably(this.#file, JSON.stringify(Object.fromEntries(uids)))
+    return uids
   }
 }
 
-/** Whether a process with this user id is an instance. */
+/** Reports whether a user id is in the range for slices. */
 export function isSliceUser(uid: number): boolean {
   return uid >= UID_MIN && uid <= UID_MAX
 }
 
-/** What nobody else uses, and a container has too: https://systemd.io/UIDS-GIDS/. */
+/**
+ * Start of an id range that is otherwise unused and also available in containers. See
+ * https://systemd.io/UIDS-GIDS/.
+ */
 const UID_MIN = 60_578
 const UID_MAX = 61_183
 
-/** Returns no numbers for a file that is missing, empty or torn. */
-async function readNumbers(file: string): Promise<Map<string, number>> {
+/** Reads the user ids by owner. A missing, empty or partly written file yields an empty map. */
+async function readUids(file: string): Promise<Map<string, number>> {
   const text = (await readFile(file, 'utf8').catch(ignoreMissing)) ?? ''
   return new Map(Object.entries(parseJsonObject(text) ?? {}) as [string, number][])
 }
 
 type OwnedDirectory = { readonly path: string; readonly instance: string | undefined }
 
-/** Lists where slices own files: data directories, then working directories, then shared ones. */
+/**
+ * Lists the directories that slices own: first data directories, then working directories, then
+ * shared directories.
+ */
 async function ownedDirectories(root: string): Promise<OwnedDirectory[]> {
   const ids = await namesIn(join(root, 'instances'))
   const found: OwnedDirectory[] = ids.map((id) => ({ path: dataPath(root, id), instance: id }))
@@ -98,7 +107,10 @@ async function ownedDirectories(root: string): Promise<OwnedDirectory[]> {
   return [...found, ...shared]
 }
 
-/** Returns the name under which an instance's user is kept. A service's id begins with its name. */
+/**
+ * Returns the key under which an instance's user is stored. The id of a service instance begins
+ * with the service name.
+ */
 function ownerOf(instance: string): string {
   const application = parseInstanceId(instance)
   if (application !== undefined) return `${application.blueprint}.${application.slice}`

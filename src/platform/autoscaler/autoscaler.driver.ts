@@ -37,12 +37,12 @@ export type AutoscalerOptions = {
   readonly newRequestId: () => RequestId
   readonly report: Report
   readonly jobs: Jobs
-  /** For the times of recorded decisions. */
+  /** Clock for the timestamps of recorded decisions. */
   readonly wallClock: Clock
   readonly clock?: MonotonicClock
 }
 
-/** A slice with a range of instances, with its desired number. */
+/** An autoscaled slice. `slice.instances` is its current desired count. */
 type Candidate = {
   readonly blueprint: Read<BlueprintRecord>
   readonly slice: DeployedSlice
@@ -50,14 +50,14 @@ type Candidate = {
 }
 
 /**
- * On the leader, polls the nodes for their load and writes the verdicts of the decision tree to the
- * desired state. The reconciler starts and stops the instances. It polls only while a slice has a
- * range, and a new leader begins without samples.
+ * Polls the nodes for their load and writes scaling decisions to the desired state. The reconciler
+ * then starts and stops the instances. Polls only on the leader, and only while a slice uses
+ * autoscaling. A new leader starts without samples.
  */
 export class Autoscaler {
   readonly #options: AutoscalerOptions
   readonly #clock: MonotonicClock
-  /** By `samplesKey`. */
+  /** Recent load samples, keyed by `samplesKey`. */
   #samples = new Map<string, readonly Sample[]>()
   readonly #job: Job
 
@@ -77,7 +77,10 @@ export class Autoscaler {
     return this.#job.close()
   }
 
-  /** While a blueprint changes, its load is spread over two versions and says little of either. */
+  /**
+   * Returns the autoscaled slices of healthy blueprints. During a rollout the load is split between
+   * two versions, so it is not a useful signal.
+   */
   #candidates(): readonly Candidate[] {
     return [...this.#options.state.records.blueprints.values()].flatMap((blueprint) => {
       const { desired, scaled, state } = blueprint.record
@@ -91,7 +94,7 @@ export class Autoscaler {
   async #poll(signal: AbortSignal): Promise<JobResult> {
     const { members, state, statusReports } = this.#options
     if (this.#candidates().length === 0 || !isLeader(members.status())) return undefined
-    const loads = await this.#askNodes()
+    const loads = await this.#queryLoads()
     if (signal.aborted) return undefined
     const candidates = this.#candidates()
     this.#samples = new Map(candidates.map((it) => [samplesKey(it), this.#samplesOf(it, loads)]))
@@ -101,32 +104,38 @@ export class Autoscaler {
     let failure: JobResult
     for (const candidate of candidates) {
       const decision = this.#decide(candidate, placer)
-      if (decision !== undefined) failure = (await this.#write(candidate, decision)) ?? failure
+      if (decision === undefined) continue
+      const writeFailure = await this.#write(candidate, decision)
+      failure = writeFailure ?? failure
     }
     return failure
   }
 
-  async #askNodes(): Promise<Loads> {
+  async #queryLoads(): Promise<Loads> {
     const { members, peers, ownLoad } = this.#options
     const { self, members: all } = members.status()
     const loads = new Map<NodeId, NodeLoad | undefined>([[self, ownLoad()]])
     const others = all.filter(({ id, state }) => id !== self && state !== 'down')
     await Promise.all(
       others.map(async ({ id }) => {
-        const answer = await peers.ask<NodeLoad>(id, { kind: 'load' })
-        loads.set(id, answer.ok ? answer.value : undefined)
+        const response = await peers.ask<NodeLoad>(id, { kind: 'load' })
+        loads.set(id, response.ok ? response.value : undefined)
       }),
     )
     return loads
   }
 
-  /** A missing figure discards the earlier samples, so that no rule reads across it. */
+  /**
+   * Returns the candidate's samples with a new sample appended. If a metric is missing, discards
+   * all samples so that no rule evaluates across the gap.
+   */
   #samplesOf(candidate: Candidate, loads: Loads): readonly Sample[] {
     const { state, statusReports } = this.#options
     const { slice, autoscaling } = candidate
     const { record } = candidate.blueprint
     const blueprint = record.desired.name
-    // The count has to carry the whole load, whether the canary is promoted or ended.
+    // Include the canary's load: the instances must carry all of it, whether the canary is promoted
+    // or canceled.
     const names = namesOf(slice.name, record.desired, record.canary?.version)
     const serving = [slice, ...canarySlices(record).filter(({ name }) => names.includes(name))]
     const nodes = statusReports.nodes()
@@ -143,26 +152,30 @@ export class Autoscaler {
   #decide(candidate: Candidate, placer: Placer): ScalingDecision | undefined {
     const { blueprint, slice, autoscaling } = candidate
     const atMs = this.#options.wallClock.nowMs()
-    const past = blueprint.record.scaled?.decisions.filter((it) => it.slice === slice.name) ?? []
+    const pastDecisions =
+      blueprint.record.scaled?.decisions.filter((it) => it.slice === slice.name) ?? []
     const from = slice.instances
-    const last = past.at(-1)
+    const last = pastDecisions.at(-1)
     const verdict = decideScale({
       autoscaling,
       current: from,
       samples: this.#samples.get(samplesKey(candidate)) ?? [],
       nowMs: this.#clock.nowMs(),
-      coolDownMs: coolDownMsOf(autoscaling, past, atMs),
+      coolDownMs: coolDownMsOf(autoscaling, pastDecisions, atMs),
       last,
       roomFor: (count) => reserve(placer, slice, count),
     })
     if (verdict === undefined) return undefined
     const decision = { atMs, slice: slice.name, from, to: verdict.to, reason: verdict.reason }
-    // A lack of memory is recorded once, not at each poll.
+    // Record a memory shortage once, not at every poll.
     const isRepeated = isLackOfMemory(decision) && last?.from === from && isLackOfMemory(last)
     return isRepeated ? undefined : decision
   }
 
-  /** Refused if the record has changed since the decision; the next poll decides again. */
+  /**
+   * Writes a decision. Does nothing if the record has changed in the meantime; the next poll then
+   * decides again.
+   */
   async #write({ blueprint }: Candidate, decision: ScalingDecision): Promise<JobResult> {
     const { control, state, newRequestId, report } = this.#options
     const { name } = blueprint.record.desired
@@ -180,13 +193,18 @@ export class Autoscaler {
   }
 }
 
-/** Another version or number of instances has samples of its own. */
+/**
+ * Returns the key of a candidate's samples. A new revision or instance count starts a new series.
+ */
 function samplesKey({ blueprint, slice }: Candidate): string {
   const { name, revision } = blueprint.record.desired
   return [name, revision, slice.name, slice.instances].join(' ')
 }
 
-/** Takes room for up to `count` instances, so that the next slice does not count on it too. */
+/**
+ * Reserves capacity for up to `count` instances, so that the next slice cannot claim it too.
+ * Returns the number reserved.
+ */
 function reserve(placer: Placer, slice: DeployedSlice, count: number): number {
   let reserved = 0
   while (reserved < count && placer.take(wantedOf(slice)) !== undefined) reserved++

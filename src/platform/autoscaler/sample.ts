@@ -3,27 +3,33 @@ import type { Autoscaling, InstanceHealth } from '../blueprint/index.ts'
 import { hasStayedHealthy } from '../scheduler/rollout.ts'
 import type { NodeLoad } from '../state/report.ts'
 
-/** The load of all instances of a slice together, at one moment. */
+/** The total load of a slice's instances at one point in time. */
 export type Sample = {
   /** The time of the sample, by a monotonic clock. */
   readonly atMs: number
-  /** The CPU use of the instances that have warmed up: a start takes processor time at any load. */
+  /**
+   * CPU usage of the warmed-up instances. Starting instances are excluded, since they use CPU
+   * regardless of load.
+   */
   readonly cpuCores: number
   readonly requests: number
-  /** The figures of services that the slice has targets for. */
+  /** Values of the service metrics for which the slice has targets. */
   readonly load: Readonly<Record<string, number>>
-  /** The names in the slice's `load` that no service reports, and those that it does report. */
+  /**
+   * Set if no service reports some metric in the slice's `load`. `names` lists the missing metrics,
+   * and `others` the metrics that are reported.
+   */
   readonly unreported?: { readonly names: readonly string[]; readonly others: readonly string[] }
-  /** All desired instances are healthy and have warmed up. */
+  /** Whether all desired instances are healthy and warmed up. */
   readonly isSettled: boolean
 }
 
-/** A slice and what is known of its instances. */
+/** An autoscaled slice and the observed state of its instances. */
 export type Observed = {
   readonly blueprint: string
   readonly autoscaling: Autoscaling
   readonly desired: number
-  /** Those that take requests or are about to. */
+  /** The instances that serve requests or are about to. */
   readonly instances: readonly {
     readonly id: string
     readonly node: NodeId
@@ -31,11 +37,12 @@ export type Observed = {
   }[]
 }
 
-/** The answers of the nodes that are up; undefined for one that has given none. */
+/** The load of each node that is up. The value is undefined if the node did not respond. */
 export type Loads = ReadonlyMap<NodeId, NodeLoad | undefined>
 
 /**
- * Adds up what the nodes have just answered. Undefined when a part of a figure is missing or stale.
+ * Sums the nodes' loads into a sample. Returns undefined if any part of a metric is missing or
+ * stale.
  */
 export function sampleOf(
   { blueprint, autoscaling, desired, instances }: Observed,
@@ -44,27 +51,27 @@ export function sampleOf(
 ): Sample | undefined {
   let cpuCores = 0
   let requests = 0
-  let warm = 0
+  let warmCount = 0
   for (const { id, node, health } of instances) {
     const measured = loads.get(node)?.instances
     if (measured === undefined) return undefined
-    const own = measured.find((instance) => instance.id === id)
-    if (own === undefined) continue
-    requests += own.requests
+    const instanceLoad = measured.find((instance) => instance.id === id)
+    if (instanceLoad === undefined) continue
+    requests += instanceLoad.requests
     if (health === undefined || !hasStayedHealthy(health, autoscaling.warmUpMs)) continue
-    cpuCores += own.cpuCores
-    warm++
+    cpuCores += instanceLoad.cpuCores
+    warmCount++
   }
-  const answers = [...loads.values()]
-  const figures = answers
+  const responses = [...loads.values()]
+  const figures = responses
     .flatMap((it) => it?.figures ?? [])
     .filter((it) => it.blueprint === blueprint)
   const load: [string, number][] = []
   const names: string[] = []
   for (const name of Object.keys(autoscaling.load ?? {})) {
     const parts = figures.filter((it) => it.name === name)
-    // Any node may have a part of the figure.
-    const isPartial = answers.includes(undefined) || parts.some((it) => it.value === undefined)
+    // Any node may contribute to the metric, so all nodes must have responded.
+    const isPartial = responses.includes(undefined) || parts.some((it) => it.value === undefined)
     if (isPartial) return undefined
     if (parts.length === 0) names.push(name)
     load.push([name, parts.reduce((sum, { value = 0 }) => sum + value, 0)])
@@ -75,7 +82,7 @@ export function sampleOf(
     cpuCores,
     requests,
     load: Object.fromEntries(load),
-    isSettled: warm === desired,
+    isSettled: warmCount === desired,
     ...(names.length > 0 && { unreported: { names, others } }),
   }
 }

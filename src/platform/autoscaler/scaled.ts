@@ -1,9 +1,9 @@
-/** How the autoscaler's numbers in a blueprint's record apply to the slices of its versions. */
+/** Applies the instance counts that the autoscaler stores in a blueprint's record to its slices. */
 
 import type { BlueprintRecord, DeployedSlice, Deployment, Scaled } from '../state/records.ts'
 import { successorOf } from '../state/revisions.ts'
 
-/** The slices with the desired number of instances: the autoscaler's, within each one's range. */
+/** Returns the slices with the autoscaler's instance counts, clamped to each slice's range. */
 export function scaledSlices(
   slices: readonly DeployedSlice[],
   scaled: Scaled | undefined,
@@ -16,7 +16,10 @@ export function scaledSlices(
   })
 }
 
-/** A new version begins with as many instances as run now, since the load is the same. */
+/**
+ * Returns the autoscaler state for a new version. The version starts with the current instance
+ * counts, since the load is unchanged.
+ */
 export function carriedOver(
   record: BlueprintRecord | undefined,
   next: Deployment,
@@ -28,16 +31,17 @@ export function carriedOver(
   const counts = current.flatMap(({ name, instances }) =>
     namesOf(name, record.desired, next).map((it) => ({ name: it, instances })),
   )
-  // The rollout may yet fail, and return to a slice that the desired version no longer has.
-  const ofGood = (record.scaled?.slices ?? []).filter(
+  // Keep the counts of slices that only the last healthy version has, since the rollout may still
+  // fail and return to that version.
+  const rollbackCounts = (record.scaled?.slices ?? []).filter(
     ({ name }) =>
       record.good?.slices.some((it) => it.name === name) && counts.every((it) => it.name !== name),
   )
-  const slices = [...counts, ...ofGood]
+  const slices = [...counts, ...rollbackCounts]
   return { slices, decisions: record.scaled?.decisions ?? [] }
 }
 
-/** The record after a decision of the autoscaler. */
+/** Returns the record with a scaling decision applied and appended to its history. */
 export function withDecision(
   record: BlueprintRecord,
   decision: Scaled['decisions'][number],
@@ -62,5 +66,8 @@ export function namesOf(
   return successor === undefined || successor === slice ? [slice] : [slice, successor]
 }
 
-/** Some 250 bytes each, in a value of the control state that also has two versions. */
+/**
+ * Length of the decision history. Each decision takes about 250 bytes of a control state value that
+ * also holds two versions.
+ */
 const DECISIONS_KEPT = 20

@@ -1,11 +1,11 @@
 /**
- * The rules of autoscaling, as pure functions of a slice's recent load:
+ * The autoscaling rules, as pure functions of a slice's recent load:
  *
- *     figures stale                                 nothing
- *     a figure above its target, after the warm-up  up, as far as `max` and the free memory allow
- *     all figures low for the whole cool-down       down, as far as `min` allows
- *     a figure that no service reports              never down, and a verdict that says so
- *     otherwise                                     nothing
+ *     metrics are stale                          no change
+ *     a metric is above target after warm-up     scale up, limited by `max` and free memory
+ *     all metrics stay low for the cool-down     scale down, limited by `min`
+ *     no service reports a configured metric     never scale down, and record the reason
+ *     otherwise                                  no change
  */
 
 import { backOffMs } from '../../base/back-off.ts'
@@ -15,47 +15,61 @@ import type { Sample } from './sample.ts'
 
 export type Facts = {
   readonly autoscaling: Autoscaling
-  /** The desired number of instances. */
+  /** The current desired instance count. */
   readonly current: number
-  /** Without a gap, oldest first, all taken since `current` was decided. */
+  /** Consecutive samples, oldest first, all taken since `current` was decided. */
   readonly samples: readonly Sample[]
-  /** The time by the clock of the samples. */
+  /** The current time, by the same clock as the samples. */
   readonly nowMs: number
   /** The cool-down that applies; see `coolDownMsOf`. */
   readonly coolDownMs: number
-  /** The latest recorded decision on this slice. */
+  /** The latest recorded decision for this slice. */
   readonly last?: ScalingDecision | undefined
-  /** For how many of `count` further instances the nodes have memory. */
+  /** Returns how many of `count` additional instances fit in the nodes' free memory. */
   readonly roomFor: (count: number) => number
 }
 
-/** `to` is the current number when the verdict only says why that does not change. */
+/**
+ * A scaling verdict. `to` equals the current count if the verdict only explains why the count does
+ * not change.
+ */
 export type Verdict = Pick<ScalingDecision, 'to' | 'reason'>
 
-/** Samples are taken every two seconds, so a longer gap means that figures were missing. */
+/**
+ * Maximum gap between samples. They are taken every two seconds, so a longer gap means that metrics
+ * were missing.
+ */
 export const STALE_MS = 7_000
 
-/** A shorter peak is over before a new instance could take a request. */
+/**
+ * Minimum duration of a load peak. A shorter peak is over before a new instance could serve a
+ * request.
+ */
 const PEAK_MS = 10_000
 
 /** The dead band: instances are added above 110% of a target, and removed to reach at most 80%. */
-const UPPER_SHARE = 1.1
-const LOWER_SHARE = 0.8
+const SCALE_UP_RATIO = 1.1
+const SCALE_DOWN_RATIO = 0.8
 
-/** The next number of instances; undefined when it stays. */
-export function decideScale(facts: Facts): Verdict | undefined {
-  const latest = facts.samples.at(-1)
-  if (latest === undefined || facts.nowMs - latest.atMs > STALE_MS) return undefined
-  return scaleUp(facts) ?? scaleDown(facts) ?? noteUnreported(facts)
+/** Decides the next instance count. Returns undefined if there is nothing to change or record. */
+export function decideScale(input: Facts): Verdict | undefined {
+  const latest = input.samples.at(-1)
+  if (latest === undefined || input.nowMs - latest.atMs > STALE_MS) return undefined
+  return scaleUp(input) ?? scaleDown(input) ?? noteUnreported(input)
 }
 
-/** Says once that a figure is not reported, and once that this is over. */
-function noteUnreported(facts: Facts): Verdict | undefined {
-  const { current, last } = facts
-  if (!covers(facts, PEAK_MS)) return undefined
-  const recent = lastOf(facts, PEAK_MS).map(({ unreported }) => unreported)
+/**
+ * Returns a verdict once when a metric becomes unreported, and once when all metrics are reported
+ * again.
+ */
+function noteUnreported(input: Facts): Verdict | undefined {
+  const { current, last } = input
+  if (!hasSamplesFor(input, PEAK_MS)) return undefined
+  const recent = recentSamples(input, PEAK_MS).map(({ unreported }) => unreported)
   const latest = recent.at(-1)
-  if (recent.some((it) => (it === undefined) !== (latest === undefined))) return undefined
+  const isFullyReported = latest === undefined
+  const isStable = recent.every((unreported) => (unreported === undefined) === isFullyReported)
+  if (!isStable) return undefined
   if (latest === undefined) {
     const wasNoted = last?.reason.startsWith(UNREPORTED)
     return wasNoted
@@ -65,47 +79,53 @@ function noteUnreported(facts: Facts): Verdict | undefined {
   const others = latest.others.join(', ') || 'none'
   const text = `${UNREPORTED} ${latest.names.join(', ')}, so the autoscaler will not scale down; reported metrics: ${others}`
   const reason = text.length > REASON_LENGTH_MAX ? `${text.slice(0, REASON_LENGTH_MAX)}…` : text
-  // The list of the others changes with use, which the control state must not.
+  // Ignore the list of reported metrics. It varies with usage, which must not cause writes to the
+  // control state.
   const isNoted = last?.reason.split(';')[0] === reason.split(';')[0]
   return isNoted ? undefined : { to: current, reason }
 }
 
 const UNREPORTED = 'no service reports'
 
-/** Twenty decisions are kept in one value of the control state. */
+/** Keeps reasons short, since twenty decisions share one control state value. */
 const REASON_LENGTH_MAX = 250
 
-/** Whether a decision only records that the nodes lacked memory for more instances. */
+/** Reports whether a decision only records that there was not enough memory for more instances. */
 export function isLackOfMemory({ from, to, reason }: ScalingDecision): boolean {
   return from === to && reason.includes(LACK_OF_MEMORY)
 }
 
 const LACK_OF_MEMORY = 'the nodes lack memory'
 
-/** At most doubles, since a backlog says that there are too few instances but not how many. */
-function scaleUp(facts: Facts): Verdict | undefined {
-  const { autoscaling, current, roomFor } = facts
-  if (current >= autoscaling.max || !covers(facts, Math.max(PEAK_MS, autoscaling.warmUpMs))) {
-    return undefined
-  }
-  const demands = lastOf(facts, PEAK_MS).map((sample) => demandOf(sample, autoscaling))
+/**
+ * Adds instances if the load has stayed above its target. At most doubles the count, since a
+ * backlog shows that there are too few instances but not how many are needed.
+ */
+function scaleUp(input: Facts): Verdict | undefined {
+  const { autoscaling, current, roomFor } = input
+  if (current >= autoscaling.max) return undefined
+  if (!hasSamplesFor(input, Math.max(PEAK_MS, autoscaling.warmUpMs))) return undefined
+  const demands = recentSamples(input, PEAK_MS).map((sample) => demandOf(sample, autoscaling))
   const least = demands.reduce((a, b) => (b.instances < a.instances ? b : a))
-  if (least.instances <= current * UPPER_SHARE) return undefined
+  if (least.instances <= current * SCALE_UP_RATIO) return undefined
   const wanted = Math.min(Math.ceil(least.instances), 2 * current, autoscaling.max)
   const to = current + roomFor(wanted - current)
   const reason = `at least ${describe(least, PEAK_MS)}`
   return { to, reason: to < wanted ? `${reason}; ${LACK_OF_MEMORY} for ${wanted}` : reason }
 }
 
-/** At most halves, since low figures may be low only because there are so many instances. */
-function scaleDown(facts: Facts): Verdict | undefined {
-  const { autoscaling, current, coolDownMs } = facts
-  if (current <= autoscaling.min || !covers(facts, coolDownMs)) return undefined
-  const samples = lastOf(facts, coolDownMs)
+/**
+ * Removes instances if the load has stayed low. At most halves the count, since the metrics may be
+ * low only because there are so many instances.
+ */
+function scaleDown(input: Facts): Verdict | undefined {
+  const { autoscaling, current, coolDownMs } = input
+  if (current <= autoscaling.min || !hasSamplesFor(input, coolDownMs)) return undefined
+  const samples = recentSamples(input, coolDownMs)
   if (!samples.every((it) => it.isSettled && it.unreported === undefined)) return undefined
   const demands = samples.map((sample) => demandOf(sample, autoscaling))
   const most = demands.reduce((a, b) => (b.instances > a.instances ? b : a))
-  const needed = Math.ceil(most.instances / LOWER_SHARE)
+  const needed = Math.ceil(most.instances / SCALE_DOWN_RATIO)
   const to = Math.max(needed, Math.ceil(current / 2), autoscaling.min)
   return to < current ? { to, reason: `at most ${describe(most, coolDownMs)}` } : undefined
 }
@@ -114,8 +134,9 @@ function scaleDown(facts: Facts): Verdict | undefined {
 const BACK_OFF_FACTOR_MAX = 8
 
 /**
- * The slice's cool-down with its back-off: doubled for each recent removal of instances that had to
- * be taken back soon. `decisions` are those of this slice, and `nowMs` is by their clock.
+ * Returns the slice's cool-down with back-off: doubled for each recent scale-down that was soon
+ * reversed. `decisions` must belong to this slice, and `nowMs` must come from the same clock as
+ * their timestamps.
  */
 export function coolDownMsOf(
   autoscaling: Autoscaling,
@@ -126,7 +147,8 @@ export function coolDownMsOf(
   const changes = decisions.filter(({ from, to }) => from !== to)
   const reversals = changes.filter(({ atMs, from, to }, index) => {
     const before = changes[index - 1]
-    if (before === undefined || before.to >= before.from || to <= from) return false
+    const followsScaleDown = before !== undefined && before.to < before.from
+    if (!followsScaleDown || to <= from) return false
     const isSoon = atMs - before.atMs <= autoscaling.coolDownMs + autoscaling.warmUpMs
     return isSoon && nowMs - atMs <= 4 * longestMs
   })
@@ -137,9 +159,7 @@ function longestCoolDownMs({ coolDownMs }: Autoscaling): number {
   return BACK_OFF_FACTOR_MAX * coolDownMs
 }
 
-/**
- * The samples with a further one. Those before a gap, or older than any rule reads, are dropped.
- */
+/** Appends a sample. Drops the samples that precede a gap or are older than any rule needs. */
 export function withSample(
   samples: readonly Sample[],
   sample: Sample,
@@ -147,11 +167,12 @@ export function withSample(
 ): readonly Sample[] {
   const latest = samples.at(-1)
   if (latest === undefined || sample.atMs - latest.atMs > STALE_MS) return [sample]
-  const keptMs = Math.max(PEAK_MS, autoscaling.warmUpMs, longestCoolDownMs(autoscaling)) + STALE_MS
-  return [...samples.filter(({ atMs }) => sample.atMs - atMs <= keptMs), sample]
+  const retentionMs =
+    Math.max(PEAK_MS, autoscaling.warmUpMs, longestCoolDownMs(autoscaling)) + STALE_MS
+  return [...samples.filter(({ atMs }) => sample.atMs - atMs <= retentionMs), sample]
 }
 
-/** A figure, and the number of instances that would bring it to its target. */
+/** A metric, and the instance count that would bring it to its target. */
 type Demand = {
   readonly unit: string
   readonly total: number
@@ -159,26 +180,26 @@ type Demand = {
   readonly instances: number
 }
 
-/** The figure of the sample that needs the most instances. */
+/** Returns the demand of the metric that needs the most instances. */
 function demandOf(sample: Sample, { cpuCores, requests, load = {} }: Autoscaling): Demand {
-  const figures = [
+  const metrics = [
     { unit: 'cores in use', total: sample.cpuCores, target: cpuCores },
     { unit: 'requests in flight', total: sample.requests, target: requests },
     ...Object.entries(load).map(([unit, target]) => {
       return { unit, total: sample.load[unit] ?? 0, target }
     }),
   ]
-  return figures
-    .map((figure) => ({ ...figure, instances: figure.total / figure.target }))
+  return metrics
+    .map((metric) => ({ ...metric, instances: metric.total / metric.target }))
     .reduce((a, b) => (b.instances > a.instances ? b : a))
 }
 
-function covers({ samples: [first], nowMs }: Facts, periodMs: number): boolean {
+function hasSamplesFor({ samples: [first], nowMs }: Facts, periodMs: number): boolean {
   return first !== undefined && nowMs - first.atMs >= periodMs
 }
 
-/** Never empty: the latest sample counts for any period. */
-function lastOf({ samples, nowMs }: Facts, periodMs: number): readonly Sample[] {
+/** Returns the samples of the last `periodMs`. Always includes the latest sample. */
+function recentSamples({ samples, nowMs }: Facts, periodMs: number): readonly Sample[] {
   return samples.filter((sample) => nowMs - sample.atMs <= periodMs || sample === samples.at(-1))
 }
 

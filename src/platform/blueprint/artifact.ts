@@ -1,33 +1,39 @@
-/** The coordinates of a slice, in the forms that `aether resolve` takes. */
+/** The parsed coordinates of a slice. The same notations are accepted as by `aether resolve`. */
 export type SliceArtifact = {
   readonly groupId: string
   readonly artifactId: string
-  /** The files that may be meant, in Maven's notation and in the order in which they are tried. */
+  /** The files that the coordinates may refer to, in Maven notation and in lookup order. */
   readonly candidates: readonly string[]
 }
 
 /**
- * Reads `group:artifact:version`, Gradle's `group:artifact:version[:classifier][@extension]` and
- * Maven's `group:artifact:extension[:classifier]:version`. Without an extension it is a jar or a
- * war.
+ * Parses `group:artifact:version`, Gradle's `group:artifact:version[:classifier][@extension]` or
+ * Maven's `group:artifact:extension[:classifier]:version`. Without an extension, the candidates are
+ * a jar and a war.
  */
 export function parseSliceArtifact(text: string): SliceArtifact | undefined {
-  const [notation = '', given, ...more] = text.split('@')
+  const [notation = '', explicitExtension, ...extraParts] = text.split('@')
   const parts = notation.split(':')
   if (parts.length < 3 || parts.length > 5 || parts.includes('')) return undefined
-  if (more.length > 0 || given === '') return undefined
+  if (extraParts.length > 0 || explicitExtension === '') return undefined
   const [groupId = '', artifactId = '', third = '', classifier] = parts
-  const isMavens = parts.length === 5 || (parts.length === 4 && /^[jw]ar$/i.test(third))
-  if (isMavens) return given === undefined ? { groupId, artifactId, candidates: [text] } : undefined
-  const candidates = (given === undefined ? ['jar', 'war'] : [given]).map((extension) => {
+  const isMavenNotation = parts.length === 5 || (parts.length === 4 && /^[jw]ar$/i.test(third))
+  if (isMavenNotation) {
+    return explicitExtension === undefined ? { groupId, artifactId, candidates: [text] } : undefined
+  }
+  const extensions = explicitExtension === undefined ? ['jar', 'war'] : [explicitExtension]
+  const candidates = extensions.map((extension) => {
     const isPlain = extension === 'jar' && classifier === undefined
-    const kind = isPlain ? [] : [extension, classifier ?? []].flat()
-    return [groupId, artifactId, ...kind, third].join(':')
+    const qualifiers = isPlain ? [] : [extension, classifier ?? []].flat()
+    return [groupId, artifactId, ...qualifiers, third].join(':')
   })
   return { groupId, artifactId, candidates }
 }
 
-/** An artifactId as part of URLs and file names: `Shop_2.13` is `shop-2-13`. */
+/**
+ * Converts an artifactId to a name that is safe in URLs and file names: `Shop_2.13` becomes
+ * `shop-2-13`.
+ */
 export function sliceNameOf(artifactId: string): string {
   return artifactId
     .toLowerCase()
@@ -39,7 +45,10 @@ export function sliceNameOf(artifactId: string): string {
 
 const NAME_LENGTH_MAX = 40
 
-/** Names end up in URLs, file names and environment variables. */
+/**
+ * Pattern for valid names. It is strict because names appear in URLs, file names and environment
+ * variables.
+ */
 export const NAME = /^[a-z0-9](?:[a-z0-9-]{0,38}[a-z0-9])?$/
 export const NAME_RULE =
   'at most 40 lowercase letters, digits and hyphens, and must start and end with a letter or digit'

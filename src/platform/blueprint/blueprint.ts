@@ -8,26 +8,32 @@ import { patternOf, routeKey } from './route-pattern.ts'
 import { contradictionsIn, SliceSettings, sliceOf } from './slice.ts'
 import { keyOf, type SliceSpec } from './slice-spec.ts'
 
-/** The applications that a TOML file describes. */
+/** An application, as described by its TOML file. */
 export type Blueprint = {
   readonly name: string
   /** The scope of short call names; undefined for the default environment. */
   readonly environment?: string | undefined
-  /** The host of routes that specify none. It is already applied to `routes` and `slices`. */
+  /** Default host for routes that specify none. It is already applied to `routes` and `slices`. */
   readonly routeHost?: string | undefined
-  /** Infrastructure services that have to run first. */
+  /** Infrastructure services that must be running first. */
   readonly requires: readonly Requirement[]
   readonly slices: readonly SliceSpec[]
   readonly routes: readonly Route[]
-  /** How long instances stay healthy before this version is good; see `minHealthyMsOf`. */
+  /**
+   * How long instances must stay healthy before this version counts as healthy; see
+   * `minHealthyMsOf`.
+   */
   readonly minHealthyMs?: number | undefined
-  /** What `[caches]` sets. */
+  /** The settings from `[caches]`. */
   readonly caches?: CacheConfigs | undefined
-  /** What `[services.<name>]` sets, as written. The descriptor of the service says what it may. */
+  /** The raw `[services.<name>]` tables. Each service's descriptor defines the allowed settings. */
   readonly services?: Readonly<Record<string, Readonly<Record<string, unknown>>>> | undefined
 }
 
-/** What a service gets from the sections that blueprints have for it by name: `[caches]`. */
+/**
+ * Returns a service's settings from built-in blueprint sections. Only `caching` has such a section,
+ * `[caches]`.
+ */
 export function builtInSettingsFor(
   { caches }: Pick<Blueprint, 'caches'>,
   service: string,
@@ -36,7 +42,7 @@ export function builtInSettingsFor(
   return service === 'caching' ? { caches, revisions } : {}
 }
 
-/** The blueprint's `min_healthy_time`, or the default. */
+/** Returns the blueprint's `min_healthy_time`, or the default. */
 export function minHealthyMsOf({ minHealthyMs }: Pick<Blueprint, 'minHealthyMs'>): number {
   return minHealthyMs ?? DEFAULT_MIN_HEALTHY_MS
 }
@@ -44,8 +50,8 @@ export function minHealthyMsOf({ minHealthyMs }: Pick<Blueprint, 'minHealthyMs'>
 export type Requirement = {
   readonly service: string
   /**
-   * A range of versions in npm's syntax. The running service has to match it, and is never replaced
-   * for it.
+   * A version range in npm syntax. The running service must match it, and is never upgraded to
+   * satisfy it.
    */
   readonly range?: string | undefined
 }
@@ -59,7 +65,7 @@ const RouteHost = z.string().transform((host, context) => {
 
 export const DEFAULT_ENVIRONMENT = 'default'
 
-/** Programs that fail after opening their port mostly do so within a second or two. */
+/** Most programs that fail after opening their port do so within a second or two. */
 const DEFAULT_MIN_HEALTHY_MS = 5_000
 
 const File = z.strictObject({
@@ -68,7 +74,7 @@ const File = z.strictObject({
     name: z.string().regex(NAME, `must have ${NAME_RULE}`),
     /** Such as `"staging"`. Calls by short name reach only slices of the same environment. */
     environment: z.string().regex(NAME, `must have ${NAME_RULE}`).default(DEFAULT_ENVIRONMENT),
-    /** The host of all its routes that specify none, self-registered routes included. */
+    /** The default host for routes that specify none, including self-registered routes. */
     routeHost: RouteHost.optional(),
     /** Required services. `"caching@^1.2"` also constrains the version. */
     requires: z.array(z.string()).default([]),
@@ -86,37 +92,37 @@ const File = z.strictObject({
 
 export { File as BlueprintFile }
 
-/** All faults in the tables of a file, and the blueprint as far as it is sound. */
+/** Builds a blueprint from the file's tables. Returns the valid parts together with all errors. */
 export function readBlueprint(file: z.output<typeof File>): {
   readonly blueprint: Blueprint
   readonly faults: readonly Fault[]
 } {
   const { name, environment, routeHost, requires, minHealthyTime } = file.blueprint
   const slices = Object.entries(file.slices).map(([key, given]) => sliceOf(key, given, routeHost))
-  const sound = slices.filter(isSound)
+  const validSlices = slices.filter(isValid)
   const routes = Object.entries(file.routing).map(([key, target]) =>
-    routeTo(key, target, file, sound),
+    routeTo(key, target, file, validSlices),
   )
-  const requirements = requires.map((text, at) => requirementOf(text, at))
-  const hasCaching = requirements.some((it) => isSound(it) && it.service === 'caching')
+  const requirements = requires.map((text, index) => requirementOf(text, index))
+  const hasCaching = requirements.some((it) => isValid(it) && it.service === 'caching')
   const { caches, faults: cacheFaults } = readCaches(file.caches, hasCaching)
   const faults = [
     ...cacheFaults,
-    ...unrequired(file.services, requirements),
+    ...unrequiredServiceFaults(file.services, requirements),
     ...slices,
-    ...sound.flatMap(contradictionsIn),
+    ...validSlices.flatMap(contradictionsIn),
     ...routes,
     ...requirements,
-    ...twice(slices),
-    ...shared(file.routing, routes),
+    ...duplicateSliceFaults(slices),
+    ...duplicateRouteFaults(file.routing, routes),
   ].filter(isFault)
   const blueprint = {
     name,
     environment: environment === DEFAULT_ENVIRONMENT ? undefined : environment,
     routeHost,
-    requires: requirements.filter(isSound),
-    slices: sound,
-    routes: routes.filter(isSound),
+    requires: requirements.filter(isValid),
+    slices: validSlices,
+    routes: routes.filter(isValid),
     minHealthyMs: minHealthyTime,
     caches,
     services: file.services,
@@ -124,16 +130,19 @@ export function readBlueprint(file: z.output<typeof File>): {
   return { blueprint, faults }
 }
 
-function unrequired(tables: object = {}, requires: readonly (Requirement | Fault)[]): Fault[] {
+function unrequiredServiceFaults(
+  tables: object = {},
+  requires: readonly (Requirement | Fault)[],
+): Fault[] {
   return Object.keys(tables)
-    .filter((name) => !requires.some((it) => isSound(it) && it.service === name))
+    .filter((name) => !requires.some((it) => isValid(it) && it.service === name))
     .map((name) => ({
       path: ['services', name],
       detail: `[services.${name}] needs requires = ["${name}"] in [blueprint]`,
     }))
 }
 
-/** A line of `[routing]`, which may name its slice by the artifactId as it is. */
+/** Parses a line of `[routing]`, which may refer to its slice by name or by artifactId. */
 function routeTo(
   key: string,
   target: z.output<typeof RouteSettings>,
@@ -141,16 +150,16 @@ function routeTo(
   slices: readonly SliceSpec[],
 ): Route | Fault {
   const artifactIds = Object.keys(file.slices).map((slice) => slice.split(':')[1] ?? slice)
-  const named = target.slice.replace(/^[^:]*/, (id) =>
+  const normalizedTarget = target.slice.replace(/^[^:]*/, (id) =>
     artifactIds.includes(id) ? sliceNameOf(id) : id,
   )
-  const route = routeOf(key, { ...target, slice: named }, artifactIds.map(sliceNameOf))
+  const route = routeOf(key, { ...target, slice: normalizedTarget }, artifactIds.map(sliceNameOf))
   if (isFault(route)) return route
-  const isToWorker = slices.some((it) => it.name === route.slice && it.isWorker)
-  if (!isToWorker) return { ...route, host: route.host ?? file.blueprint.routeHost }
+  const targetsWorker = slices.some((it) => it.name === route.slice && it.isWorker)
+  if (!targetsWorker) return { ...route, host: route.host ?? file.blueprint.routeHost }
   return {
     path: ['routing', key],
-    detail: `${named} has port = false, so it cannot receive requests`,
+    detail: `${normalizedTarget} has port = false, so it cannot receive requests`,
   }
 }
 
@@ -158,12 +167,15 @@ function isFault(value: object): value is Fault {
   return 'detail' in value
 }
 
-function isSound<T extends object>(value: T | Fault): value is T {
+function isValid<T extends object>(value: T | Fault): value is T {
   return !isFault(value)
 }
 
-/** Rejects slices with the same name, since routes and calls could not tell them apart. */
-function twice(slices: readonly (SliceSpec | Fault)[]): Fault[] {
+/**
+ * Returns an error for each duplicate slice name, since routes and calls could not distinguish the
+ * slices.
+ */
+function duplicateSliceFaults(slices: readonly (SliceSpec | Fault)[]): Fault[] {
   const seen = new Map<string, string>()
   return slices.flatMap((slice) => {
     if (isFault(slice)) return []
@@ -177,26 +189,26 @@ function twice(slices: readonly (SliceSpec | Fault)[]): Fault[] {
   })
 }
 
-/** Two lines can mean the same requests. */
-function shared(table: object, routes: readonly (Route | Fault)[]): Fault[] {
+/** Returns an error for each route that matches the same requests as an earlier route. */
+function duplicateRouteFaults(table: object, routes: readonly (Route | Fault)[]): Fault[] {
   const seen = new Map<string, string>()
-  return Object.keys(table).flatMap((written, at) => {
-    const route = routes[at]
+  return Object.keys(table).flatMap((routingKey, index) => {
+    const route = routes[index]
     if (route === undefined || isFault(route)) return []
     const key = routeKey(route)
     const first = seen.get(key)
-    seen.set(key, written)
+    seen.set(key, routingKey)
     if (first === undefined) return []
-    return [{ path: ['routing', written], detail: `"${first}" matches the same requests` }]
+    return [{ path: ['routing', routingKey], detail: `"${first}" matches the same requests` }]
   })
 }
 
-/** `caching` or `caching@^1.2`. */
-function requirementOf(text: string, at: number): Requirement | Fault {
+/** Parses an entry of `requires`, such as `caching` or `caching@^1.2`. */
+function requirementOf(text: string, index: number): Requirement | Fault {
   const [service = '', range] = text.split('@', 2)
   if (NAME.test(service)) return { service, range }
   return {
-    path: ['blueprint', 'requires', String(at)],
+    path: ['blueprint', 'requires', String(index)],
     detail: `"${text}" is not a valid service: write "http-routing", or "caching@^1.2" with a range`,
   }
 }

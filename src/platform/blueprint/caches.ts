@@ -3,7 +3,7 @@ import { parseBytes, parseDuration } from '../../base/quantity.ts'
 import { quantity, readSettings } from '../../slice/index.ts'
 import type { Fault } from './fault.ts'
 
-/** The settings of a cache that a blueprint gives; the others are absent. */
+/** The cache settings that a blueprint specifies. Unspecified settings are absent. */
 export type CacheConfig = {
   readonly replicas?: number
   readonly writeQuorum?: number
@@ -15,36 +15,44 @@ export type CacheConfig = {
   readonly partitioned?: boolean
 }
 
-/** By the name of a cache or the number of a database, and under `*` for all 16 databases. */
+/** Settings by cache name or database number. The key `*` applies to all 16 databases. */
 export type CacheConfigs = Readonly<Record<string, CacheConfig>>
 
-/** Reads `[caches]` with its tables, such as `[caches.1]`. Without any there are no `caches`. */
+/**
+ * Parses `[caches]` and its subtables, such as `[caches.1]`. Omits `caches` if the section is
+ * empty.
+ */
 export function readCaches(
   section: Readonly<Record<string, unknown>>,
-  isRequired: boolean,
+  requiresCaching: boolean,
 ): { readonly caches?: CacheConfigs; readonly faults: readonly Fault[] } {
-  const given = Object.entries(section).sort(([a], [b]) => (a < b ? -1 : 1))
-  if (given.length === 0) return { faults: [] }
-  const faults: Fault[] = isRequired ? [] : [{ path: ['caches'], detail: NOT_REQUIRED }]
-  const common = Object.fromEntries(given.filter(([, value]) => !isTable(value)))
-  const databases = configIn(common, ['caches'], {}, faults)
-  const named = given.flatMap(([name, table]) => {
+  const entries = Object.entries(section).sort(([a], [b]) => (a < b ? -1 : 1))
+  if (entries.length === 0) return { faults: [] }
+  const faults: Fault[] = requiresCaching ? [] : [{ path: ['caches'], detail: NOT_REQUIRED }]
+  const common = Object.fromEntries(entries.filter(([, value]) => !isTable(value)))
+  const databases = readCacheTable(common, ['caches'], {}, faults)
+  const named = entries.flatMap(([name, table]) => {
     if (!isTable(table)) return []
     const path = ['caches', name]
     if (!NAME.test(name)) faults.push({ path, detail: `"${name}" ${NAME_RULE}` })
-    return [[name, configIn(table, path, /^\d/.test(name) ? databases : {}, faults)] as const]
+    const isDatabase = /^\d/.test(name)
+    const config = readCacheTable(table, path, isDatabase ? databases : {}, faults)
+    return [[name, config] as const]
   })
   return { caches: { '*': databases, ...Object.fromEntries(named) }, faults }
 }
 
-/** Adds to `faults` what is wrong with the table. What it leaves out is as in `inherited`. */
-function configIn(
+/**
+ * Parses one cache table and appends its errors to `faults`. `inherited` supplies omitted settings
+ * for the quorum check.
+ */
+function readCacheTable(
   table: unknown,
   path: readonly string[],
   inherited: CacheConfig,
   faults: Fault[],
 ): CacheConfig {
-  // Within the tables around it, so that messages have the whole name of a key.
+  // Nest the table under its path, so that error messages show each key's full name.
   const name = path.join('.')
   const read = readSettings(z.object({ [name]: Table }), { [name]: table })
   if (read.issues !== undefined) {
@@ -53,13 +61,17 @@ function configIn(
     }
     return {}
   }
-  const { defaultTtl, maxBytes, maxEntries, ...same } = read.value[name] ?? {}
-  const all = { ...same, defaultTtlMs: defaultTtl, bytesMax: maxBytes, entriesMax: maxEntries }
+  const { defaultTtl, maxBytes, maxEntries, ...unrenamed } = read.value[name] ?? {}
+  const all = { ...unrenamed, defaultTtlMs: defaultTtl, bytesMax: maxBytes, entriesMax: maxEntries }
   const config: CacheConfig = Object.fromEntries(
     Object.entries(all).filter(([, value]) => value !== undefined),
   )
-  if (config.partitioned && !/^[a-z]/.test(path[1] ?? '')) {
-    faults.push({ path: [...path, 'partitioned'], detail: `${name}: ${DATABASES_ARE_WHOLE}` })
+  const isNamedCache = /^[a-z]/.test(path[1] ?? '')
+  if (config.partitioned && !isNamedCache) {
+    faults.push({
+      path: [...path, 'partitioned'],
+      detail: `${name}: ${DATABASE_NOT_PARTITIONABLE}`,
+    })
   }
   const { replicas = DEFAULT_REPLICAS, writeQuorum = 1 } = { ...inherited, ...config }
   if (writeQuorum > replicas) {
@@ -74,21 +86,27 @@ function isTable(value: unknown): boolean {
 }
 
 const DEFAULT_REPLICAS = 2
-/** As many as the table of the caches has in a row. */
-const COPIES_RULE = 'must be a whole number from 1 to 5'
-const Copies = z.int(COPIES_RULE).min(1, COPIES_RULE).max(5, COPIES_RULE)
+/** The limit of 5 is the number of replicas in a row of the caching service's partition table. */
+const REPLICAS_RULE = 'must be a whole number from 1 to 5'
+const ReplicaCount = z.int(REPLICAS_RULE).min(1, REPLICAS_RULE).max(5, REPLICAS_RULE)
 const ENTRIES_RULE = 'must be a whole number above 0'
 
 const Table = z.strictObject({
   /** The number of nodes that store each entry, up to 5. The default is 2. */
-  replicas: Copies.optional(),
+  replicas: ReplicaCount.optional(),
   /** How many replicas must store a write before it is acknowledged. The default is 1. */
-  writeQuorum: Copies.optional(),
-  /** The expiry of entries that are written without one. */
+  writeQuorum: ReplicaCount.optional(),
+  /** The time to live of entries that are written without an expiry. */
   defaultTtl: z.optional(quantity(parseDuration, 'must be a duration such as "10m"', 1)),
-  /** `lru`, the default; `lfu`; or `none`, which makes a full cache reject new data. */
+  /**
+   * The eviction policy: `lru`, the default; `lfu`; or `none`, which makes a full cache reject new
+   * data.
+   */
   eviction: z.enum(['lru', 'lfu', 'none']).optional(),
-  /** `memory`, the default, or `persistent`, which keeps the entries in files too. */
+  /**
+   * The storage engine: `memory`, the default, or `persistent`, which also stores the entries in
+   * files.
+   */
   engine: z.enum(['memory', 'persistent']).optional(),
   /** The maximum size of each cache. */
   maxBytes: z.optional(quantity(parseBytes, 'must be an amount of memory such as "64MB"')),
@@ -101,6 +119,6 @@ const Table = z.strictObject({
 const NAME = /^(?:[a-z][a-z0-9_-]{0,62}|\d|1[0-5])$/
 const NAME_RULE =
   'is not a database number from 0 to 15 or a cache name such as prices or page-parts'
-const DATABASES_ARE_WHOLE =
+const DATABASE_NOT_PARTITIONABLE =
   'numbered Redis databases cannot be partitioned; use a named cache such as [caches.prices]'
 const NOT_REQUIRED = '[caches] needs requires = ["caching"] in [blueprint]'

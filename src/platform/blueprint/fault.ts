@@ -1,2 +1,2 @@
-/** A fault at `path` in the file, in a sentence that says what is allowed. */
+/** An error at the key `path` of a blueprint file. `detail` explains what is allowed. */
 export type Fault = { readonly path: readonly string[]; readonly detail: string }

@@ -1,13 +1,18 @@
 import { utf8 } from '../../base/bytes.ts'
 import { TomlFile, type TomlRefusal } from '../../base/toml.ts'
 
-/** The syntax errors of a file, and its tables without the lines of those if that can be read. */
+/**
+ * The syntax errors of a file, and its content without the faulty lines. `file` is undefined if the
+ * remaining lines cannot be parsed either.
+ */
 export type LenientRead = {
   readonly errors: readonly TomlRefusal[]
   readonly file: TomlFile | undefined
 }
 
-/** Goes on after a syntax error in a setting of one line, to find the errors that follow. */
+/**
+ * Parses a file. Skips single-line settings with syntax errors, so that later errors are found too.
+ */
 export function readLeniently(
   bytes: Uint8Array,
   read: (bytes: Uint8Array) => ReturnType<typeof TomlFile.read>,
@@ -19,23 +24,29 @@ export function readLeniently(
     if (file.ok) return { errors, file: file.value }
     errors.push(file.error)
     const lines = new TextDecoder('utf-8').decode(rest).split(/\r\n?|\n/)
-    if (!isWholeSetting(lines[file.error.line - 1] ?? '')) break
+    if (!isCompleteSetting(lines[file.error.line - 1] ?? '')) break
     rest = utf8(lines.with(file.error.line - 1, '').join('\n'))
   }
   return { errors, file: undefined }
 }
 
-/** Each costs another parse; a file with more is hardly a blueprint. */
+/** Each error costs another parse, and a file with more errors is unlikely to be a blueprint. */
 const ERRORS_MAX = 20
 
-/** Whether the line can go without changing what other lines mean. A NUL is a sign of UTF-16. */
-function isWholeSetting(line: string): boolean {
-  const count = (signs: RegExp) => line.match(signs)?.length ?? 0
-  const isOpen = count(/[[{]/g) !== count(/[\]}]/g) || /"{3}|'{3}/.test(line)
-  return /^\s*[^\s[].*=/.test(line) && !isOpen && !line.includes('\0')
+/**
+ * Reports whether a line is a complete setting, which can be removed without changing the meaning
+ * of other lines. A NUL character suggests a UTF-16 file.
+ */
+function isCompleteSetting(line: string): boolean {
+  const count = (pattern: RegExp) => line.match(pattern)?.length ?? 0
+  const spansLines = count(/[[{]/g) !== count(/[\]}]/g) || /"{3}|'{3}/.test(line)
+  return /^\s*[^\s[].*=/.test(line) && !spansLines && !line.includes('\0')
 }
 
-/** The tables of the file with each decimal number as written: `1.10` is a version, not 1.1. */
+/**
+ * Returns the file's tables with decimal numbers as strings, so that a version such as `1.10` does
+ * not become 1.1.
+ */
 export function withDecimalsAsText({ text, table }: TomlFile): TomlFile['table'] {
   const quoted = text.replace(TOKEN, (token) => (DECIMAL.test(token) ? `"${token}"` : token))
   if (quoted === text) return table
@@ -43,7 +54,7 @@ export function withDecimalsAsText({ text, table }: TomlFile): TomlFile['table']
   return file.ok ? file.value.table : table
 }
 
-/** A string, a comment, or a bare word that ends a value. */
+/** Matches a string, a comment, or a bare word at the end of a value. */
 const TOKEN =
   /"{3}(?:\\[\s\S]|[^\\])*?"{3,5}|'{3}[\s\S]*?'{3,5}|"(?:\\.|[^"\\\n])*"|'[^'\n]*'|#.*|(?<![\w.:+-])[\w.:+-]+(?=[ \t]*(?:[,\]}#]|$))/gm
 const DECIMAL = /^[+-]?\d+(?:\.\d+|(?:\.\d+)?e[+-]?\d+)$/i

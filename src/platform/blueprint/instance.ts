@@ -3,15 +3,18 @@ import type { NodeId } from '../../base/ids.ts'
 /** One instance of a slice, as assigned to a node. */
 export type Instance = {
   /**
-   * `<blueprint>.<slice>.<number>`; never reused, except for a replacement that takes over its
-   * place or its data directory.
+   * Instance id, `<blueprint>.<slice>.<number>`. It is reused only by a replacement that takes over
+   * the instance's place or its data directory.
    */
   readonly id: string
   readonly slice: string
-  /** Instances of one build are interchangeable. */
+  /** Digest of the jar and settings. Instances of the same build are interchangeable. */
   readonly build: string
   readonly node: NodeId
-  /** The instance gets no new requests, and stops when it has answered the current ones. */
+  /**
+   * Whether the instance is draining: it gets no new requests, and stops when its current requests
+   * have finished.
+   */
   readonly isLeaving: boolean
 }
 
@@ -19,11 +22,11 @@ export type Instance = {
 export type InstanceHealth = {
   readonly build: string
   readonly state: 'starting' | 'healthy' | 'unhealthy' | 'stopping' | 'waiting' | 'failed'
-  /** How often it has crashed since it was assigned to the node. */
+  /** Number of crashes since the instance was assigned to the node. */
   readonly restarts: number
-  /** For how long it has been healthy without a break. Older nodes do not report it. */
+  /** How long the instance has been continuously healthy. Older nodes do not report this. */
   readonly healthyMs?: number | undefined
-  /** Why it is not healthy, in words. */
+  /** Human-readable reason why the instance is not healthy. */
   readonly reason?: string | undefined
 }
 
@@ -33,35 +36,39 @@ export type Wanted = {
   readonly build: string
   readonly instances: number
   readonly memoryBytes: number
-  /** The least version of Java that runs it; undefined when it needs none. */
+  /** Minimum Java version. Undefined if the slice does not need Java. */
   readonly java?: number | undefined
-  /** No newer version will do, since its blueprint names this one. */
+  /** Whether the blueprint pins the Java version, so that a newer version is not acceptable. */
   readonly isJavaExact?: boolean
-  /** There are never two instances at a time, not even in a network cut. */
+  /** Whether at most one instance may run at a time, even during a network partition. */
   readonly isSingleton: boolean
-  /** The slice's instances have directories on their nodes, and never move. */
+  /** Whether the instances have data directories, which pin them to their nodes. */
   readonly hasData: boolean
-  /** An instance replaces an old one only after it has been healthy for this long. Default: 0. */
+  /** How long a new instance must be healthy before it replaces an old instance. Default: 0. */
   readonly minHealthyMs?: number
-  /** The build has never been part of a healthy version. */
+  /** Whether the build has never been part of a healthy version. */
   readonly isNew?: boolean
 }
 
-/** A node as the reconciler knows it. */
+/** The reconciler's view of a node. */
 export type Host = {
   readonly id: NodeId
-  /** Without one a node is a zone of its own. */
+  /** Availability zone. A node without a zone counts as its own zone. */
   readonly zone?: string | undefined
-  /** For how long it has been down; 0 while it is up. */
+  /** How long the node has been down; 0 while it is up. */
   readonly downMs: number
-  /** The node is about to stop or its disk is full: it keeps its instances and gets no new ones. */
+  /**
+   * Whether the node is about to stop or has a full disk. It keeps its instances but gets no new
+   * instances.
+   */
   readonly isReserved: boolean
   /**
-   * The node is about to leave the cluster: it gets no new instances, and its own move elsewhere.
+   * Whether the node is about to leave the cluster. It gets no new instances, and its instances
+   * move to other nodes.
    */
   readonly isDraining?: boolean
-  /** The memory for all its instances together. */
+  /** Total memory available to instances. */
   readonly memoryBytes: number
-  /** The versions of Java that it has. */
+  /** Installed Java versions. */
   readonly javas: readonly number[]
 }

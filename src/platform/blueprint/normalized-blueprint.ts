@@ -5,10 +5,7 @@ import type { Route } from './route.ts'
 import { routeText } from './route-pattern.ts'
 import { DEFAULT_STOP_TIMEOUT_MS, keyOf, type SliceSpec } from './slice-spec.ts'
 
-/**
- * The normalized blueprint: the tables of a file that means the same as the blueprint, with all
- * defaults written out.
- */
+/** Converts a blueprint back to equivalent TOML tables, with all defaults written out. */
 export function normalizeBlueprint(blueprint: Blueprint): Readonly<Record<string, object>> {
   const { name, requires, slices, routes, caches, services } = blueprint
   return {
@@ -66,7 +63,9 @@ function cacheTablesOf({ '*': databases = {}, ...named }: CacheConfigs): object 
   return { ...cacheSettingsOf(databases), ...Object.fromEntries(tables) }
 }
 
-/** Without defaults: what the blueprint leaves out, a slice may set. */
+/**
+ * Returns a cache's settings without defaults, since a slice may set whatever the blueprint omits.
+ */
 function cacheSettingsOf(config: CacheConfig): object {
   const { defaultTtlMs, bytesMax } = config
   return {

@@ -7,7 +7,7 @@ import type { Fault } from './fault.ts'
 import { readLeniently, withDecimalsAsText } from './file-text.ts'
 import { keyOf } from './slice-spec.ts'
 
-/** A parsed blueprint with its text, and the lines of its keys. */
+/** A parsed blueprint with its source text and the line numbers of its keys. */
 export type Written = {
   readonly text: string
   readonly blueprint: Blueprint
@@ -16,13 +16,16 @@ export type Written = {
 
 export type FaultAt = { readonly line?: number | undefined; readonly detail: string }
 
-/** Reads a blueprint's file, or returns all its faults, each with its line. */
+/** Parses a blueprint file, or returns all its errors with their line numbers. */
 export function parseBlueprint(file: Uint8Array): Result<Written, readonly FaultAt[]> {
   const { written, faults } = examineBlueprint(file)
   return written === undefined || faults.length > 0 ? err(faults) : ok(written)
 }
 
-/** All faults of a file, and what it describes apart from them, for the checks that a node adds. */
+/**
+ * Parses a blueprint file leniently. Returns all errors together with the valid parts, on which a
+ * node can run further checks.
+ */
 export function examineBlueprint(bytes: Uint8Array): {
   readonly faults: readonly FaultAt[]
   readonly written?: Written
@@ -30,37 +33,39 @@ export function examineBlueprint(bytes: Uint8Array): {
   const { errors, file } = readLeniently(bytes, readBlueprintTable)
   if (file === undefined) return { faults: errors }
   const lineOf = (path: readonly PropertyKey[]) => file.lineOf(path)
-  const located = ({ path, detail }: Fault) => ({ line: lineOf(path), detail })
+  const withLine = ({ path, detail }: Fault) => ({ line: lineOf(path), detail })
   const { settings, invalid } = validSettings(tableOf(file))
   if (errors.length > 0) {
-    // What seems to be missing may be on a line that could not be read.
+    // A setting that seems to be missing may be on a line that could not be parsed.
     const others = invalid.filter(({ detail }) => !detail.endsWith('is missing'))
-    return { faults: inOrder([...errors, ...others.map(located)]) }
+    return { faults: inOrder([...errors, ...others.map(withLine)]) }
   }
-  if (settings === undefined) return { faults: inOrder(invalid.map(located)) }
+  if (settings === undefined) return { faults: inOrder(invalid.map(withLine)) }
   const { blueprint, faults } = readBlueprint(settings)
-  // A default that stands in for an invalid value must cause no fault of its own.
+  // A default that replaces an invalid value must not cause follow-up errors.
   const isInvalid = (...path: string[]) =>
     invalid.some((fault) => path.every((part, at) => fault.path[at] === part))
-  const further = faults.filter(({ path: [, artifact = ''], detail }) => {
-    return !(detail.startsWith('there is no port') && isInvalid('slices', artifact, 'ports'))
+  const semanticFaults = faults.filter(({ path: [, artifact = ''], detail }) => {
+    const isFollowUp =
+      detail.startsWith('there is no port') && isInvalid('slices', artifact, 'ports')
+    return !isFollowUp
   })
   const slices = blueprint.slices.map((slice) =>
     isInvalid('slices', keyOf(slice)) ? { ...slice, instances: 0 } : slice,
   )
   const routes = blueprint.name === UNNAMED && invalid.length > 0 ? [] : blueprint.routes
   return {
-    faults: inOrder([...invalid, ...further].map(located)),
+    faults: inOrder([...invalid, ...semanticFaults].map(withLine)),
     written: { text: file.text, blueprint: { ...blueprint, slices, routes }, lineOf },
   }
 }
 
-/** Sorts faults by their lines. */
+/** Sorts errors by line number. */
 export function inOrder(faults: readonly FaultAt[]): readonly FaultAt[] {
   return faults.toSorted((a, b) => (a.line ?? 0) - (b.line ?? 0))
 }
 
-/** Reads the settings without those that are invalid, which it removes from `table`. */
+/** Parses the valid settings. Invalid settings are removed from `table` and returned as errors. */
 function validSettings(table: Table) {
   let read = readSettings(BlueprintFile, table)
   const invalid = (read.issues ?? []).map(({ path = [], message }): Fault => {
@@ -77,31 +82,34 @@ function validSettings(table: Table) {
 
 const UNNAMED = 'the-blueprint'
 
-/** A value goes first, then the table that lacks it. */
+/** Limit on removal rounds. An invalid value is removed first, then the table that required it. */
 const ROUNDS_MAX = 3
 
-/** Removes the value at `path`, with its list. If it is missing, `orTable` removes its table. */
-function remove(table: Table, [key = '', ...rest]: readonly string[], orTable: boolean): void {
+/**
+ * Removes the value at `path`, or the whole array that contains it. If the value is missing and
+ * `removeTable` is set, removes its enclosing table instead.
+ */
+function remove(table: Table, [key = '', ...rest]: readonly string[], removeTable: boolean): void {
   const inner = table[key]
   const [next] = rest
   if (next === undefined || !isTable(inner)) delete table[key]
-  else if (Object.hasOwn(inner, next)) remove(inner, rest, orTable)
-  else if (orTable) delete table[key]
+  else if (Object.hasOwn(inner, next)) remove(inner, rest, removeTable)
+  else if (removeTable) delete table[key]
 }
 
 /**
- * The tables of a blueprint's file, not checked yet. Routes may also be written without quotes and
- * with an arrow, `POST:/api/orders => place-order:placeOrder(body)`, though that is not TOML.
+ * Parses a blueprint file into unvalidated tables. Also accepts routes without quotes and with an
+ * arrow, as in `POST:/api/orders => place-order:placeOrder(body)`, although that is not valid TOML.
  */
 export function readBlueprintTable(file: Uint8Array): Result<TomlFile, TomlRefusal> {
   const read = TomlFile.read(file)
   if (read.ok) return read
   const text = new TextDecoder('utf-8').decode(file)
-  const quoted = text.replace(ARROW, '"$1" = "$2"')
+  const quoted = text.replace(ARROW_ROUTE, '"$1" = "$2"')
   return quoted === text ? read : TomlFile.read(utf8(quoted))
 }
 
-const ARROW =
+const ARROW_ROUTE =
   /^[ \t]*"?((?:[A-Za-z]+:)?(?:[\w-]+\.|\*\.)*[\w-]*\/[^\s"]*)"?[ \t]*=>?[ \t]*"?([\w.-]+(?::[^"#\n]*?)?)"?(?=[ \t]*(?:#.*)?$)/gm
 
 type Table = Record<string, unknown>
@@ -110,23 +118,26 @@ function isTable(value: unknown): value is Table {
   return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
-/** The file's tables with each slice as a table: `"g:a:v" = 3` is short for `{ instances = 3 }`. */
+/**
+ * Returns a copy of the file's tables with the slice shorthand expanded: `"g:a:v" = 3` becomes `{
+ * instances = 3 }`. Decimal numbers in `env` and `args` keep their source text.
+ */
 function tableOf(file: TomlFile): Table {
   const table: Table = copyOf(file.table)
   const { slices } = table
   if (!isTable(slices)) return table
   const asText = withDecimalsAsText(file)['slices'] as Record<string, Table>
-  for (const [artifact, given] of Object.entries(slices)) {
-    if (typeof given !== 'object') slices[artifact] = { instances: given }
-    if (!isTable(given)) continue
-    for (const key of Object.keys(given).filter((name) => /^(env|args)$/i.test(name))) {
-      given[key] = asText[artifact]?.[key] ?? given[key]
+  for (const [artifact, sliceSettings] of Object.entries(slices)) {
+    if (typeof sliceSettings !== 'object') slices[artifact] = { instances: sliceSettings }
+    if (!isTable(sliceSettings)) continue
+    for (const key of Object.keys(sliceSettings).filter((name) => /^(env|args)$/i.test(name))) {
+      sliceSettings[key] = asText[artifact]?.[key] ?? sliceSettings[key]
     }
   }
   return table
 }
 
-/** Copies all tables, so that invalid settings can be removed. */
+/** Copies nested tables, so that invalid settings can be removed without changing the original. */
 function copyOf(table: Readonly<Table>): Table {
   const entries = Object.entries(table).map(([key, value]) => {
     return [key, isTable(value) && !(value instanceof Date) ? copyOf(value) : value]

@@ -6,10 +6,10 @@ export const Bytes = quantity(parseBytes, 'must be an amount of memory such as "
 
 const DURATION_RULE = 'must be a duration such as "30s"'
 
-/** In milliseconds. A bare number means seconds. */
+/** A duration, parsed to milliseconds. A bare number means seconds. */
 export const Duration = quantity(parseDuration, DURATION_RULE)
 
-/** The same, or `0` for no time. */
+/** A duration that may also be `0`. */
 export const DurationOrZero = quantity(
   (given) => (/^0\s*(m?s|m)?$/.test(String(given)) ? 0 : parseDuration(given)),
   DURATION_RULE,

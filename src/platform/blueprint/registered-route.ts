@@ -4,23 +4,29 @@ import { err, ok, type Result } from '../../base/result.ts'
 import { patternOf, type RoutePattern, routeKey, routeText } from './route-pattern.ts'
 
 /**
- * A route that the instances of a slice have registered: they get its requests as clients have sent
- * them.
+ * A route that a slice's instances have registered themselves. Matching requests are forwarded
+ * unchanged.
  */
 export type RegisteredRoute = RoutePattern & {
-  /** For how long a request may take. */
+  /** Maximum duration of a request. */
   readonly timeoutMs?: number | undefined
-  /** The largest body that is passed on. */
+  /** Maximum size of a forwarded request body. */
   readonly bodyBytesMax?: number | undefined
 }
 
-/** A large interface has some hundred operations. */
+/** Maximum routes per slice. A large API has a few hundred operations. */
 const ROUTES_MAX = 500
 
-/** The size of the list as JSON, which is a value of the control state and has 64 KiB there. */
+/**
+ * Maximum size of the route list as JSON. The list is stored in a control state value, which is
+ * limited to 64 KiB.
+ */
 const BYTES_MAX = 60 * 1_024
 
-/** The longest delay of a timer, 24 days; a longer one fires at once. */
+/**
+ * The longest delay that a timer supports, about 24 days. A timer with a longer delay fires
+ * immediately.
+ */
 const TIMEOUT_MS_MAX = 2 ** 31 - 1
 
 const Registered = z.strictObject({
@@ -38,14 +44,14 @@ const Registered = z.strictObject({
 })
 
 /**
- * The routes in what an instance has sent, in an order that does not depend on its own; or what is
- * wrong.
+ * Validates the routes that an instance has sent. Returns them in a canonical order, or an error
+ * message.
  */
 export function registeredRoutes(
-  given: unknown,
+  input: unknown,
   defaultHost?: string,
 ): Result<readonly RegisteredRoute[], string> {
-  const list = Registered.safeParse(given)
+  const list = Registered.safeParse(input)
   if (!list.success) {
     const [issue] = list.error.issues
     return err(`${issue?.path.join('.')}: ${issue?.message}`)

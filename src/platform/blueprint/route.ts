@@ -3,22 +3,23 @@ import type { Fault } from './fault.ts'
 import { NAME, parametersIn, patternOf, type RoutePattern } from './route-pattern.ts'
 
 /**
- * A line of `[routing]`: requests go to a slice as they are, or become calls of one of its methods.
+ * A line of `[routing]`. Matching requests are either forwarded to a slice or converted into calls
+ * of one of its methods.
  */
 export type Route = RoutePattern & {
-  /** The name of a slice of the blueprint. */
+  /** Name of the target slice, in the same blueprint. */
   readonly slice: string
-  /** Undefined: the slice gets the requests themselves. */
+  /** The method to call. If undefined, requests are forwarded to the slice as HTTP. */
   readonly call?: RoutedCall | undefined
-  /** The slice gets the whole path, with the part before `/*`. */
+  /** Whether the slice receives the full path, including the prefix before `/*`. */
   readonly keepsPrefix?: true | undefined
-  /** The slice's redirects and cookie paths reach the client unchanged. */
+  /** Whether the slice's redirects and cookie paths reach the client unchanged. */
   readonly skipsRewrite?: true | undefined
 }
 
 /**
- * `placeOrder(body)`. The parameters are parts of the path, then of the query; `body` is the JSON
- * that the client sends.
+ * A method call such as `placeOrder(body)`. Parameters are looked up in the path, then in the
+ * query. `body` is the JSON request body.
  */
 export type RoutedCall = { readonly method: string; readonly parameters: readonly string[] }
 
@@ -38,58 +39,59 @@ export const RouteSettings = z.preprocess(
   ),
 )
 
-const WITHOUT_BODY = new Set(['GET', 'HEAD', 'OPTIONS'])
+const METHODS_WITHOUT_BODY = new Set(['GET', 'HEAD', 'OPTIONS'])
 
 /**
- * Reads a line such as `"GET:/api/orders/{orderId}" = "get-order-status:getOrderStatus(orderId)"`.
+ * Parses a line such as `"GET:/api/orders/{orderId}" = "get-order-status:getOrderStatus(orderId)"`.
  */
 export function routeOf(
   key: string,
   { slice: target, keepPrefix, rewrite }: z.output<typeof RouteSettings>,
-  names: readonly string[],
+  sliceNames: readonly string[],
 ): Route | Fault {
-  const refuse = (detail: string): Fault => ({ path: ['routing', key], detail })
+  const reject = (detail: string): Fault => ({ path: ['routing', key], detail })
   if (/^[A-Za-z]+:?\s+\S/.test(key)) {
-    return refuse(`"${key}" has a space: write "${key.replace(/:?\s+/, ':')}"`)
+    return reject(`"${key}" has a space: write "${key.replace(/:?\s+/, ':')}"`)
   }
   const [, method, host, path = ''] = /^(?:([A-Za-z]+):)?([^/]+(?=\/))?(.*)$/s.exec(key) ?? []
   const pattern = patternOf({ method, host, path })
-  if (!pattern.ok) return refuse(pattern.error)
+  if (!pattern.ok) return reject(pattern.error)
   const [, slice = target, name, list = ''] = /^([^:]*):([^(]*)\((.*)\)$/s.exec(target) ?? []
   if (name === undefined && target.includes(':')) {
-    return refuse(
+    return reject(
       `"${target}" is not a valid method call: write "${target.split(':')[0]}:method(body)"`,
     )
   }
-  if (!names.includes(slice)) {
-    return refuse(`there is no slice "${slice}"; available: ${names.join(', ')}`)
+  if (!sliceNames.includes(slice)) {
+    return reject(`there is no slice "${slice}"; available: ${sliceNames.join(', ')}`)
   }
   const route = { ...pattern.value, slice, ...(!rewrite && { skipsRewrite: true as const }) }
-  // Other routes have no prefix to remove.
+  // Only a wildcard route below the root has a prefix to strip.
   const keepsPrefix = keepPrefix && path.endsWith('/*') && path !== '/*'
   if (name === undefined) return keepsPrefix ? { ...route, keepsPrefix } : route
   const call = { method: name.trim(), parameters: list.split(',').map((it) => it.trim()) }
   if (list.trim() === '') call.parameters = []
-  const fault = faultIn(call, route)
-  return fault === undefined ? { ...route, call } : refuse(fault)
+  const fault = validateCall(call, route)
+  return fault === undefined ? { ...route, call } : reject(fault)
 }
 
-function faultIn(call: RoutedCall, { method, path }: Route) {
+function validateCall(call: RoutedCall, { method, path }: Route) {
   const { parameters } = call
   const text = `${call.method}(${parameters.join(', ')})`
-  const odd = [call.method, ...parameters].find((name) => !NAME.test(name))
-  if (odd !== undefined) return `"${text}" is not a valid method call: "${odd}" is not a valid name`
-  const twice = parameters.find((name, at) => parameters.indexOf(name) !== at)
-  if (twice !== undefined) return `${text} has the parameter ${twice} twice`
+  const invalidName = [call.method, ...parameters].find((name) => !NAME.test(name))
+  if (invalidName !== undefined)
+    return `"${text}" is not a valid method call: "${invalidName}" is not a valid name`
+  const duplicate = parameters.find((name, index) => parameters.indexOf(name) !== index)
+  if (duplicate !== undefined) return `${text} has the parameter ${duplicate} twice`
   if (path.endsWith('/*'))
     return `a route to the method ${text} cannot use the wildcard path "${path}": use an exact path`
-  const parts = parametersIn(path)
-  if (parts.includes('body'))
+  const pathParameters = parametersIn(path)
+  if (pathParameters.includes('body'))
     return `rename the path parameter {body} in "${path}": the name "body" is reserved for the request body`
-  const unused = parts.find((name) => !parameters.includes(name))
+  const unused = pathParameters.find((name) => !parameters.includes(name))
   if (unused !== undefined)
     return `the path "${path}" contains {${unused}}, but the method ${text} has no parameter with that name`
-  if (parameters.includes('body') && WITHOUT_BODY.has(method ?? '')) {
+  if (parameters.includes('body') && METHODS_WITHOUT_BODY.has(method ?? '')) {
     return `a ${method} request has no body, but ${text} expects a body`
   }
   return undefined

@@ -1,12 +1,12 @@
-/** A place in a blueprint that has `secret:<name>`. */
+/** A `secret:<name>` reference and its location in a blueprint. */
 type SecretUse = { readonly secret: string; readonly path: readonly string[] }
 
-/** The name of the secret that a text of a blueprint stands for. */
+/** Returns the name in a `secret:<name>` reference, or undefined for any other string. */
 export function secretOf(value: string): string | undefined {
   return /^secret:(.+)$/.exec(value)?.[1]
 }
 
-/** The secrets in a value of a blueprint, in tables and arrays at any depth. */
+/** Returns all secret references in a blueprint value, searching tables and arrays recursively. */
 export function secretsBelow(value: unknown, path: readonly string[]): readonly SecretUse[] {
   if (typeof value === 'string') {
     const secret = secretOf(value)

@@ -1,56 +1,73 @@
 import type { Autoscaling } from './autoscaling.ts'
 
-/** A slice as a blueprint wants it. */
+/** A slice as declared in a blueprint. */
 export type SliceSpec = {
-  /** Routes and other slices use it. Derived from the artifactId unless `isNamed` is set. */
+  /**
+   * Name by which routes and other slices refer to the slice. Derived from the artifactId unless
+   * `isNamed` is set.
+   */
   readonly name: string
-  /** The slice's key in `[slices]` is its name instead of its coordinates. */
+  /** Whether the slice's key in `[slices]` is its name instead of its coordinates. */
   readonly isNamed?: true | undefined
-  /** The coordinates as they were written; see `parseSliceArtifact`. */
+  /** The coordinates as written in the blueprint; see `parseSliceArtifact`. */
   readonly artifact: string
-  /** With `autoscaling`, its `min`. */
+  /** Instance count. Equals `autoscaling.min` for an autoscaled slice. */
   readonly instances: number
-  /** Not part of the build. */
+  /** Autoscaling settings. Not part of the build digest. */
   readonly autoscaling?: Autoscaling | undefined
-  /** The memory limit of one instance with all its child processes. */
+  /** Memory limit per instance, including its child processes. */
   readonly memoryBytes: number
   /**
-   * A path that answers with 2xx or 3xx when the instance can take requests; undefined: when it
-   * accepts connections.
+   * Health check path, which returns 2xx or 3xx when the instance is ready. If undefined, the
+   * instance is healthy when it accepts connections.
    */
   readonly health?: string | undefined
   readonly startTimeoutMs: number
-  /** From SIGTERM to SIGKILL; `DEFAULT_STOP_TIMEOUT_MS` if undefined. */
+  /** Time from SIGTERM to SIGKILL. Defaults to `DEFAULT_STOP_TIMEOUT_MS`. */
   readonly stopTimeoutMs?: number | undefined
-  /** The blueprint's `route_host`. Registered routes belong to a build, so their host does too. */
+  /**
+   * The blueprint's `route_host`. It is part of the build digest, because registered routes belong
+   * to a build.
+   */
   readonly routeHost?: string | undefined
-  /** The version of Java to run it on; the newest if undefined. */
+  /** Java version to run on. Defaults to the newest installed version. */
   readonly java?: number | undefined
-  /** Where a thin jar's dependencies are named: `pom`, or the path of a list in the jar. */
+  /** Source of a thin jar's dependencies: `pom`, or the path of a dependency list in the jar. */
   readonly classpath?: string | undefined
-  /** A value `secret:<name>` is replaced by the secret of that name. */
+  /** Environment variables. A value `secret:<name>` is replaced with that secret. */
   readonly env: Readonly<Record<string, string>>
   readonly args: readonly string[]
-  /** The configuration that a slice in JavaScript or Java gets. */
+  /** Configuration passed to a JavaScript or Java slice. */
   readonly config: Readonly<Record<string, unknown>>
-  /** `config` has texts `secret:<name>`. In a revision of 0.3.0 or before, they are plain text. */
+  /**
+   * Whether `config` contains `secret:<name>` references. Revisions from 0.3.0 or earlier treat
+   * these as plain text.
+   */
   readonly hasConfigSecrets?: true | undefined
-  /** By path below the working directory, the text of a file or `secret:<name>`. */
+  /**
+   * Files to write, by path relative to the working directory. Each value is the file's text or
+   * `secret:<name>`.
+   */
   readonly files?: Readonly<Record<string, string>> | undefined
-  /** The names of further ports that each instance gets. */
+  /** Names of the additional ports that each instance gets. */
   readonly ports?: readonly string[] | undefined
-  /** The one of `ports` on which `health` is asked. */
+  /** The entry of `ports` on which the health check runs. */
   readonly healthPort?: string | undefined
-  /** The program does not listen on PORT, and is healthy while it runs. */
+  /** Whether the program is a worker: it does not listen on PORT, and is healthy while it runs. */
   readonly isWorker?: true | undefined
   readonly isSingleton: boolean
-  /** Each instance gets a directory on its node that outlives it. */
+  /** Whether each instance gets a persistent directory on its node. */
   readonly hasData: boolean
-  /** Sticky sessions: the router keeps each client on one instance. Not part of the build. */
+  /**
+   * Sticky sessions: the router keeps each client on one instance. Not part of the build digest.
+   */
   readonly isSticky?: true | undefined
 }
 
-/** Routed requests have already finished when an instance gets SIGTERM. */
+/**
+ * Default grace period. It can be short, since routed requests have finished before an instance
+ * gets SIGTERM.
+ */
 export const DEFAULT_STOP_TIMEOUT_MS = 10_000
 
 /** Returns the slice's key in `[slices]`. */

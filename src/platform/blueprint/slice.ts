@@ -6,11 +6,11 @@ import { Bytes, Duration } from './quantities.ts'
 import { secretsBelow } from './secret.ts'
 import { DEFAULT_STOP_TIMEOUT_MS, keyOf, type SliceSpec } from './slice-spec.ts'
 
-/** More than any program opens; each is a port of the machine for every instance. */
+/** Maximum additional ports. Each uses a port of the machine for every instance. */
 const PORTS_MAX = 8
 
 const DEFAULT_MEMORY = '512MB'
-/** A large Spring Boot service takes half a minute on a small machine. */
+/** A large Spring Boot service takes half a minute to start on a small machine. */
 const DEFAULT_START_TIMEOUT = '2m'
 
 /** A rollout waits for stopping instances, so a hanging instance must not block it for days. */
@@ -22,7 +22,7 @@ const StopTimeout = Duration.check(
 const INSTANCES_RULE = `must be a whole number from 0 to ${INSTANCES_MAX}`
 const Instances = z.int(INSTANCES_RULE).min(0, INSTANCES_RULE).max(INSTANCES_MAX, INSTANCES_RULE)
 
-/** Users write numbers and booleans for variables; the program gets them as text. */
+/** A string, number or boolean, converted to the string that the program receives. */
 const Text = z
   .union([z.string(), z.number(), z.boolean()], 'must be text')
   .transform(String)
@@ -52,7 +52,8 @@ const Settings = z.strictObject({
   /** The coordinates, if the table's key is a name, as in `[slices.worker]`. */
   artifact: z.string('must be coordinates such as "com.acme:shop:1.0"').optional(),
   /**
-   * A number from 0 to 100, or a range for autoscaling. Instances are spread over zones and nodes.
+   * The instance count: a number from 0 to 100, or a range for autoscaling. Instances are spread
+   * over zones and nodes.
    */
   instances: z.union([Instances, z.record(z.string(), z.unknown())], INSTANCES_RULE).default(1),
   /** The memory limit per instance, including child processes. Placement reserves this amount. */
@@ -62,13 +63,16 @@ const Settings = z.strictObject({
    * `"admin:/health"`. Without it, an open port is enough.
    */
   health: z.string().regex(HEALTH, HEALTH_RULE).optional(),
-  /** An instance that is not healthy by then is restarted. */
+  /** The time that an instance has to become healthy before it is restarted. */
   startTimeout: z.prefault(Duration, DEFAULT_START_TIMEOUT),
   /** The shutdown grace period, from SIGTERM to SIGKILL; 10 seconds by default. */
   stopTimeout: z.optional(StopTimeout),
-  /** The version of Java, such as `21`. The default is the newest that is installed. */
+  /** The Java version, such as `21`. The default is the newest installed version. */
   java: z.int('must be a Java version number, such as 21').min(8).optional(),
-  /** For a thin jar, `"pom"` or a list in the jar, such as `"gradle.lockfile"`. */
+  /**
+   * The source of a thin jar's dependencies: `"pom"`, or a list in the jar, such as
+   * `"gradle.lockfile"`.
+   */
   classpath: z
     .string(CLASSPATH_RULE)
     .regex(/^[\w.][\w./+-]{0,199}$/, CLASSPATH_RULE)
@@ -76,8 +80,8 @@ const Settings = z.strictObject({
   /** Environment variables. The value `secret:<name>` refers to a secret. */
   env: z.record(VariableName, Text).default({}),
   /**
-   * Arguments. `{port}` and `{port:<name>}` are replaced by port numbers here, in `env` and in
-   * `files`.
+   * Command-line arguments. `{port}` and `{port:<name>}` are replaced by port numbers here, in
+   * `env` and in `files`.
    */
   args: z.array(Text).default([]),
   /** Files to write to the working directory before each start, keyed by path. */
@@ -89,7 +93,7 @@ const Settings = z.strictObject({
       ),
     )
     .default({}),
-  /** `false` for a worker that opens no port, and is healthy while it runs. */
+  /** Set to `false` for a worker that opens no port. A worker is healthy while it runs. */
   port: z
     .boolean(
       'must be true or false, because Aether assigns the port number. Set port = false if the program opens no port',
@@ -97,7 +101,9 @@ const Settings = z.strictObject({
     .default(true),
   /** The names of up to eight additional ports. */
   ports: z.array(PortName).max(PORTS_MAX, `must list at most ${PORTS_MAX} names`).default([]),
-  /** A table that a slice gets as its configuration. It can have secrets at any depth. */
+  /**
+   * A table that is passed to the slice as its configuration. It can contain secrets at any depth.
+   */
   config: z.record(z.string(), z.unknown()).default({}),
   /** Never runs two instances at a time, not even during an update or a network partition. */
   singleton: Flag.default(false),
@@ -107,13 +113,16 @@ const Settings = z.strictObject({
   sticky: Flag.default(false),
 })
 
-/** The value of a key of `[slices]`. A single number is the number of instances. */
+/** An entry of `[slices]`. A bare number is the instance count. */
 export const SliceSettings = z.preprocess(
   (given) => (typeof given === 'number' ? { instances: given } : given),
   Settings,
 )
 
-/** Derives a slice's name from its key, which is a name if `artifact` is set. */
+/**
+ * Returns a slice's name: its key if `artifact` is set, and otherwise a name derived from the
+ * artifactId in the key.
+ */
 function nameOf(key: string, artifact: string | undefined): string | Fault {
   const path = ['slices', key]
   const coordinates = artifact ?? key
@@ -136,7 +145,7 @@ function nameOf(key: string, artifact: string | undefined): string | Fault {
   }
 }
 
-/** The slice under `key` of `[slices]`. */
+/** Builds the spec for the entry `key` of `[slices]`. */
 export function sliceOf(
   key: string,
   settings: z.output<typeof Settings>,
@@ -151,8 +160,8 @@ export function sliceOf(
       : readAutoscaling(instances, ['slices', key, 'instances'])
   if (typeof count === 'object' && 'detail' in count) return count
   const [, healthPort, health] = HEALTH.exec(settings.health ?? '') ?? []
-  // The build is a digest of this as JSON: keys keep their order, and new ones are absent if
-  // unused.
+  // The build is a digest of this object's JSON. To keep existing builds stable, do not reorder the
+  // keys, and leave new keys undefined when they are unused.
   return {
     name,
     artifact: artifact ?? key,
@@ -180,41 +189,48 @@ export function sliceOf(
   }
 }
 
-/** Settings of the slice that contradict each other. */
+/** Returns an error for each contradiction between a slice's settings. */
 export function contradictionsIn(slice: SliceSpec): readonly Fault[] {
   const { instances, health, healthPort, ports = [], files = {} } = slice
   const faults: Fault[] = []
-  const refuse = (detail: string, ...path: string[]) => {
+  const addFault = (detail: string, ...path: string[]) => {
     faults.push({ path: ['slices', keyOf(slice), ...path], detail })
   }
   const checkPort = (name: string, ...path: string[]) => {
     if (ports.includes(name)) return
     const list = JSON.stringify([...ports, name]).replaceAll(',', ', ')
-    refuse(`there is no port "${name}": add it with ports = ${list}`, ...path)
+    addFault(`there is no port "${name}": add it with ports = ${list}`, ...path)
   }
   if (slice.isSingleton && instances > 1) {
-    refuse(`a singleton can have only one instance, not ${instances}`, 'instances')
+    addFault(`a singleton can have only one instance, not ${instances}`, 'instances')
   }
   if (slice.autoscaling !== undefined && (slice.isSingleton || slice.hasData)) {
-    const why = slice.isSingleton ? 'a singleton' : 'a slice with data = true'
-    refuse(`${why} needs a fixed number of instances, not a range`, 'instances')
+    const sliceKind = slice.isSingleton ? 'a singleton' : 'a slice with data = true'
+    addFault(`${sliceKind} needs a fixed number of instances, not a range`, 'instances')
   }
   if (healthPort !== undefined) checkPort(healthPort, 'health')
   else if (slice.isWorker && health !== undefined) {
-    refuse(`the health check ${health} needs a port, but port = false is set`, 'health')
+    addFault(`the health check ${health} needs a port, but port = false is set`, 'health')
   }
   for (const [key, texts] of Object.entries({ env: slice.env, args: slice.args, files })) {
-    for (const [at, text] of Object.entries(texts)) {
-      for (const [, name = ''] of text.matchAll(NAMED_PORT)) checkPort(name, key, at)
+    for (const [entryKey, text] of Object.entries(texts)) {
+      for (const [, name = ''] of text.matchAll(NAMED_PORT)) checkPort(name, key, entryKey)
     }
   }
   for (const path of Object.keys(files)) {
-    const inside = Object.keys(files).find((other) => other.startsWith(`${path}/`))
-    if (inside !== undefined)
-      refuse(`${path} cannot be both a file and the folder that contains ${inside}`, 'files', path)
+    const nestedPath = Object.keys(files).find((other) => other.startsWith(`${path}/`))
+    if (nestedPath !== undefined)
+      addFault(
+        `${path} cannot be both a file and the folder that contains ${nestedPath}`,
+        'files',
+        path,
+      )
   }
   return faults
 }
 
-/** `{port:admin}`, as the runner replaces it; `${port:8080}` is the program's own. */
+/**
+ * Matches a placeholder such as `{port:admin}`, which the runner replaces. Does not match the
+ * program's own syntax, such as `${port:8080}`.
+ */
 const NAMED_PORT = /(?<![${])\{port:([a-z][a-z0-9]*)\}/g

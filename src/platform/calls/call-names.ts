@@ -11,19 +11,16 @@ import type { InstanceReport, NodeReport } from '../state/report.ts'
 import { ownersOf } from './name-ranks.ts'
 import type { ServiceCall } from './service-access.ts'
 
-/** A slice that can be called, with the healthy instances that take its calls. */
+/** A callable slice and the healthy instances that serve its calls. */
 export type Callee = {
   readonly blueprint: string
   readonly slice: string
-  readonly instances: readonly Placed[]
-  /**
-   * The instances of the slice's canary, while there is one, and their share of the calls in
-   * percent.
-   */
-  readonly canary?: { readonly percent: number; readonly instances: readonly Placed[] }
+  readonly instances: readonly PlacedInstance[]
+  /** The slice's canary instances, if any, and the percentage of calls that they receive. */
+  readonly canary?: { readonly percent: number; readonly instances: readonly PlacedInstance[] }
 }
 
-type Placed = InstanceReport & { readonly node: NodeId }
+type PlacedInstance = InstanceReport & { readonly node: NodeId }
 
 export type CallView = {
   readonly records: {
@@ -34,20 +31,26 @@ export type CallView = {
   readonly reports: readonly Pick<NodeReport, 'node' | 'instances'>[]
 }
 
-/** One version alone gets all calls. */
-function splitOf(instances: readonly Placed[], record: BlueprintRecord | undefined) {
-  const tried = new Set(canarySlices(record).map(({ build }) => build))
-  const others = instances.filter(({ build }) => !tried.has(build))
-  if (others.length === 0 || others.length === instances.length) return { instances }
+/**
+ * Splits instances into stable and canary instances. If only one version has instances, it receives
+ * all calls.
+ */
+function splitByCanary(instances: readonly PlacedInstance[], record: BlueprintRecord | undefined) {
+  const canaryBuilds = new Set(canarySlices(record).map(({ build }) => build))
+  const stable = instances.filter(({ build }) => !canaryBuilds.has(build))
+  if (stable.length === 0 || stable.length === instances.length) return { instances }
   const percent = record?.canary?.percent ?? 0
-  const canary = { percent, instances: instances.filter(({ build }) => tried.has(build)) }
-  return { instances: others, canary }
+  const canary = { percent, instances: instances.filter(({ build }) => canaryBuilds.has(build)) }
+  return { instances: stable, canary }
 }
 
 /** The environment of each blueprint; undefined for the default environment. */
 export type Environments = ReadonlyMap<string, string | undefined>
 
-/** Reads the environments. A deleted blueprint keeps its `previous` entry until it has stopped. */
+/**
+ * Returns the environment of each blueprint. A deleted blueprint keeps its entry from `previous`
+ * until its instances have stopped.
+ */
 export function environmentsOf(
   { blueprints, assignments }: CallView['records'],
   previous: Environments = new Map(),
@@ -58,11 +61,11 @@ export function environmentsOf(
 }
 
 /**
- * Resolves the names of slices and services to instances, at one moment. Invariant: a short name
- * never resolves to a slice outside the caller's environment.
+ * A snapshot that resolves slice and service names to instances. Invariant: a short name never
+ * resolves to a slice outside the caller's environment.
  */
 export class CallNames {
-  /** By `blueprint/slice`. */
+  /** Callees by `<blueprint>/<slice>`. */
   readonly #callees: ReadonlyMap<string, Callee>
   readonly #blueprints: CallView['records']['blueprints']
   readonly #environments: Environments
@@ -84,22 +87,24 @@ export class CallNames {
         .flatMap((version) => version.slices)
         .map(({ name }) => [blueprint, name] as const),
     )
-    const owned = [...services.keys()].map((name) => [SERVICE_OWNER, name] as const)
+    const serviceSlices = [...services.keys()].map((name) => [SERVICE_OWNER, name] as const)
     this.#callees = new Map(
-      [...slices, ...owned].map(([blueprint, slice]) => {
+      [...slices, ...serviceSlices].map(([blueprint, slice]) => {
         const healthy = instances.filter((it) => it.blueprint === blueprint && it.slice === slice)
-        const lasting = healthy.filter(
+        const notLeaving = healthy.filter(
           ({ id, build }) => blueprint === SERVICE_OWNER || staying.has(`${id} ${build}`),
         )
-        // What is about to leave answers until others do.
-        const taken = lasting.length > 0 ? lasting : healthy
+        // Draining instances keep serving calls until other instances are healthy.
+        const serving = notLeaving.length > 0 ? notLeaving : healthy
         const { record } = blueprints.get(blueprint) ?? {}
-        return [`${blueprint}/${slice}`, { blueprint, slice, ...splitOf(taken, record) }]
+        return [`${blueprint}/${slice}`, { blueprint, slice, ...splitByCanary(serving, record) }]
       }),
     )
   }
 
-  /** `name` as an instance of the blueprint `from` means it, or an administrator. */
+  /**
+   * Resolves `name` for a caller in the blueprint `from`. `from` is undefined for an administrator.
+   */
   find(name: string, from: string | undefined): Result<Callee, CallFailure> {
     const found = this.#callees.get(name) ?? this.#resolve(name, from)
     return found === undefined
@@ -116,7 +121,7 @@ export class CallNames {
     return { service, named: prefix === SERVICE_OWNER ? undefined : prefix }
   }
 
-  /** All names that an instance of `from` can use, each with what it means. */
+  /** Yields every name that an instance of the blueprint `from` can call, with its callee. */
   *all(from: string | undefined): Iterable<readonly [string, Callee]> {
     for (const [name, callee] of this.#callees) {
       yield [name, callee]
@@ -126,25 +131,32 @@ export class CallNames {
 
   #resolve(name: string, from: string | undefined): Callee | undefined {
     const own = from === undefined ? undefined : this.#callees.get(`${from}/${name}`)
-    const nearby = own ?? this.#callees.get(`${SERVICE_OWNER}/${name}`)
-    if (nearby !== undefined || this.#isForgotten(from)) return nearby
+    const ownOrService = own ?? this.#callees.get(`${SERVICE_OWNER}/${name}`)
+    if (ownOrService !== undefined || this.#isDeletedCaller(from)) return ownOrService
     const owners = this.#ownersOf(name, from)
     return owners.length === 1 ? this.#callees.get(`${owners[0]}/${name}`) : undefined
   }
 
-  /** Administrators and services are in the default environment. */
+  /**
+   * Returns the blueprints that own `name` in the caller's environment. Administrators and services
+   * are in the default environment.
+   */
   #ownersOf(name: string, from = ''): readonly string[] {
     return ownersOf(name, this.#environments.get(from), this.#blueprints)
   }
 
-  /** Tells whether the caller's blueprint was deleted before this node learned its environment. */
-  #isForgotten(from = ''): boolean {
+  /**
+   * Reports whether the caller's blueprint was deleted before this node learned its environment.
+   */
+  #isDeletedCaller(from = ''): boolean {
     return from !== '' && !from.startsWith(serviceOwner('')) && !this.#environments.has(from)
   }
 
   #explain(name: string, from = ''): string {
-    if (this.#isForgotten(from)) return `the calling blueprint ${from} was deleted`
-    const matches = [...this.#callees].flatMap(([full, { slice }]) => (slice === name ? full : []))
+    if (this.#isDeletedCaller(from)) return `the calling blueprint ${from} was deleted`
+    const matches = [...this.#callees].flatMap(([fullName, { slice }]) =>
+      slice === name ? fullName : [],
+    )
     const choice = `specify ${matches.length > 1 ? 'one of ' : ''}${matches.join(', ')}`
     if (this.#ownersOf(name, from).length > 1) {
       return `several blueprints have a slice '${name}'; ${choice}`
@@ -153,14 +165,15 @@ export class CallNames {
     if (matches.length > 0) {
       return `there is no slice '${name}' in the environment ${environment ?? DEFAULT_ENVIRONMENT}; to call a slice in another environment, ${choice}`
     }
-    const known = [...this.#callees].map(([full, { blueprint, slice }]) => {
-      const isNear =
+    const callableNames = [...this.#callees].map(([fullName, { blueprint, slice }]) => {
+      const hasShortName =
         blueprint === SERVICE_OWNER || this.#environments.get(blueprint) === environment
-      return isNear ? slice : full
+      return hasShortName ? slice : fullName
     })
-    const names = [...new Set(known)].sort()
-    const meant = nearest(name, names)
-    const hint = meant === undefined ? `available: ${names.join(', ')}` : `did you mean '${meant}'?`
+    const names = [...new Set(callableNames)].sort()
+    const suggestion = nearest(name, names)
+    const hint =
+      suggestion === undefined ? `available: ${names.join(', ')}` : `did you mean '${suggestion}'?`
     return `there is no slice or service '${name}'; ${hint}`
   }
 }

@@ -12,14 +12,17 @@ export type CallPeersOptions = {
   readonly isKnownByAll: (feature: 'calls') => boolean
 }
 
-/** Calls between the nodes for their instances: the frames of local connections over a channel. */
+/**
+ * Forwards slice calls between nodes. Uses the frame protocol of local connections over a peer
+ * channel.
+ */
 export class CallPeers {
   readonly #network: PeerNetwork
   readonly #isKnownByAll: CallPeersOptions['isKnownByAll']
   readonly #serve: Serve
   readonly #peers = new Map<NodeId, Peer>()
 
-  /** `serve` answers calls to the instances of this node; their names begin with the instance. */
+  /** `serve` handles incoming calls to this node's instances, named `<instance>/<method>`. */
   constructor({ network, isKnownByAll }: CallPeersOptions, serve: Serve) {
     this.#network = network
     this.#isKnownByAll = isKnownByAll
@@ -37,28 +40,32 @@ export class CallPeers {
     name: string,
     body: string | Uint8Array,
     waitMs: number,
-    answer: OutcomeCallback,
+    respond: OutcomeCallback,
   ): void {
-    if (!this.#isKnownByAll('calls')) answer(unsent('no-instance', MIXED_CLUSTER))
-    else if (!this.#network.isConnected(to))
-      answer(unsent('no-instance', `${to} cannot be reached`))
-    else if (!this.#peerOf(to).link.isOpen) answer(unsent('no-instance', `${to} is stopping`))
-    else this.#peerOf(to).link.call(name, body, waitMs, answer)
+    if (!this.#isKnownByAll('calls')) {
+      respond(unsent('no-instance', MIXED_CLUSTER))
+    } else if (!this.#network.isConnected(to)) {
+      respond(unsent('no-instance', `${to} cannot be reached`))
+    } else if (!this.#peerOf(to).link.isOpen) {
+      respond(unsent('no-instance', `${to} is stopping`))
+    } else {
+      this.#peerOf(to).link.call(name, body, waitMs, respond)
+    }
   }
 
-  /** Calls of other nodes that are being answered. */
+  /** Number of calls from other nodes that are in flight. */
   get serving(): number {
     return [...this.#peers.values()].reduce((sum, { link }) => sum + link.serving, 0)
   }
 
-  /** Has the other nodes make no more calls here. */
+  /** Notifies the other nodes to stop sending calls to this node. */
   leave(): void {
     for (const { link } of this.#peers.values()) link.leave()
   }
 
   #peerOf(id: NodeId): Peer {
-    const known = this.#peers.get(id)
-    if (known !== undefined) return known
+    const existing = this.#peers.get(id)
+    if (existing !== undefined) return existing
     const peer = new Peer((payload) => this.#network.send(id, CALL_CHANNEL, payload), this.#serve)
     this.#peers.set(id, peer)
     return peer
@@ -68,7 +75,7 @@ export class CallPeers {
 const MIXED_CLUSTER =
   'no instance runs on this node, and remote instances cannot be called until all nodes are upgraded'
 
-/** One other node. What the network does not take at once waits here. */
+/** The call link to another node. Queues the frames that the network cannot accept immediately. */
 class Peer {
   readonly #send: (payload: Uint8Array) => boolean
   readonly #serve: Serve
@@ -82,7 +89,7 @@ class Peer {
     this.link = this.#newLink()
   }
 
-  /** False when it is not what nodes send here. */
+  /** Handles data from the peer. Returns false if it violates the protocol. */
   receive({ buffer, byteOffset, length }: Uint8Array): boolean {
     return this.link.receive(Buffer.from(buffer, byteOffset, length))
   }
@@ -95,7 +102,10 @@ class Peer {
     }
   }
 
-  /** Answers to the calls under way may be lost, and whoever comes next may be another process. */
+  /**
+   * Resets the link after a disconnect. Responses to calls in flight may be lost, and the next
+   * connection may come from a different process.
+   */
   lost(): void {
     this.#queue = []
     this.#waitingBytes = 0

@@ -32,115 +32,128 @@ export type CallsOptions = {
   readonly self: NodeId
   readonly network: PeerNetwork
   readonly isKnownByAll: (feature: 'calls') => boolean
-  /** Whether `view` has all instances; false while this node starts. */
+  /** Reports whether `view` includes all instances. False while this node is starting. */
   readonly isKnown: () => boolean
-  /** The records and reports of this moment: the same objects until something changes. */
+  /**
+   * Returns the current records and reports. The objects keep their identity until something
+   * changes.
+   */
   readonly view: () => CallView
-  /** The node that restarts by plan, while its instances go on. */
+  /** Returns the node that is in a planned restart, during which its instances keep running. */
   readonly restarting: () => NodeId | undefined
-  /** Of the view. */
+  /** Signals changes of `view`. */
   readonly changes: ChangeSignal
-  /** A service that runs inside the node, as `caller` may use it; undefined for other names. */
+  /**
+   * Returns the target for a service that runs inside the node, with the permissions of `caller`.
+   * Returns undefined for other names.
+   */
   readonly inside: (service: string, caller: Principal) => Target | undefined
-  /** A service with methods for each blueprint; undefined if it is called on its port instead. */
+  /**
+   * Returns a factory of per-blueprint targets for a service with `blueprint_methods`. Returns
+   * undefined for a service that is called on its port.
+   */
   readonly perBlueprint: (service: string) => ((blueprint: string) => Target) | undefined
 }
 
-/** A name that a caller has used: its method, and who may answer, by preference. */
-type Route = { readonly method: string; readonly groups: Groups; readonly canary?: Share }
+/** A resolved call name: the method, and the groups of targets in order of preference. */
+type Route = { readonly method: string; readonly groups: Groups; readonly canary?: CanaryShare }
 
 type Groups = readonly (readonly Target[])[]
 
-/** Instances that get a share of the calls, in percent. */
-type Share = { readonly percent: number; readonly groups: Groups }
+/** The percentage of calls that go to a canary, and the targets for those calls. */
+type CanaryShare = { readonly percent: number; readonly groups: Groups }
 
 /**
- * Brings the calls of instances and administrators to an instance: on this node if there is one,
- * else on another.
+ * Routes calls from instances and administrators to an instance of the callee. Prefers instances on
+ * this node.
  */
 export class PlatformCalls {
   readonly #options: CallsOptions
   readonly #peers: CallPeers
   readonly #links = new Map<CallLink, Caller>()
-  /** The ports of the instances on this node, by their ids. */
+  /** Ports of the local instances, by instance id. */
   #ports: ReadonlyMap<string, number> = new Map()
-  /** By port. */
+  /** Call targets for the local instances, by port. */
   readonly #instances = new Map<number, Instance>()
-  /** By node and instance. */
+  /** Call targets for the remote instances, by `<node> <instance id>`. */
   readonly #remote = new Map<string, RemoteInstance>()
-  #view: CallView = { records: NOTHING, reports: [] }
+  #view: CallView = { records: EMPTY_RECORDS, reports: [] }
   #environments: Environments = new Map()
   #names = new CallNames(this.#view)
-  /** By the owner of the caller, then by the name that it has used. */
+  /** Route cache, keyed by the caller's blueprint or service, then by call name. */
   #routes = new Map<string, Map<string, Route>>()
-  #isLeaving = false
+  #isClosing = false
 
   constructor(options: CallsOptions) {
     this.#options = options
     const { network, isKnownByAll } = options
-    this.#peers = new CallPeers({ network, isKnownByAll }, (...call) => this.#serveHere(...call))
+    this.#peers = new CallPeers({ network, isKnownByAll }, (...call) =>
+      this.#servePeerCall(...call),
+    )
     options.changes.listen(() => {
       this.#environments = environmentsOf(options.view().records, this.#environments)
       this.#announce()
     })
   }
 
-  /** Whether new connections of instances are taken. */
+  /** Whether this node accepts new connections from instances. */
   get isOpen(): boolean {
-    return !this.#isLeaving && this.#options.isKnown()
+    return !this.#isClosing && this.#options.isKnown()
   }
 
-  /**
-   * Calls a method for `principal`. `name` is `<service>/<method>`, perhaps with a blueprint in
-   * front.
-   */
+  /** Calls a method on behalf of `principal`. `name` is `[<blueprint>/]<service>/<method>`. */
   call(
     principal: Principal,
     name: string,
     body: string | Uint8Array,
     waitMs: number,
-    answer: OutcomeCallback,
+    respond: OutcomeCallback,
   ): void {
     const route = this.#routeOf(principal, name)
     if ('ok' in route) {
-      answer(route)
+      respond(route)
       return
     }
     const { method, canary } = route
     const isForCanary = canary !== undefined && Math.random() * 100 < canary.percent
     const { groups } = isForCanary ? canary : route
     const endMs = cachedNowMs() + waitMs
-    callOneOf(groups, { method, body, endMs }, answer, (last) => {
-      const leftMs = endMs - cachedNowMs() - RESTART_POLL_MS
-      if (last !== undefined && leftMs > 0 && this.#isBehindRestart(groups)) {
-        setTimeout(() => this.call(principal, name, body, leftMs, answer), RESTART_POLL_MS)
-      } else answer(last ?? this.#noInstance(principal, name))
+    callOneOf(groups, { method, body, endMs }, respond, (lastFailure) => {
+      const remainingMs = endMs - cachedNowMs() - RESTART_POLL_MS
+      if (lastFailure !== undefined && remainingMs > 0 && this.#hasRestartingTarget(groups)) {
+        setTimeout(() => this.call(principal, name, body, remainingMs, respond), RESTART_POLL_MS)
+      } else {
+        respond(lastFailure ?? this.#noInstance(principal, name))
+      }
     })
   }
 
-  /** Whether one of the instances runs on, but cannot be called until its node has restarted. */
-  #isBehindRestart(groups: Groups): boolean {
+  /**
+   * Reports whether any target is on a node in a planned restart. Such an instance keeps running,
+   * but is unreachable until its node is back.
+   */
+  #hasRestartingTarget(groups: Groups): boolean {
     const restarting = this.#options.restarting()
     return groups.flat().some((it) => it instanceof RemoteInstance && it.node === restarting)
   }
 
-  /** The same for callers to whom a promise matters little. */
+  /** Wraps `call` in a promise, for callers that are not on a hot path. */
   ask(
     principal: Principal,
     name: string,
     body: string | Uint8Array,
     waitMs: number,
   ): Promise<Outcome> {
-    return new Promise((answer) => this.call(principal, name, body, waitMs, answer))
+    return new Promise((respond) => this.call(principal, name, body, waitMs, respond))
   }
 
   /**
-   * Takes the calls of an instance over a connection of its own, and tells it which others are on
-   * this machine.
+   * Serves calls from an instance over a dedicated connection, and sends the instance the ports of
+   * the other local instances.
    */
   accept(socket: Socket, principal: Principal): void {
     const link = acceptLink(socket, Buffer.alloc(0), {
-      serve: (name, body, waitMs, answer) => this.call(principal, name, body, waitMs, answer),
+      serve: (name, body, waitMs, respond) => this.call(principal, name, body, waitMs, respond),
       closed: () => this.#links.delete(link),
     })
     this.#links.set(link, {
@@ -152,12 +165,15 @@ export class PlatformCalls {
     this.#announce()
   }
 
-  /** Takes no more calls; resolves when those under way were answered, or after a while. */
+  /**
+   * Stops accepting calls. Resolves when the calls in flight have finished, or after
+   * `DRAIN_TIMEOUT_MS`.
+   */
   async close(): Promise<void> {
-    this.#isLeaving = true
+    this.#isClosing = true
     this.#peers.leave()
     for (const link of this.#links.keys()) link.leave()
-    const endMs = performance.now() + ANSWER_MS
+    const endMs = performance.now() + DRAIN_TIMEOUT_MS
     while ((this.#links.size > 0 || this.#peers.serving > 0) && performance.now() < endMs) {
       await sleep(POLL_INTERVAL_MS)
     }
@@ -165,22 +181,22 @@ export class PlatformCalls {
     for (const instance of this.#instances.values()) instance.close()
   }
 
-  /** A call of another node to an instance that it knows to be here: `<instance>/<method>`. */
-  readonly #serveHere: Serve = (name, body, waitMs, answer) => {
+  /** Serves another node's call to a local instance. The name is `<instance>/<method>`. */
+  readonly #servePeerCall: Serve = (name, body, waitMs, respond) => {
     this.#currentNames()
-    const cut = name.indexOf('/')
-    const port = this.#ports.get(name.slice(0, cut))
-    if (port === undefined) answer(unsent('no-instance', 'the instance has stopped'))
-    else this.#at(port).call(name.slice(cut + 1), body, waitMs, answer)
+    const slashAt = name.indexOf('/')
+    const port = this.#ports.get(name.slice(0, slashAt))
+    if (port === undefined) respond(unsent('no-instance', 'the instance has stopped'))
+    else this.#localInstance(port).call(name.slice(slashAt + 1), body, waitMs, respond)
   }
 
   #routeOf(principal: Principal, name: string): Route | Outcome {
     this.#currentNames()
     const { instanceOf = '' } = principal
-    const known = this.#routes.get(instanceOf)?.get(name)
-    if (known !== undefined) return known
-    const cut = name.lastIndexOf('/')
-    const [service, method] = [name.slice(0, cut), name.slice(cut + 1)]
+    const cached = this.#routes.get(instanceOf)?.get(name)
+    if (cached !== undefined) return cached
+    const slashAt = name.lastIndexOf('/')
+    const [service, method] = [name.slice(0, slashAt), name.slice(slashAt + 1)]
     const inside = this.#options.inside(service, principal)
     if (inside !== undefined) return { method, groups: [[inside]] }
     if (!this.#options.isKnown()) return unsent('no-instance', 'this node is starting')
@@ -188,7 +204,7 @@ export class PlatformCalls {
       this.#serviceRoute(service, method, principal) ?? this.#sliceRoute(service, method, principal)
     if ('ok' in route) return route
     const routes = this.#routes.get(instanceOf) ?? new Map()
-    // Callers may use any name for a method.
+    // Bound the cache, since callers can send arbitrary method names.
     if (routes.size < ROUTES_MAX) this.#routes.set(instanceOf, routes.set(name, route))
     return route
   }
@@ -211,22 +227,22 @@ export class PlatformCalls {
     if (!found.ok) return { ok: false, error: found.error, mayRepeat: true }
     const { instances, canary } = found.value
     const groups = this.#groupsOf(instances)
-    const tried = this.#groupsOf(canary?.instances ?? [])
-    // Each version takes over from the other.
+    const canaryGroups = this.#groupsOf(canary?.instances ?? [])
+    // The stable and canary instances are each other's fallback.
     return {
       method,
-      groups: [...groups, ...tried],
-      ...(canary && { canary: { percent: canary.percent, groups: [...tried, ...groups] } }),
+      groups: [...groups, ...canaryGroups],
+      ...(canary && { canary: { percent: canary.percent, groups: [...canaryGroups, ...groups] } }),
     }
   }
 
   #groupsOf(instances: Callee['instances']): Groups {
     const { self } = this.#options
-    const here = instances.filter(({ node }) => node === self)
-    const others = instances.filter(({ node }) => node !== self)
+    const local = instances.filter(({ node }) => node === self)
+    const remote = instances.filter(({ node }) => node !== self)
     return [
-      here.map(({ port }) => this.#at(port)),
-      others.map(({ node, id }) => this.#on(node, id)),
+      local.map(({ port }) => this.#localInstance(port)),
+      remote.map(({ node, id }) => this.#remoteInstance(node, id)),
     ]
   }
 
@@ -235,19 +251,22 @@ export class PlatformCalls {
     if (!found.ok) return { ok: false, error: found.error, mayRepeat: true }
     const { blueprint, slice } = found.value
     const isService = blueprint === SERVICE_OWNER
-    const see = `see: aether ${isService ? `logs ${shellWord(slice)}` : `blueprint status ${shellWord(blueprint)}`}`
-    return unsent('no-instance', `no instance of ${slice} is healthy; ${see}`)
+    const command = isService
+      ? `aether logs ${shellWord(slice)}`
+      : `aether blueprint status ${shellWord(blueprint)}`
+    return unsent('no-instance', `no instance of ${slice} is healthy; see: ${command}`)
   }
 
   #currentNames(): CallNames {
     const view = this.#options.view()
-    const isSame = view.records === this.#view.records && view.reports === this.#view.reports
-    if (isSame) return this.#names
+    const isUnchanged = view.records === this.#view.records && view.reports === this.#view.reports
+    if (isUnchanged) return this.#names
     this.#view = view
     this.#names = new CallNames(view, environmentsOf(view.records, this.#environments))
     this.#routes = new Map()
-    const own = view.reports.find(({ node }) => node === this.#options.self)?.instances ?? []
-    this.#ports = new Map(own.flatMap(({ id, port }) => (port > 0 ? [[id, port]] : [])))
+    const localReports =
+      view.reports.find(({ node }) => node === this.#options.self)?.instances ?? []
+    this.#ports = new Map(localReports.flatMap(({ id, port }) => (port > 0 ? [[id, port]] : [])))
     const ports = new Set(this.#ports.values())
     for (const [port, instance] of this.#instances) {
       if (ports.has(port)) continue
@@ -261,33 +280,33 @@ export class PlatformCalls {
     return this.#names
   }
 
-  #at(port: number): Instance {
-    const known = this.#instances.get(port)
-    if (known !== undefined) return known
+  #localInstance(port: number): Instance {
+    const cached = this.#instances.get(port)
+    if (cached !== undefined) return cached
     const instance = new Instance(port)
     this.#instances.set(port, instance)
     return instance
   }
 
-  #on(node: NodeId, id: string): RemoteInstance {
+  #remoteInstance(node: NodeId, id: string): RemoteInstance {
     const key = `${node} ${id}`
-    const known = this.#remote.get(key)
-    if (known !== undefined) return known
+    const cached = this.#remote.get(key)
+    if (cached !== undefined) return cached
     const instance = new RemoteInstance(this.#peers, node, id)
     this.#remote.set(key, instance)
     return instance
   }
 
-  /** Announces to instances where others are, when that has changed. */
+  /** Sends each connected instance the ports of its local callees, if they have changed. */
   #announce(): void {
-    if (this.#links.size === 0 || this.#isLeaving) return
+    if (this.#links.size === 0 || this.#isClosing) return
     const names = this.#currentNames()
     for (const [link, caller] of this.#links) {
       if (caller.announced === names) continue
       caller.announced = names
-      const places = placesOf(names, caller.blueprint, this.#options)
-      const text = JSON.stringify(places)
-      if (text !== caller.text) link.sendPorts(places)
+      const localPorts = localPortsFor(names, caller.blueprint, this.#options)
+      const text = JSON.stringify(localPorts)
+      if (text !== caller.text) link.sendPorts(localPorts)
       caller.text = text
     }
   }
@@ -312,39 +331,44 @@ class RemoteInstance implements Target {
     this.#id = id
   }
 
-  call(method: string, body: string | Uint8Array, waitMs: number, answer: OutcomeCallback): void {
+  call(method: string, body: string | Uint8Array, waitMs: number, respond: OutcomeCallback): void {
     this.waiting++
     this.#peers.call(this.node, `${this.#id}/${method}`, body, waitMs, (outcome) => {
       this.waiting--
-      answer(outcome)
+      respond(outcome)
     })
   }
 }
 
-/** Calls that are shared between two versions, or need an authenticated caller, go through the node. */
-function placesOf(
+/**
+ * Returns the local ports that a caller may connect to directly, by name. Omits callees with a
+ * canary and services that need an authenticated caller, since their calls must go through the
+ * node.
+ */
+function localPortsFor(
   names: CallNames,
   caller: string | undefined,
   { self, perBlueprint }: CallsOptions,
 ): LocalPorts {
-  const places: Record<string, readonly number[]> = {}
+  const localPorts: Record<string, readonly number[]> = {}
   for (const [name, { blueprint, slice, instances, canary }] of names.all(caller)) {
-    if (canary !== undefined || (blueprint === SERVICE_OWNER && perBlueprint(slice))) continue
+    if (canary !== undefined) continue
+    if (blueprint === SERVICE_OWNER && perBlueprint(slice)) continue
     const ports = instances.flatMap(({ node, port }) => (node === self ? port : []))
-    if (ports.length > 0) places[name] = ports
+    if (ports.length > 0) localPorts[name] = ports
   }
-  return places
+  return localPorts
 }
 
-const NOTHING = { blueprints: new Map(), assignments: new Map(), services: new Map() }
+const EMPTY_RECORDS = { blueprints: new Map(), assignments: new Map(), services: new Map() }
 
-/** The names that the instances of one blueprint use. */
+/** Maximum cached routes per calling blueprint. */
 const ROUTES_MAX = 1_000
 
-/** A restart takes about two seconds. */
+/** Retry interval while the callee's node restarts, which takes about two seconds. */
 const RESTART_POLL_MS = 100
 
 const POLL_INTERVAL_MS = 10
 
-/** Longer calls are cut off when this node stops. */
-const ANSWER_MS = 10_000
+/** How long a stopping node waits for calls in flight before it aborts them. */
+const DRAIN_TIMEOUT_MS = 10_000

@@ -12,7 +12,10 @@ import {
 
 type Blueprints = Records['blueprints']
 
-/** Returns the blueprint's rank for a name; undefined if none of its revisions uses it there. */
+/**
+ * Returns the blueprint's rank for a slice name, or undefined if none of its revisions uses the
+ * name in that environment.
+ */
 function rankOf(
   record: BlueprintRecord,
   name: string,
@@ -24,32 +27,36 @@ function rankOf(
   return version && (version.nameRanks?.find((it) => it.name === name)?.rank ?? 0)
 }
 
-/** Ranks the names of a record that is about to replace its predecessor in `blueprints`. */
+/**
+ * Assigns ranks to the slice names of a record that is about to replace its predecessor in
+ * `blueprints`.
+ */
 export function withNameRanks(record: BlueprintRecord, blueprints: Blueprints): BlueprintRecord {
   const { desired, canary } = record
   return {
     ...record,
-    desired: ranked(desired, blueprints),
-    canary: canary && { ...canary, version: ranked(canary.version, blueprints) },
+    desired: rankNames(desired, blueprints),
+    canary: canary && { ...canary, version: rankNames(canary.version, blueprints) },
   }
 }
 
-function ranked(version: Deployment, blueprints: Blueprints): Deployment {
+function rankNames(version: Deployment, blueprints: Blueprints): Deployment {
   const { environment } = version
   const previous = blueprints.get(version.name)?.record
   const nameRanks = version.slices.flatMap(({ name }) => {
-    const taken = [...blueprints.values()].flatMap(
+    const takenRanks = [...blueprints.values()].flatMap(
       ({ record }) => rankOf(record, name, environment) ?? [],
     )
-    const rank = (previous && rankOf(previous, name, environment)) ?? Math.max(-1, ...taken) + 1
+    const existingRank = previous && rankOf(previous, name, environment)
+    const rank = existingRank ?? Math.max(-1, ...takenRanks) + 1
     return rank === 0 ? [] : { name, rank }
   })
   return { ...version, nameRanks: nameRanks.length > 0 ? nameRanks : undefined }
 }
 
 /**
- * Lists the blueprints that own a name in an environment. There are several only if a release up to
- * 0.5.0 applied them, which recorded no order.
+ * Returns the blueprints that own a slice name in an environment. There are several only if they
+ * were applied by 0.5.0 or earlier, which recorded no ranks.
  */
 export function ownersOf(
   name: string,

@@ -6,18 +6,21 @@ import { revisionsInUse } from '../state/revisions.ts'
 
 export type ServiceCall = {
   readonly service: string
-  /** The blueprint in front of the service's name, as in `shop/<service>`. */
+  /** The blueprint prefix of the call name, such as `shop` in `shop/<service>`. */
   readonly named: string | undefined
   /** The blueprint of the caller's token; undefined for an administrator. */
   readonly caller: string | undefined
 }
 
-/** Decides whose data a call works on. Invariant: an instance reaches only its own blueprint's. */
+/**
+ * Returns the blueprint whose data a service call operates on. Invariant: an instance can access
+ * only its own blueprint's data.
+ */
 export function blueprintOfCall(
   { service, named, caller }: ServiceCall,
   records: Pick<Records, 'blueprints' | 'assignments'>,
 ): Result<string, CallFailure> {
-  if (caller !== undefined && (named ?? caller) !== caller) {
+  if (caller !== undefined && named !== undefined && named !== caller) {
     const detail = `${caller} can use only its own data in ${service}: call '${service}' instead of '${named}/${service}'`
     return err({ kind: 'forbidden', detail })
   }

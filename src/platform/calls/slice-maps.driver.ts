@@ -15,20 +15,19 @@ import {
 import { err, ok, type Result } from '../../base/result.ts'
 import { scanPages } from '../../base/scan.ts'
 
-/** The maps of one owner hold more than they may. */
+/** Error for a write to maps that have exceeded their owner's size limit. */
 export type Full = { readonly kind: 'full'; readonly detail: string }
 
 type Write = {
-  /** Undefined deletes. */
+  /** The new value, or undefined to delete the entry. */
   readonly value: Uint8Array | undefined
   readonly condition: Condition | undefined
   readonly requestId: RequestId
 }
 
 /**
- * The durable maps of slices. All those of one blueprint are entries of one partition key, so one
- * scan finds what it has: to limit it, and to delete it with the blueprint's data. Sort keys are
- * `<map>/<key>`.
+ * The durable maps of slices. All maps of a blueprint share one partition key, so a single scan can
+ * measure their size or delete them with the blueprint's data. Sort keys are `<map>/<key>`.
  */
 export class SliceMaps {
   readonly #space: MapSpace
@@ -57,7 +56,9 @@ export class SliceMaps {
     sortKey: string,
     { value, condition, requestId }: Write,
   ): Promise<Result<Version, Conflict | Unavailable | OutcomeUnknown | NoSpace | Full>> {
-    if (value !== undefined && !(await this.#hasRoom(owner, sortKey.length + value.length))) {
+    const hasRoom =
+      value === undefined || (await this.#hasRoom(owner, sortKey.length + value.length))
+    if (!hasRoom) {
       const detail = `The maps of ${owner} have reached the limit of ${BYTES_MAX / MB} MB. Delete entries, or keep large data in a database.`
       return err({ kind: 'full', detail })
     }
@@ -86,8 +87,9 @@ export class SliceMaps {
   }
 
   /**
-   * Counts what there is only after this node has written a lot, so that small maps cost nothing.
-   * Other nodes write meanwhile: the limit may be exceeded by some times `UNCOUNTED_BYTES`.
+   * Reports whether the owner is within its size limit. Measures the size only after this node has
+   * written `UNCOUNTED_BYTES`, so small maps are never scanned. Since other nodes write too, the
+   * limit may be exceeded by a few times that amount.
    */
   async #hasRoom(owner: string, bytes: number): Promise<boolean> {
     const usage = this.#usages.get(owner) ?? { bytes: 0, uncounted: 0, countedMs: 0 }
@@ -100,15 +102,15 @@ export class SliceMaps {
     if (isDue) {
       usage.uncounted = 0
       usage.countedMs = performance.now()
-      usage.bytes = await this.#count(owner)
+      usage.bytes = await this.#measureBytes(owner)
     }
     return usage.bytes <= BYTES_MAX
   }
 
-  async #count(owner: string): Promise<number> {
+  async #measureBytes(owner: string): Promise<number> {
     let bytes = 0
     for await (const page of scanPages(this.#space, owner)) {
-      // Unknown is not full.
+      // If the size cannot be measured, allow the write.
       if (!page.ok) return 0
       for (const { sortKey, value } of page.value) bytes += sortKey.length + value.length
     }
@@ -121,8 +123,8 @@ type Usage = { bytes: number; uncounted: number; countedMs: number }
 const MB = 1_000_000
 
 /**
- * The limit for one blueprint: a million small records. They are kept on several nodes, and are
- * copied when one was away.
+ * Size limit per blueprint, enough for a million small records. The records are replicated, and are
+ * copied again after a node outage.
  */
 const BYTES_MAX = 256 * MB
 const UNCOUNTED_BYTES = 16 * MB

@@ -34,22 +34,25 @@ export type DataDirectoriesOptions = {
   readonly state: PlatformState
   readonly members: Pick<ClusterAdmin, 'status'>
   readonly disk: DirectoryDisk
-  /** Whether the instance has a process on this node. */
+  /** Reports whether the instance has a process on this node. */
   readonly isRunning: (id: string) => boolean
   readonly isKnownByAll: (feature: 'data-directories') => boolean
   readonly newRequestId: () => RequestId
   readonly jobs: Jobs
 }
 
-/** Only directories that an administrator adds or removes by hand wait for this. */
+/**
+ * Interval of the periodic scan. It only has to catch directories that an administrator adds or
+ * removes manually; other changes trigger a scan.
+ */
 const SCAN_INTERVAL_MS = 5 * 60_000
 
-/** While a deleted directory is still in use, or the cluster is being upgraded. */
+/** Retry delay while a deleted directory is still in use or the cluster is being upgraded. */
 const RETRY_MS = 1_000
 
 /**
- * Lists and deletes data directories, and keeps the records in step with this node's disk. The
- * reconciler attaches and detaches them.
+ * Lists and deletes data directories, and keeps their records in sync with this node's disk. The
+ * reconciler attaches and detaches the directories.
  */
 export class DataDirectories {
   readonly #options: DataDirectoriesOptions
@@ -59,7 +62,9 @@ export class DataDirectories {
     this.#options = options
   }
 
-  /** Starts the scans. Call it when the records and this node's processes are known. */
+  /**
+   * Starts the periodic scan. Call it only when the records and this node's processes are known.
+   */
   start(): void {
     const { jobs, state } = this.#options
     const job = jobs.start({
@@ -71,11 +76,14 @@ export class DataDirectories {
     this.#job = job
     job.wake()
     state.onChange(() => {
-      if (this.#deletedHere(state.records).length > 0) job.wake(RETRY_MS)
+      if (this.#deletedLocally(state.records).length > 0) job.wake(RETRY_MS)
     })
   }
 
-  /** Records soon whether the directory of an instance that was just prepared exists. */
+  /**
+   * Triggers a scan if a newly prepared instance has a data directory, to record that the directory
+   * exists.
+   */
   notePrepared(id: string): void {
     const { state, members } = this.#options
     const place = { id, node: members.status().self }
@@ -95,7 +103,10 @@ export class DataDirectories {
     return ok(blueprints.flatMap((blueprint) => listDirectories(blueprint, read.value)))
   }
 
-  /** Deletes a detached or missing directory, `<id>` or `<id>@<node>`. Its node removes the files. */
+  /**
+   * Marks a detached or missing directory as deleted; its node then removes the files. `name` is
+   * `<id>` or `<id>@<node>`.
+   */
   delete(name: string): Promise<Result<ListedDirectory, PlatformRefusal>> {
     return retryOnConflict(err(CONTENDED), async () => {
       const read = await this.#read()
@@ -113,7 +124,10 @@ export class DataDirectories {
     })
   }
 
-  /** Returns the write that deletes directories of a blueprint, by default all of them. */
+  /**
+   * Returns the control write that deletes the `chosen` directories of a blueprint, by default all
+   * of them.
+   */
   deletion(blueprint: string, records: Records, chosen?: readonly DataDirectory[]): ControlChange {
     const members = this.#options.members.status().members.map(({ id }) => id)
     const all = directoriesOf(blueprint, records)
@@ -128,10 +142,13 @@ export class DataDirectories {
     return read.ok ? read : err(unavailable(read.error.reason))
   }
 
-  /** Removes deleted directories, records which exist, and adopts those that no record names. */
+  /**
+   * Removes deleted directories, records which directories exist, and adopts those without a
+   * record.
+   */
   async #scan(): Promise<JobResult> {
     const { state, disk, members, isKnownByAll } = this.#options
-    // The first blueprint brings the key.
+    // The key is created with the first blueprint, so without it there is nothing to scan.
     if (state.records.key === undefined) return undefined
     if (!isKnownByAll('data-directories')) {
       this.#job?.wake(RETRY_MS)
@@ -162,18 +179,21 @@ export class DataDirectories {
 
   async #removeDeleted(records: Records): Promise<void> {
     const { disk, isRunning } = this.#options
-    for (const { id } of this.#deletedHere(records)) {
+    for (const { id } of this.#deletedLocally(records)) {
       if (!isRunning(id)) await disk.remove(id)
     }
   }
 
-  #deletedHere({ directories }: Records): readonly DataDirectory[] {
+  #deletedLocally({ directories }: Records): readonly DataDirectory[] {
     return [...directories.values()]
       .flatMap(({ record }) => record.directories)
       .filter(({ node, isDeleted }) => isDeleted && node === this.#options.members.status().self)
   }
 
-  /** Writes a change unless the blueprint or its instances have changed since `records`. */
+  /**
+   * Writes a change, provided that the blueprint and its assignment are unchanged since the given
+   * records were read.
+   */
   async #write(blueprint: string, { blueprints, assignments }: Records, change: ControlChange) {
     if (change.operations.length === 0) return ok(undefined)
     const { control, newRequestId } = this.#options

@@ -7,12 +7,12 @@ import { parseInstanceId } from './directories.ts'
 export type DirectoryDisk = {
   /** Returns the ids of the instances that have a directory. */
   list(): Promise<readonly string[]>
-  /** Makes sure that a new directory still exists after a power loss. */
+  /** Syncs the parents of a new directory, so that it survives a power loss. */
   sync(id: string): Promise<void>
   remove(id: string): Promise<void>
 }
 
-/** `root` is the node's own data directory. */
+/** Returns the path of an instance's data directory. `root` is the node's data directory. */
 export function dataPath(root: string, id: string): string {
   return join(root, 'instances', id, 'data')
 }
@@ -36,7 +36,10 @@ export function directoryDisk(root: string): DirectoryDisk {
   }
 }
 
-/** A directory that cannot be read must not count as missing. */
+/**
+ * Swallows "not found" errors and rethrows all other errors, so that an unreadable directory is not
+ * mistaken for a missing directory.
+ */
 export function ignoreMissing(cause: NodeJS.ErrnoException): undefined {
   if (cause.code === 'ENOENT' || cause.code === 'ENOTDIR') return undefined
   throw cause

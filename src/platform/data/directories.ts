@@ -1,18 +1,24 @@
 /**
- * The rules of data directories. A directory belongs to a slice and an ordinal, so a slice with the
- * same number of instances always gets the same directories.
+ * Rules for assigning data directories. A directory belongs to a slice and an ordinal, so a slice
+ * with the same instance count always gets the same directories.
  */
 import type { NodeId } from '../../base/ids.ts'
 import type { ControlOperation, ControlPrecondition } from '../../base/port.ts'
 import type { Instance } from '../blueprint/index.ts'
 import { type DataDirectory, DIRECTORIES, encodeRecord, type Records } from '../state/records.ts'
 
-type Place = { readonly id: string; readonly node: string }
+type DirectoryLocation = { readonly id: string; readonly node: string }
 
-/** `<blueprint>.<slice>.<number>`. The id of a service with data has only two parts. */
+/**
+ * Matches `<blueprint>.<slice>.<number>`. Does not match the id of a service with data, which has
+ * only two parts.
+ */
 const INSTANCE_ID = /^([^.]+)\.([^.]+)\.(\d+)$/
 
-/** Leaves room in the record for new directories. More are adopted when others are deleted. */
+/**
+ * Directory count at which adoption stops, to leave room in the record for new directories.
+ * Adoption continues when directories are deleted.
+ */
 const ADOPTED_MAX = 100
 
 export function parseInstanceId(id: string) {
@@ -20,7 +26,7 @@ export function parseInstanceId(id: string) {
   return blueprint === undefined ? undefined : { blueprint, slice, number: Number(number) }
 }
 
-export function isSamePlace(a: Place, b: Place): boolean {
+export function isSamePlace(a: DirectoryLocation, b: DirectoryLocation): boolean {
   return a.id === b.id && a.node === b.node
 }
 
@@ -31,7 +37,7 @@ export function directoriesOf(
   return directories.get(blueprint)?.record.directories ?? []
 }
 
-/** Returns the least instance number that no directory has in its id. */
+/** Returns an instance number above the numbers in all directory ids. */
 export function firstUnusedNumber(directories: readonly DataDirectory[]): number {
   return 1 + Math.max(0, ...directories.map(numberOf))
 }
@@ -55,7 +61,7 @@ export function directoriesFor(
   return [...numbered, ...distinct.values()].slice(0, count)
 }
 
-/** Gives each of these instances a directory with the least free ordinal, unless it has one. */
+/** Assigns each instance that has no directory a directory with the lowest free ordinal. */
 export function withAttached(
   directories: readonly DataDirectory[],
   instances: readonly Instance[],
@@ -63,19 +69,20 @@ export function withAttached(
   let all = directories
   for (const instance of instances) {
     const { id, slice, node, isLeaving } = instance
-    const known = all.find((it) => isSamePlace(it, instance))
-    if (isLeaving || known?.isDeleted || known?.ordinal !== undefined) continue
+    const existing = all.find((it) => isSamePlace(it, instance))
+    const hasOrdinal = existing?.ordinal !== undefined
+    if (isLeaving || existing?.isDeleted || hasOrdinal) continue
     const taken = all.filter((it) => it.slice === slice && !it.isDeleted).map((it) => it.ordinal)
     let ordinal = 0
     while (taken.includes(ordinal)) ordinal++
-    all = [...all.filter((it) => it !== known), { ...known, id, slice, node, ordinal }]
+    all = [...all.filter((it) => it !== existing), { ...existing, id, slice, node, ordinal }]
   }
   return all
 }
 
 /**
- * Makes a node's directories match the ids on its disk. A directory that has disappeared is kept as
- * missing, so that no instance gets an empty one in its place.
+ * Updates a node's directory records to match the ids found on its disk. A directory that has
+ * disappeared is marked as missing, so that no instance silently gets an empty replacement.
  */
 export function withDiskContents(
   directories: readonly DataDirectory[],
@@ -83,7 +90,7 @@ export function withDiskContents(
   node: NodeId,
   ids: readonly string[],
 ): readonly DataDirectory[] {
-  const isAttached = (place: Place) => instances.some((it) => isSamePlace(it, place))
+  const isAttached = (place: DirectoryLocation) => instances.some((it) => isSamePlace(it, place))
   const kept = directories.flatMap((it): DataDirectory[] => {
     if (it.node !== node) return [it]
     if (ids.includes(it.id)) return [{ ...it, onDisk: 'present' }]
@@ -102,7 +109,10 @@ export function withDiskContents(
   return [...kept, ...found.slice(0, Math.max(0, ADOPTED_MAX - kept.length))]
 }
 
-/** Marks directories for removal by their nodes, and forgets those of former members. */
+/**
+ * Marks directories for removal by their nodes. Directories on nodes that have left the cluster are
+ * dropped immediately.
+ */
 export function withDeleted(
   directories: readonly DataDirectory[],
   deleted: readonly DataDirectory[],
@@ -120,7 +130,10 @@ export type ControlChange = {
   readonly preconditions: readonly ControlPrecondition[]
 }
 
-/** Returns the write that replaces a blueprint's directories; without operations if they stay. */
+/**
+ * Returns the write that replaces a blueprint's directories. It has no operations if they are
+ * unchanged.
+ */
 export function directoriesChange(
   blueprint: string,
   records: Pick<Records, 'directories'>,
@@ -136,6 +149,6 @@ export function directoriesChange(
   return { operations: [{ kind: 'put', key, value: encodeRecord({ directories }) }], preconditions }
 }
 
-function numberOf({ id }: Place): number {
+function numberOf({ id }: DirectoryLocation): number {
   return parseInstanceId(id)?.number ?? 0
 }

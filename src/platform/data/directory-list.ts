@@ -1,4 +1,4 @@
-/** Data directories as users see them: in lists, and in the notes on a change. */
+/** Presents data directories to users, in listings and in the notes of a deployment plan. */
 import type { ListedDirectory } from '../../api-types/data-directories.ts'
 import {
   type DataDirectory,
@@ -12,27 +12,27 @@ import { directoriesFor, directoriesOf, isSamePlace, withAttached } from './dire
 
 type DataRecords = Pick<Records, 'blueprints' | 'assignments' | 'directories'>
 
-/** Lists the directories of a blueprint, which may have been deleted. */
+/** Lists the directories of a blueprint, even if the blueprint has been deleted. */
 export function listDirectories(
   blueprint: string,
   records: Omit<DataRecords, 'blueprints'>,
 ): readonly ListedDirectory[] {
   const instances = records.assignments.get(blueprint)?.record.instances ?? []
   return directoriesOf(blueprint, records).map(({ isDeleted, onDisk, ...directory }) => {
-    const use = instances.some((it) => isSamePlace(it, directory)) ? 'attached' : 'detached'
+    const attachment = instances.some((it) => isSamePlace(it, directory)) ? 'attached' : 'detached'
     const missing = onDisk === 'missing' && { isMissing: true }
-    return { ...directory, ...missing, blueprint, state: isDeleted ? 'deleting' : use }
+    return { ...directory, ...missing, blueprint, state: isDeleted ? 'deleting' : attachment }
   })
 }
 
-/** Lists the directories that are not deleted, from the values of their control keys. */
+/** Decodes directory records from control state entries, and skips deleted directories. */
 export function directoriesIn(entries: readonly { value: string }[]): readonly DataDirectory[] {
   return entries
     .flatMap(({ value }) => decodeRecord<DirectoriesRecord>(value)?.directories ?? [])
     .filter(({ isDeleted }) => !isDeleted)
 }
 
-/** Says which directories a revision detaches, and which it attaches again. */
+/** Returns a note for each directory that a revision detaches or reattaches. */
 export function directoryNotes(
   { name, slices }: Pick<Deployment, 'name' | 'slices'>,
   records: DataRecords,
@@ -48,7 +48,8 @@ export function directoryNotes(
   return directories.flatMap((directory) => {
     const subject = `the data directory ${directory.id} on ${directory.node}`
     const isAttached = instances.some((it) => isSamePlace(it, directory))
-    if (isAttached === next.includes(directory)) return []
+    const willBeAttached = next.includes(directory)
+    if (isAttached === willBeAttached) return []
     return isAttached
       ? `this change detaches ${subject} from its instance. The directory and its files are kept; see aether blueprint data`
       : `this change reattaches ${subject} to an instance, which will use the existing files`

@@ -13,7 +13,8 @@ import {
 } from '../state/records.ts'
 
 /**
- * The coordinates of all jars that run, are being rolled out, or that a failed change returns to.
+ * Returns the coordinates of all jars that are running, being rolled out, or needed to roll back a
+ * failed rollout.
  */
 export async function artifactsInUse(
   control: ControlStore,

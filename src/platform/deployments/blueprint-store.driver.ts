@@ -27,7 +27,8 @@ export type BlueprintStoreOptions = {
 }
 
 /**
- * Changes the records of blueprints, of which the reconciler may take its next step at any time.
+ * Updates blueprint records with optimistic concurrency, since the reconciler may write them at any
+ * time.
  */
 export class BlueprintStore {
   readonly #options: BlueprintStoreOptions
@@ -37,9 +38,10 @@ export class BlueprintStore {
   }
 
   /**
-   * Writes what `change` makes of the record as it is, or deletes it where that is nothing. Asked
-   * again when the record has changed meanwhile. Refused when others have one of its routes.
-   * What `related` returns is part of the same write.
+   * Replaces a blueprint's record with the result of `change`, or deletes the record if the result
+   * is undefined. Calls `change` again if the record was modified concurrently. Fails if another
+   * blueprint owns one of the routes. The operations from `related` are part of the same atomic
+   * write.
    */
   async change(
     name: string,
@@ -54,8 +56,8 @@ export class BlueprintStore {
       const read = await state.read()
       if (!read.ok) return err(unavailable(read.error.reason))
       const found = read.value.blueprints.get(name)
-      const cleaning = read.value.cleanups.get(name)?.record
-      if (cleaning !== undefined) return err(stillCleaning(name, cleaning))
+      const pendingCleanup = read.value.cleanups.get(name)?.record
+      if (pendingCleanup !== undefined) return err(cleanupInProgress(name, pendingCleanup))
       const changed = change(found?.record)
       if (!changed.ok) return changed
       const after = changed.value && withNameRanks(changed.value, read.value.blueprints)
@@ -68,9 +70,9 @@ export class BlueprintStore {
       const pins = pinConditions(found?.record, after, read.value.secrets)
       if (!pins.ok) return pins
       preconditions.push(...pins.value)
-      const more = related?.(read.value)
-      operations.push(...(more?.operations ?? []))
-      preconditions.push(...(more?.preconditions ?? []))
+      const relatedChange = related?.(read.value)
+      operations.push(...(relatedChange?.operations ?? []))
+      preconditions.push(...(relatedChange?.preconditions ?? []))
       if (read.value.key === undefined) {
         operations.push({ kind: 'put', key: INSTANCE_KEY, value: randomBytes(32).toString('hex') })
         preconditions.push({ key: INSTANCE_KEY, revision: 'absent' })
@@ -93,8 +95,11 @@ export type Changed = {
   readonly after: BlueprintRecord | undefined
 }
 
-/** New instances would write data that is then deleted. */
-function stillCleaning(name: string, { services }: CleanupRecord): PlatformRefusal {
+/**
+ * Returns the error for a blueprint whose old data is still being deleted. Data written by new
+ * instances would be deleted too.
+ */
+function cleanupInProgress(name: string, { services }: CleanupRecord): PlatformRefusal {
   const detail = `${name} was deleted, but its data has not been removed from ${services.join(', ')} yet`
   return {
     kind: 'conflict',
@@ -103,7 +108,10 @@ function stillCleaning(name: string, { services }: CleanupRecord): PlatformRefus
   }
 }
 
-/** Serializes what blueprints compete for, and so must not change in two of them at once. */
+/**
+ * Serializes the routes, environment and slice names. Blueprints compete for these, so two
+ * blueprints must not change them concurrently.
+ */
 function claimsIn(record: BlueprintRecord | undefined): string {
   const { desired, canary } = record ?? {}
   const names = [desired, canary?.version].map((it) => it?.slices.map(({ name }) => name))

@@ -5,8 +5,9 @@ import type { BlueprintRecord, DeployedSlice, Deployment } from '../state/record
 import { successorOf, withOutgoing } from '../state/revisions.ts'
 
 /**
- * The slices of a canary that differ from those beside it, each with so many instances as its share
- * of the requests needs. All others run as the desired version has them.
+ * Returns the canary's slices that differ from the desired version, with instance counts in
+ * proportion to the canary's share of requests. Unchanged slices keep running from the desired
+ * version.
  */
 export function canarySlices(record: BlueprintRecord | undefined): readonly DeployedSlice[] {
   if (record?.canary === undefined) return []
@@ -17,8 +18,8 @@ export function canarySlices(record: BlueprintRecord | undefined): readonly Depl
 }
 
 /**
- * The record with `version` as its desired version or, with a share in percent, beside it as its
- * canary.
+ * Returns the record with `version` as its desired version or, if `percent` is set, as a canary
+ * that gets this share of requests.
  */
 export function withVersion(
   record: BlueprintRecord | undefined,
@@ -32,8 +33,8 @@ export function withVersion(
     return ok(withOutgoing(record, { desired: version, good, state: 'changing', failed, scaled }))
   }
   if (record?.state !== 'healthy') {
-    const why = record === undefined ? 'is not running yet' : 'is not healthy'
-    return err(refusal(`${version.name} ${why}; a canary requires a healthy running version`))
+    const reason = record === undefined ? 'is not running yet' : 'is not healthy'
+    return err(refusal(`${version.name} ${reason}; a canary requires a healthy running version`))
   }
   const { desired, canary } = record
   if (version.environment !== desired.environment) {
@@ -44,13 +45,13 @@ export function withVersion(
   for (const slice of changed) {
     const { name } = slice
     const replaced = desired.slices.filter((it) => successorOf(it.name, desired, version) === name)
-    const both = [slice, ...replaced]
-    const isSingleton = both.some((it) => it.isSingleton)
-    if (!isSingleton && !both.some(({ hasData }) => hasData)) continue
-    const why = isSingleton ? 'is a singleton' : 'has data'
-    return err(refusal(`${name} ${why}, so two versions of it cannot run side by side`))
+    const bothVersions = [slice, ...replaced]
+    const isSingleton = bothVersions.some((it) => it.isSingleton)
+    if (!isSingleton && !bothVersions.some(({ hasData }) => hasData)) continue
+    const reason = isSingleton ? 'is a singleton' : 'has data'
+    return err(refusal(`${name} ${reason}, so two versions of it cannot run side by side`))
   }
-  // Only its share changes.
+  // If the same canary is applied again, keep its version and change only its share.
   const kept = canary !== undefined && isSame(canary.version, version) ? canary.version : version
   const next: BlueprintRecord = {
     desired,
@@ -63,8 +64,8 @@ export function withVersion(
 }
 
 /**
- * The record when its canary ends. Nobody goes back to that version later, unless it is the `next`
- * one.
+ * Returns the record without its canary. The canary's revision is marked as failed, so that a
+ * rollback skips it, unless it is equivalent to `next`.
  */
 export function withoutCanary(record: BlueprintRecord, next?: Deployment): BlueprintRecord {
   const { canary, ...rest } = record
@@ -73,9 +74,9 @@ export function withoutCanary(record: BlueprintRecord, next?: Deployment): Bluep
   return withOutgoing(record, { ...rest, failed })
 }
 
-/** Whether one could replace the other without anybody noticing. */
+/** Reports whether two deployments are interchangeable, ignoring restarts and manual scaling. */
 export function isSame(a: Deployment, b: Deployment): boolean {
-  const what = ({ slices, routes, requires, environment }: Deployment) =>
+  const fingerprint = ({ slices, routes, requires, environment }: Deployment) =>
     JSON.stringify([
       slices.map((it) => [
         (it.applied ?? it).build,
@@ -85,7 +86,7 @@ export function isSame(a: Deployment, b: Deployment): boolean {
       requires,
       environment,
     ])
-  return what(a) === what(b) && JSON.stringify(a.caches) === JSON.stringify(b.caches)
+  return fingerprint(a) === fingerprint(b) && JSON.stringify(a.caches) === JSON.stringify(b.caches)
 }
 
 function changedSlices(current: Deployment, next: Deployment): readonly DeployedSlice[] {
@@ -97,5 +98,5 @@ function refusal(detail: string): PlatformRefusal {
   return { kind: 'conflict', detail, next: 'Apply it without --canary.' }
 }
 
-/** More than the history has versions. */
+/** Maximum failed revisions in a record. More than the history keeps. */
 export const FAILED_MAX = 20

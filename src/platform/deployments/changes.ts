@@ -1,7 +1,7 @@
 import type { SliceChange } from '../../api-types/blueprints.ts'
 import type { Deployment } from '../state/records.ts'
 
-/** The changes from the current blueprint to `next`. */
+/** Returns how each slice changes from the current deployment to `next`. */
 export function changesOf(
   current: Deployment | undefined,
   next: Pick<Deployment, 'slices'>,

@@ -20,13 +20,19 @@ import type { DeployedSlice, Deployment, Records } from '../state/records.ts'
 export type Author = {
   readonly by: string
   readonly from: string
-  /** With whose rights the dependencies of thin jars are read. */
+  /** The principal whose permissions are used to read the dependencies of thin jars. */
   readonly reader: Principal
-  /** The one blueprint that they may change, and only to other versions of its slices. */
+  /**
+   * Set for a release token: the only blueprint that the author may change, and only to other
+   * versions of its slices.
+   */
   readonly releases?: string | undefined
 }
 
-/** The secrets that a slice uses, each with the path of its setting. Those of `env` come first. */
+/**
+ * Returns the secrets that a slice uses, each with the path of its setting. Secrets in `env` come
+ * first.
+ */
 export function secretsIn(slice: SliceSpec) {
   const { env, files, config, hasConfigSecrets } = slice
   return Object.entries({ env, files, config: hasConfigSecrets && config }).flatMap(
@@ -35,7 +41,7 @@ export function secretsIn(slice: SliceSpec) {
   )
 }
 
-/** Warns of `secret:<name>` where no secret takes its place. */
+/** Returns warnings for `secret:<name>` references in settings where secrets are not expanded. */
 export function unreplacedSecrets({ slices, services }: Blueprint): readonly string[] {
   const inArgs = slices.flatMap(({ name, args }) =>
     args.flatMap((arg) => {
@@ -51,7 +57,7 @@ export function unreplacedSecrets({ slices, services }: Blueprint): readonly str
   return [...inArgs, ...inServices]
 }
 
-/** Secrets that do not exist, or cannot be used as the blueprint says. */
+/** Returns errors for secrets that do not exist, and for binary secrets that are used as text. */
 export function unknownSecrets(
   { slices }: Pick<Blueprint, 'slices'>,
   { secrets }: Pick<Records, 'secrets'>,
@@ -67,7 +73,7 @@ export function unknownSecrets(
   })
 }
 
-/** What the descriptors of services do not allow in the blueprint's `[services.<name>]`. */
+/** Validates the blueprint's `[services.<name>]` tables against the service descriptors. */
 export function invalidServiceSettings(
   { services = {} }: Pick<Blueprint, 'services'>,
   descriptors: ReadonlyMap<string, ServiceDescriptor>,
@@ -82,17 +88,20 @@ export function invalidServiceSettings(
   })
 }
 
-/** Why a binary secret cannot be in `env` or `config`. */
+/** Returns the error message for a binary secret in `env` or `config`. */
 export function notText(secret: string): string {
   return `the secret "${secret}" is not UTF-8 text, so it cannot be an environment variable: use it in the "files" setting instead`
 }
 
-/** Whether nodes and runners of an older release would start the slice wrongly. */
+/** Reports whether the slice uses settings that older nodes and runners do not support. */
 export function usesProgramSettings({ files, ports, isWorker }: SliceSpec): boolean {
   return files !== undefined || ports !== undefined || isWorker === true
 }
 
-/** Why a `release` token may not make this change; undefined when it may. */
+/**
+ * Returns the reason why a `release` token may not make this change, or undefined if the change is
+ * allowed.
+ */
 export function overreachOf(
   { name, environment, routeHost, slices, requires, routes, caches, services }: Blueprint,
   { by, releases }: Author,
@@ -108,16 +117,19 @@ export function overreachOf(
   }
   const textSecretsOf = (all: readonly SliceSpec[]) =>
     all.flatMap(secretsIn).flatMap((it) => (it.setting === 'files' ? [] : `secret:${it.secret}`))
-  const values = new Set(textSecretsOf(current.slices))
-  const known = new Set(current.slices.map(withoutVersion))
-  const secret = textSecretsOf(slices).find((value) => !values.has(value))
-  const unknownSlice = slices.find((slice) => !known.has(withoutVersion(slice)))
-  // Both reach beyond the blueprint: a service runs on every node, and a route may lie within
-  // another's.
-  const service = requires.find((it) => !current.requires.some((old) => old.service === it.service))
-  const places = new Set(current.routes.map(placeOf))
-  const place = routes.map(placeOf).find((it) => !places.has(it))
-  const added = secret ?? (unknownSlice && describeSlice(unknownSlice)) ?? service?.service ?? place
+  const currentSecrets = new Set(textSecretsOf(current.slices))
+  const currentSlices = new Set(current.slices.map(withoutVersion))
+  const newSecret = textSecretsOf(slices).find((value) => !currentSecrets.has(value))
+  const newSlice = slices.find((slice) => !currentSlices.has(withoutVersion(slice)))
+  // Services and routes affect other blueprints: a service runs on every node, and a route may
+  // overlap another blueprint's route.
+  const newService = requires.find(
+    (it) => !current.requires.some((old) => old.service === it.service),
+  )
+  const currentRoutes = new Set(current.routes.map(describeRoute))
+  const newRoute = routes.map(describeRoute).find((it) => !currentRoutes.has(it))
+  const newSliceText = newSlice && describeSlice(newSlice)
+  const added = newSecret ?? newSliceText ?? newService?.service ?? newRoute
   if (added !== undefined) {
     return `the token cannot add ${added} to ${name}: an administrator must apply this change`
   }
@@ -131,14 +143,15 @@ export function overreachOf(
   const changed = slices.find((slice) => {
     return accessOf(slice) !== accessOf(current.slices.find((old) => old.name === slice.name))
   })
-  return (
-    changed &&
-    `the token cannot change the "files" or "ports" setting of ${changed.name}: an administrator must apply this change`
-  )
+  if (changed === undefined) return undefined
+  return `the token cannot change the "files" or "ports" setting of ${changed.name}: an administrator must apply this change`
 }
 
-/** With the options, which decide which paths of a program are public and where its cookies go. */
-function placeOf({ host, path, keepsPrefix, skipsRewrite }: Route): string {
+/**
+ * Describes a route's host and path together with its options, which determine the public paths of
+ * a program and the scope of its cookies.
+ */
+function describeRoute({ host, path, keepsPrefix, skipsRewrite }: Route): string {
   const options = [keepsPrefix && 'keep_prefix', skipsRewrite && 'rewrite = false'].filter(Boolean)
   return [routeText({ host, path }), ...options].join(' with ')
 }
@@ -152,9 +165,9 @@ function describeSlice({ name, artifact, isNamed }: SliceSpec): string {
 }
 
 /**
- * Why the records of a blueprint with the slices `running` would be larger than a value of the
- * control state; undefined when they fit. Two versions are kept, with some lines of log, and during
- * a change there are a third more instances.
+ * Returns an error message if the blueprint's records would exceed the size limit of a control
+ * state value, given the slices in `running`. The limits allow for two versions, a log excerpt, and
+ * a third more instances during a rollout.
  */
 export function oversizeOf(
   desired: Pick<Deployment, 'name' | 'slices'>,
@@ -165,21 +178,27 @@ export function oversizeOf(
     const sizes = `${Math.ceil(bytes / 1_024)} KB, but the limit is ${DEPLOYMENT_BYTES_MAX / 1_024} KB`
     return `the blueprint is too large. Its ${desired.slices.length} slice definitions total ${sizes}: split it into several blueprints`
   }
-  const mostOf = (slice: DeployedSlice) => slice.autoscaling?.max ?? slice.instances
-  const instances = running.reduce((sum, slice) => sum + mostOf(slice), 0)
-  const entries = running.map(
-    (slice) => mostOf(slice) * (desired.name.length + 2 * slice.name.length + ENTRY_BYTES),
+  const maxInstancesOf = (slice: DeployedSlice) => slice.autoscaling?.max ?? slice.instances
+  const instances = running.reduce((sum, slice) => sum + maxInstancesOf(slice), 0)
+  const entrySizes = running.map(
+    (slice) => maxInstancesOf(slice) * (desired.name.length + 2 * slice.name.length + ENTRY_BYTES),
   )
-  if (entries.reduce((sum, size) => sum + size, 0) <= ENTRIES_BYTES_MAX) return undefined
+  if (entrySizes.reduce((sum, size) => sum + size, 0) <= ENTRIES_BYTES_MAX) return undefined
   return `${instances} instances exceed the limit for one blueprint: split it into several blueprints`
 }
 
 const DEPLOYMENT_BYTES_MAX = 22 * 1_024
-/** An instance in an assignment, without the names in it; a node's has 63 characters at most. */
+/**
+ * Size of an instance entry in an assignment, excluding the blueprint and slice names. It allows
+ * for a node name of 63 characters.
+ */
 const ENTRY_BYTES = 170
 const ENTRIES_BYTES_MAX = 48 * 1_024
 
-/** The slices that have no room beside the other blueprints. */
+/**
+ * Returns an error for each slice that cannot be placed alongside the instances of other
+ * blueprints.
+ */
 export function misfits(
   name: string,
   slices: readonly DeployedSlice[],
@@ -198,11 +217,11 @@ export function misfits(
     const wanted = wantedOf(slice)
     for (let count = 0; count < slice.instances; count++) {
       if (placer.take(wanted) !== undefined) continue
-      const which =
+      const prefix =
         slice.instances === 1
           ? ''
           : `instance ${count + 1} of ${slice.instances} cannot be placed: `
-      return [{ path: ['slices', keyOf(slice)], detail: which + placer.explain(wanted) }]
+      return [{ path: ['slices', keyOf(slice)], detail: prefix + placer.explain(wanted) }]
     }
     return []
   })

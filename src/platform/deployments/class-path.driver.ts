@@ -12,15 +12,18 @@ export type ClassPathParts = {
   readonly kept: KeptJars
   readonly artifacts: Artifacts
   readonly hosts: readonly Host[]
-  /** Who applies the blueprint. Its slices get only dependencies that they may read. */
+  /**
+   * The principal that applies the blueprint. Slices get only dependencies that this principal may
+   * read.
+   */
   readonly reader: Principal
   readonly isKnownByAll: (feature: PlatformFeature) => boolean
 }
 
-/** A thin jar of a blueprint, and the file in which this node has it. */
+/** A thin jar of a blueprint, with the path of its local copy. */
 type ThinJar = {
   readonly slice: SliceSpec
-  /** In Maven's notation. */
+  /** The jar's coordinates in Maven notation. */
   readonly coordinates: string
   readonly path: string
   readonly program: Extract<Program, { kind: 'java' }>
@@ -28,18 +31,21 @@ type ThinJar = {
 
 export type PinnedClassPath = {
   readonly kept: KeptClassPath
-  /** The coordinates of its jars, in their order. */
+  /** Coordinates of the dependencies, in class path order. */
   readonly artifacts: readonly string[]
   readonly warnings: readonly string[]
 }
 
-/** Resolves the dependencies of a thin jar and keeps them from now on, or says why not. */
+/**
+ * Resolves the dependencies of a thin jar and retains them in the blob store. Returns an error
+ * message on failure.
+ */
 export async function pinClassPath(
   { slice, coordinates, path, program }: ThinJar,
   { kept, artifacts, hosts, reader, isKnownByAll }: ClassPathParts,
 ): Promise<Result<PinnedClassPath, string>> {
   if (!isKnownByAll('class-paths')) return err(mixedCluster('class-paths').detail)
-  const list = await listOf(slice, path)
+  const list = await findDependencyList(slice, path)
   if (!list.ok) return list
   const resolved = await artifacts.classPath({
     artifact: coordinates,
@@ -54,27 +60,38 @@ export async function pinClassPath(
   const { jars, warnings } = resolved.value
   const names = jars.map(({ artifact }) => artifact)
   if (program.lacksHost && !names.some((name) => name.startsWith(`${SLICE_LIBRARY}:`))) {
-    const lack =
+    const problem =
       list.value === undefined
         ? `its POM is missing the dependency ${SLICE_LIBRARY} with scope compile`
         : `${list.value.name} is missing ${SLICE_LIBRARY}`
-    return err(`it has a Slice-Class, but ${lack}`)
+    return err(`it has a Slice-Class, but ${problem}`)
   }
   const classPath = await kept.keepClassPath(jars)
   return classPath.ok ? ok({ kept: classPath.value, artifacts: names, warnings }) : classPath
 }
 
-/** Where a jar with a `Slice-Class` has its list, if its blueprint names none. */
-const USUAL_LISTS = ['META-INF/aether/classpath.txt', 'gradle.lockfile']
+/**
+ * Default locations of the dependency list in a jar with a `Slice-Class`, used if the blueprint
+ * does not set `classpath`.
+ */
+const DEFAULT_LIST_PATHS = ['META-INF/aether/classpath.txt', 'gradle.lockfile']
 
-/** The file that lists the dependencies of a jar; undefined when they come from its POM. */
-async function listOf(
+/**
+ * Reads the dependency list from a jar. Resolves with undefined if the dependencies come from its
+ * POM.
+ */
+async function findDependencyList(
   { classpath }: SliceSpec,
   path: string,
 ): Promise<Result<ClassPathQuery['list'], string>> {
   if (classpath === 'pom') return ok(undefined)
-  const list = await readDependencyList(path, classpath === undefined ? USUAL_LISTS : [classpath])
-  if (!list.ok || list.value !== undefined || classpath === undefined) return list
+  const list = await readDependencyList(
+    path,
+    classpath === undefined ? DEFAULT_LIST_PATHS : [classpath],
+  )
+  if (!list.ok) return list
+  const isMissing = classpath !== undefined && list.value === undefined
+  if (!isMissing) return list
   return err(
     `classpath must be "pom" or a file in the jar, but the jar has no ${classpath}. If you meant the Gradle lockfile, add it to the jar: tasks.jar { from("gradle.lockfile") }`,
   )

@@ -26,14 +26,15 @@ export type ClientKeysOptions = {
   readonly isKnownByAll: (feature: PlatformFeature) => boolean
 }
 
-/** The instances that may still have the old secret. */
+/** The result of a key change, with the instances that may still have the old secret. */
 export type KeyChange = { readonly blueprint: string; readonly instances: readonly string[] }
 
-type Changed = Promise<Result<KeyChange, PlatformRefusal>>
+type KeyChangeResult = Promise<Result<KeyChange, PlatformRefusal>>
 
 /**
- * Changes the secret with which a blueprint signs in to a service, in two steps. Between them the
- * service accepts both, and the next apply replaces the instances.
+ * Rotates the secret with which a blueprint authenticates to a service, in two steps: `rotate` and
+ * `retire`. Between the steps the service accepts both secrets, and the next apply replaces the
+ * instances.
  */
 export class ClientKeys {
   readonly #options: ClientKeysOptions
@@ -42,14 +43,14 @@ export class ClientKeys {
     this.#options = options
   }
 
-  /** The blueprints whose old secret the service still accepts. */
+  /** Returns the blueprints whose old secret the service still accepts. */
   withPrevious(service: string): string[] {
     const { blueprints, clientKeys } = this.#options.state.records
     return [...blueprints.keys()].filter((name) => clientKeyOf(clientKeys, service, name).previous)
   }
 
-  /** Makes a new secret. */
-  rotate(service: string, blueprint: string): Changed {
+  /** Generates a new secret. The old secret stays valid until it is retired. */
+  rotate(service: string, blueprint: string): KeyChangeResult {
     return this.#change(service, blueprint, ({ salt, previous }, records) => {
       const record = records.blueprints.get(blueprint)?.record
       if (!record?.desired.requires.some((it) => it.service === service)) {
@@ -71,8 +72,8 @@ export class ClientKeys {
     })
   }
 
-  /** Ends the old secret. Refused while instances may have it, unless `isForced`. */
-  retire(service: string, blueprint: string, isForced: boolean): Changed {
+  /** Revokes the old secret. Fails while instances may still use it, unless `isForced` is set. */
+  retire(service: string, blueprint: string, isForced: boolean): KeyChangeResult {
     return this.#change(service, blueprint, (key, records) => {
       if (key.previous === undefined) {
         const detail = `${blueprint} has no old key`
@@ -96,7 +97,7 @@ export class ClientKeys {
     service: string,
     blueprint: string,
     change: (key: ClientKeyRecord, records: Records) => Result<ClientKeyRecord, PlatformRefusal>,
-  ): Changed {
+  ): KeyChangeResult {
     const { control, state, newRequestId, isKnownByAll } = this.#options
     if (!isKnownByAll('client-keys')) return err(mixedCluster('client-keys'))
     const read = await state.read()

@@ -37,9 +37,7 @@ export type DeploymentsOptions = PreflightOptions & {
   readonly directories: DataDirectories
   readonly audit: AuditRecorder
   readonly newRequestId: () => RequestId
-  /**
-   * Deletes the data directories of a blueprint's instances on all nodes, once these have ended.
-   */
+  /** Deletes a blueprint's data directories on all nodes once its instances have stopped. */
   readonly deleteData: (blueprint: string) => void
   readonly report: Report
 }
@@ -49,26 +47,26 @@ export type Applied = Deployment & DeploymentPlan
 export type RolledBack = Deployment & { readonly notes?: readonly string[] }
 
 /**
- * Applies, rolls back and deletes blueprints. Everything is checked before anything is written, and
- * all faults are reported together. The reconciler does the rest.
+ * Applies, rolls back and deletes blueprints. All checks run before anything is written, and all
+ * errors are reported together. The reconciler carries out the resulting changes.
  */
 export class Deployments {
   readonly #options: DeploymentsOptions
-  readonly #kept: KeptJars
+  readonly #keptJars: KeptJars
   readonly #store: BlueprintStore
   readonly #preflight: Preflight
 
   constructor(options: DeploymentsOptions) {
     const { control, state, newRequestId } = options
     this.#options = options
-    this.#kept = new KeptJars(options.blobs, options.artifacts)
-    this.#preflight = new Preflight(options, this.#kept)
+    this.#keptJars = new KeptJars(options.blobs, options.artifacts)
+    this.#preflight = new Preflight(options, this.#keptJars)
     this.#store = new BlueprintStore({ control, state, newRequestId })
   }
 
   /**
-   * Applies the blueprint in `file`, or only checks it; resolves when that is committed. With
-   * `percent` it becomes a canary, which gets this share of the requests.
+   * Applies the blueprint in `file`, or only validates it in a dry run. Resolves when the change is
+   * committed. With `percent`, the version becomes a canary that gets this share of requests.
    */
   async apply(
     file: Uint8Array,
@@ -80,7 +78,8 @@ export class Deployments {
   ): Promise<Result<Applied, PlatformRefusal>> {
     const { isKnownByAll, jars, blobs, artifacts } = this.#options
     const feature = percent === undefined ? 'instances' : 'canaries'
-    if (!(await waitForFeature(() => isKnownByAll(feature)))) return err(mixedCluster(feature))
+    const isSupported = await waitForFeature(() => isKnownByAll(feature))
+    if (!isSupported) return err(mixedCluster(feature))
     const { written: parsed, faults } = examineBlueprint(file)
     const invalid = err<PlatformRefusal>({ kind: 'invalid', detail: CANNOT_BE_APPLIED, faults })
     if (parsed === undefined) return invalid
@@ -91,7 +90,7 @@ export class Deployments {
     if (!checked.ok) return checked
     const { deployment, resolved, records } = checked.value
     const { slices } = deployment
-    const release = () => this.#kept.release(slices)
+    const release = () => this.#keptJars.release(slices)
     const plan = await planDeployment(admitted.value, deployment, {
       records,
       resolved,
@@ -110,16 +109,16 @@ export class Deployments {
       const action = percent === undefined ? 'apply' : `apply as a canary with ${percent}%`
       await this.#audit(action, written.value, author)
     }
-    // A record that may have been written needs its jars. A change of only the canary's share has
-    // its own.
-    const isKept = written.ok
+    // Keep the jar references if the record was or may have been written. If only the canary's
+    // share changed, the record still uses its earlier references.
+    const mayUseJars = written.ok
       ? written.value.slices === slices
       : written.error.kind === 'outcome-unknown'
-    if (!isKept) await release()
+    if (!mayUseJars) await release()
     return written.ok ? ok({ ...written.value, ...plan }) : written
   }
 
-  /** Has the canary replace the version beside it. */
+  /** Makes the canary the desired version. */
   async promote(name: string, author: Author): Promise<Result<Deployment, PlatformRefusal>> {
     const promoted = await this.#store.change(name, (found) => {
       if (found === undefined) return err(this.unknown(name))
@@ -128,8 +127,8 @@ export class Deployments {
         return err({ kind: 'conflict', detail: `${name} has no canary`, next })
       }
       const { version } = found.canary
-      const overreach = overreachOf(version, author, found.desired)
-      if (overreach !== undefined) return err({ kind: 'forbidden', detail: overreach })
+      const violation = overreachOf(version, author, found.desired)
+      if (violation !== undefined) return err({ kind: 'forbidden', detail: violation })
       return withVersion(found, version, undefined)
     })
     if (!promoted.ok) return promoted
@@ -139,8 +138,8 @@ export class Deployments {
   }
 
   /**
-   * Ends the canary if there is one and no `revision` is given. Otherwise applies an earlier
-   * version again: the last different one that did not fail, or `revision`.
+   * Cancels the canary if there is one and no `revision` is given. Otherwise reapplies `revision`,
+   * by default the latest earlier version that differs from the current version and did not fail.
    */
   async rollback(
     name: string,
@@ -152,22 +151,23 @@ export class Deployments {
     if (!read.ok) return err(unavailable(read.error.reason))
     const current = read.value.blueprints.get(name)?.record
     if (current === undefined) return err(this.unknown(name))
-    if (current.canary !== undefined && revision === undefined) return this.#endCanary(name, author)
-    const kept = await history.versions(name)
-    if (!kept.ok) return err(unavailable(kept.error.reason))
+    if (current.canary !== undefined && revision === undefined)
+      return this.#cancelCanary(name, author)
+    const versionHistory = await history.versions(name)
+    if (!versionHistory.ok) return err(unavailable(versionHistory.error.reason))
     const failed = new Set(current.failed)
-    const earlier = kept.value.filter(
+    const earlier = versionHistory.value.filter(
       (past) => !isSame(past, current.desired) && !failed.has(past.revision),
     )
     const past =
       revision === undefined
         ? earlier.findLast((it) => it.revision < current.desired.revision)
-        : kept.value.find((it) => it.revision === revision)
+        : versionHistory.value.find((it) => it.revision === revision)
     if (past === undefined) {
       const detail =
         revision === undefined
           ? `${name} has no earlier version`
-          : `${name} has no revision ${revision}; available: ${kept.value.map((it) => it.revision).join(', ')}`
+          : `${name} has no revision ${revision}; available: ${versionHistory.value.map((it) => it.revision).join(', ')}`
       return err({ kind: 'not-found', detail, next: `aether blueprint history ${shellWord(name)}` })
     }
     const faults = [...unknownSecrets(past, read.value), ...takenRoutes(past, read.value)]
@@ -175,18 +175,18 @@ export class Deployments {
       const detail = `revision ${past.revision} of ${name} cannot be deployed again`
       return err({ kind: 'invalid', detail, faults: faults.map((it) => ({ detail: it.detail })) })
     }
-    return this.#applyAgain(past, author)
+    return this.#reapply(past, author)
   }
 
   /** Applies a past revision with the current secrets, since an old value may have been revoked. */
-  async #applyAgain(past: Past, author: Author): Promise<Result<RolledBack, PlatformRefusal>> {
+  async #reapply(past: Past, author: Author): Promise<Result<RolledBack, PlatformRefusal>> {
     const { records } = this.#options.state
     const { text, ...deployment } = past
     const notes = new Set(directoryNotes(past, records))
     const slices: DeployedSlice[] = []
-    const release = () => this.#kept.release(slices)
+    const release = () => this.#keptJars.release(slices)
     for (const slice of deployment.slices) {
-      const jars = await this.#kept.keepAgain(slice)
+      const jars = await this.#keptJars.keepAgain(slice)
       if (!jars.ok) {
         await release()
         return err(unavailable(jars.error))
@@ -198,21 +198,23 @@ export class Deployments {
           `the secret "${secret}" has changed since revision ${past.revision}, and the rollback uses its current value`,
         )
       }
-      for (const reason of await this.#kept.blocksOn(slice)) {
+      for (const reason of await this.#keptJars.blocksOn(slice)) {
         notes.add(`${slice.name} is being rolled back to a blocked version. ${reason}`)
       }
     }
-    const again = { ...deployment, slices, appliedMs: Date.now(), by: author.by }
-    const written = await this.#commit(again, text, author)
-    if (written.ok)
-      await this.#audit('rollback', written.value, author, `to revision ${past.revision}`)
-    else if (written.error.kind !== 'outcome-unknown') await release()
-    return written.ok ? ok({ ...written.value, notes: [...notes] }) : written
+    const reapplied = { ...deployment, slices, appliedMs: Date.now(), by: author.by }
+    const written = await this.#commit(reapplied, text, author)
+    if (!written.ok) {
+      if (written.error.kind !== 'outcome-unknown') await release()
+      return written
+    }
+    await this.#audit('rollback', written.value, author, `to revision ${past.revision}`)
+    return ok({ ...written.value, notes: [...notes] })
   }
 
   /**
-   * Stops all instances of a blueprint and deletes it; its data only with `withData`, which also
-   * works after an earlier deletion. The result then has revision 0.
+   * Stops all instances of a blueprint and deletes it. Deletes its data only with `withData`. That
+   * also works if the blueprint was deleted earlier, in which case the result has revision 0.
    */
   async delete(
     name: string,
@@ -220,9 +222,9 @@ export class Deployments {
     withData: boolean,
   ): Promise<Result<Deployment, PlatformRefusal>> {
     const { history, state, deleteData, report } = this.#options
-    // Read before the deletion: a blueprint that is applied again right after it has versions of
-    // its own.
-    const kept = await history.versions(name)
+    // Read the history before the deletion, so that the versions of a blueprint that is applied
+    // again immediately afterwards are not removed.
+    const versionHistory = await history.versions(name)
     const remove = (found: BlueprintRecord | undefined): Result<undefined, PlatformRefusal> => {
       if (found === undefined) {
         return withData && hasDataLeft(name, state.records)
@@ -236,20 +238,27 @@ export class Deployments {
       return err({ kind: 'conflict', detail, next })
     }
     const written = await this.#store.change(name, remove, (records) =>
-      this.#dataChange(name, records, kept.ok ? kept.value : [], withData),
+      this.#dataChange(name, records, versionHistory.ok ? versionHistory.value : [], withData),
     )
     if (!written.ok) return written
     const { before } = written.value
     const desired = before?.desired ?? { ...NO_REVISION, name }
     await this.#audit('delete', desired, author, before ? undefined : 'its data')
     // A blueprint that overloads the nodes must be deletable even if they cannot list its versions.
-    if (kept.ok) this.#later(this.#forget(kept.value))
-    else report('warn', NOT_FORGOTTEN, { blueprint: name, reason: kept.error.reason })
+    if (versionHistory.ok) {
+      this.#inBackground(this.#removeVersions(versionHistory.value))
+    } else {
+      const { reason } = versionHistory.error
+      report('warn', HISTORY_CLEANUP_FAILED, { blueprint: name, reason })
+    }
     if (withData) deleteData(name)
     return ok(desired)
   }
 
-  /** Returns the write that deletes a blueprint's data, or that remembers where it is kept. */
+  /**
+   * Returns the write that deletes a blueprint's data or, without `withData`, records which
+   * services still hold it.
+   */
   #dataChange(
     name: string,
     records: Records,
@@ -267,29 +276,30 @@ export class Deployments {
     return { ...deletion, operations }
   }
 
-  /** For a name that no blueprint has. */
+  /** Returns the not-found error for an unknown blueprint name. */
   unknown(name: string): PlatformRefusal {
     const names = [...this.#options.state.records.blueprints.keys()]
-    const there = names.length === 0 ? 'none exist yet' : `available: ${names.join(', ')}`
-    return { kind: 'not-found', detail: `there is no blueprint "${name}"; ${there}` }
+    const hint = names.length === 0 ? 'none exist yet' : `available: ${names.join(', ')}`
+    return { kind: 'not-found', detail: `there is no blueprint "${name}"; ${hint}` }
   }
 
-  async #endCanary(name: string, author: Author): Promise<Result<Deployment, PlatformRefusal>> {
-    const ended = await this.#store.change(name, (found) => {
+  async #cancelCanary(name: string, author: Author): Promise<Result<Deployment, PlatformRefusal>> {
+    const canceled = await this.#store.change(name, (found) => {
       if (found === undefined) return err(this.unknown(name))
-      const overreach = overreachOf(found.desired, author, found.desired)
-      return overreach === undefined
+      const violation = overreachOf(found.desired, author, found.desired)
+      return violation === undefined
         ? ok(withoutCanary(found))
-        : err({ kind: 'forbidden', detail: overreach })
+        : err({ kind: 'forbidden', detail: violation })
     })
-    if (!ended.ok) return ended
-    const { desired } = ended.value.after as BlueprintRecord
+    if (!canceled.ok) return canceled
+    const { desired } = canceled.value.after as BlueprintRecord
     await this.#audit('rollback', desired, author, 'of the canary')
     return ok(desired)
   }
 
   /**
-   * Writes the desired version or the canary as the next revision, with its text into the history.
+   * Writes the desired version or the canary as the next revision, and adds it to the history with
+   * its source text.
    */
   async #commit(
     deployment: Omit<Deployment, 'revision'>,
@@ -299,12 +309,12 @@ export class Deployments {
   ): Promise<Result<Deployment, PlatformRefusal>> {
     const { history, report } = this.#options
     const { name } = deployment
-    const kept = await history.versions(name)
-    if (!kept.ok) return err(unavailable(kept.error.reason))
+    const versionHistory = await history.versions(name)
+    if (!versionHistory.ok) return err(unavailable(versionHistory.error.reason))
     const written = await this.#store.change(name, (found) => {
-      const overreach = overreachOf(deployment, author, found?.desired)
-      if (overreach !== undefined) return err({ kind: 'forbidden', detail: overreach })
-      const known = [...(found === undefined ? [] : versionsIn(found)), ...kept.value]
+      const violation = overreachOf(deployment, author, found?.desired)
+      if (violation !== undefined) return err({ kind: 'forbidden', detail: violation })
+      const known = [...(found === undefined ? [] : versionsIn(found)), ...versionHistory.value]
       const revision = 1 + Math.max(0, ...known.map((version) => version.revision))
       return withVersion(found, { ...deployment, revision }, percent)
     })
@@ -312,42 +322,48 @@ export class Deployments {
     const after = written.value.after as BlueprintRecord
     const version = after.canary?.version ?? after.desired
     if (version.slices !== deployment.slices) return ok(version)
-    if (!(await history.keep({ ...version, text }))) report('warn', NOT_KEPT, { blueprint: name })
-    this.#later(this.#forgetOld(kept.value, versionsIn(after)))
+    const isSaved = await history.keep({ ...version, text })
+    if (!isSaved) report('warn', HISTORY_WRITE_FAILED, { blueprint: name })
+    this.#inBackground(this.#pruneHistory(versionHistory.value, versionsIn(after)))
     return ok(version)
   }
 
-  /** What nobody waits for. */
-  #later(work: Promise<void>): void {
+  /** Logs the failure of a history cleanup that nothing awaits. */
+  #inBackground(work: Promise<void>): void {
     work.catch((cause: Error) => {
-      this.#options.report('warn', NOT_FORGOTTEN, { reason: cause.message })
+      this.#options.report('warn', HISTORY_CLEANUP_FAILED, { reason: cause.message })
     })
   }
 
-  /** Removes versions beyond the kept ones, except those that are in use. */
-  async #forgetOld(kept: readonly Past[], current: readonly Deployment[]): Promise<void> {
-    const old = kept.slice(0, Math.max(0, kept.length + 1 - VERSIONS_KEPT))
+  /** Removes the oldest versions beyond `VERSIONS_KEPT`, except versions that are in use. */
+  async #pruneHistory(
+    versionHistory: readonly Past[],
+    current: readonly Deployment[],
+  ): Promise<void> {
+    const old = versionHistory.slice(0, Math.max(0, versionHistory.length + 1 - VERSIONS_KEPT))
     const used = new Set(current.flatMap(({ slices }) => slices.map(({ jar }) => jar.reference)))
-    await this.#forget(old.filter(({ slices }) => !slices.some((it) => used.has(it.jar.reference))))
+    await this.#removeVersions(
+      old.filter(({ slices }) => !slices.some((it) => used.has(it.jar.reference))),
+    )
   }
 
-  /** Removes versions and their jars. */
-  async #forget(versions: readonly Past[]): Promise<void> {
+  /** Removes versions from the history and releases their jars. */
+  async #removeVersions(versions: readonly Past[]): Promise<void> {
     for (const { name, revision, slices } of versions) {
-      // A version that stays in the history can be rolled back to, and needs its jars.
-      if (await this.#options.history.forget(name, revision)) await this.#kept.release(slices)
+      // If the removal fails, the version remains a rollback target and still needs its jars.
+      if (await this.#options.history.forget(name, revision)) await this.#keptJars.release(slices)
     }
   }
 
   async #audit(action: string, { name, slices }: Deployment, author: Author, detail?: string) {
-    const what = detail ?? slices.map(({ artifact }) => artifact).join(', ')
+    const auditDetail = detail ?? slices.map(({ artifact }) => artifact).join(', ')
     const { by, from } = author
     await this.#options.audit.record({
       by,
       from,
       action,
       subject: `blueprint ${name}`,
-      detail: what,
+      detail: auditDetail,
     })
   }
 }
@@ -358,9 +374,9 @@ function hasDataLeft(name: string, records: Records): boolean {
 
 const NO_REVISION = { revision: 0, appliedMs: 0, by: '', slices: [], requires: [], routes: [] }
 
-const NOT_KEPT =
+const HISTORY_WRITE_FAILED =
   'a blueprint revision is missing from the history, so it is not available for rollback'
-const NOT_FORGOTTEN = 'old versions of a blueprint could not be removed'
+const HISTORY_CLEANUP_FAILED = 'old versions of a blueprint could not be removed'
 
-/** Each keeps its jars. */
+/** Number of versions in the history. Each version retains its jars. */
 const VERSIONS_KEPT = 10

@@ -3,7 +3,10 @@ import { ownersOf } from '../calls/name-ranks.ts'
 import { ownedRoutes, type RouteRecords, rivalText } from '../routes/owned-routes.ts'
 import { type Deployment, sliceOf } from '../state/records.ts'
 
-/** Warns where a revision competes with other blueprints for call names or registered routes. */
+/**
+ * Returns warnings about a revision's conflicts with other blueprints over call names or registered
+ * routes.
+ */
 export function environmentWarnings(next: Deployment, records: RouteRecords): readonly string[] {
   return [
     ...moveWarnings(next, records),

@@ -4,10 +4,13 @@ import { ok, type Result } from '../../base/result.ts'
 import { scanAll } from '../../base/scan.ts'
 import type { Deployment } from '../state/records.ts'
 
-/** A version of a blueprint that was applied, with its text as it was written. */
+/** An applied version of a blueprint, with its source text. */
 export type Past = Deployment & { readonly text: string }
 
-/** Past versions of blueprints. They are in the map, since the control state has to stay small. */
+/**
+ * The past versions of blueprints. They are stored in the map, since the control state has to stay
+ * small.
+ */
 export class PlatformHistory {
   readonly #space: MapSpace
   readonly #newRequestId: () => RequestId
@@ -21,12 +24,12 @@ export class PlatformHistory {
     return this.#put(`blueprint ${past.name}`, String(past.revision).padStart(9, '0'), past)
   }
 
-  /** The versions of a blueprint that are kept, oldest first. */
+  /** Returns the stored versions of a blueprint, oldest first. */
   versions(name: string): Promise<Result<readonly Past[], Unavailable>> {
     return this.#all(`blueprint ${name}`)
   }
 
-  /** Whether the version is gone for certain. */
+  /** Deletes a version. Resolves with true only if the deletion is confirmed. */
   async forget(name: string, revision: number): Promise<boolean> {
     const sortKey = String(revision).padStart(9, '0')
     const written = await this.#space.write(`blueprint ${name}`, [{ kind: 'delete', sortKey }], {

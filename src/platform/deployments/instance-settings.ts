@@ -6,12 +6,15 @@ import { notText, secretsIn } from './checks.ts'
 
 export type InstanceSettings = {
   readonly env: Readonly<Record<string, string>>
-  /** The variables that are secrets, in which `{port}` is no placeholder. */
+  /**
+   * Names of the variables that hold secrets. Placeholders such as `{port}` are not expanded in
+   * them.
+   */
   readonly verbatimEnv: readonly string[]
   readonly files: InstanceSpec['files']
 }
 
-/** The variables and files of a slice, with the values of its secrets. */
+/** Returns a slice's environment variables and files, with secret references resolved. */
 export function settingsOf(
   slice: SliceSpec,
   secrets: ReadonlyMap<string, Read<SecretRecord>>,
@@ -23,8 +26,8 @@ export function settingsOf(
   }
   const secretFor = (value: string) => secrets.get(secretOf(value) ?? '')?.record
   const ports = (slice.ports ?? []).map((name) => [`PORT_${name.toUpperCase()}`, `{port:${name}}`])
-  const own = Object.entries(slice.env)
-  const variables = own.map(([name, value]) => [name, secretFor(value)?.value ?? value])
+  const declared = Object.entries(slice.env)
+  const variables = declared.map(([name, value]) => [name, secretFor(value)?.value ?? value])
   const files = Object.entries(slice.files ?? {}).map(([path, text]) => {
     const secret = secretFor(text)
     if (secret === undefined) return { path, text, isVerbatim: false }
@@ -33,12 +36,12 @@ export function settingsOf(
   })
   return ok({
     env: Object.fromEntries([...ports, ...variables]),
-    verbatimEnv: own.flatMap(([name, value]) => (secretFor(value) === undefined ? [] : name)),
+    verbatimEnv: declared.flatMap(([name, value]) => (secretFor(value) === undefined ? [] : name)),
     files,
   })
 }
 
-/** The `config` of a slice, with the values of its secrets. */
+/** Returns a slice's `config`, with secret references resolved. */
 export function configOf(
   { config, hasConfigSecrets }: SliceSpec,
   secrets: ReadonlyMap<string, Read<SecretRecord>>,

@@ -8,18 +8,24 @@ import type { Artifacts, Opened } from '../services/catalog.driver.ts'
 import { encodeClassPathList, readClassPathList } from '../state/class-path-list.ts'
 import type { DeployedSlice, Jar, KeptClassPath } from '../state/records.ts'
 
-/** Enough to hide the delay of an upstream and of the disks, and few enough not to slow builds. */
-const JARS_AT_ONCE = 8
-
-/** A class path of which nothing is here would otherwise fill the screen. */
-const FAULTS_SHOWN = 5
-
-/** What is kept for a slice. */
-type Kept = Pick<DeployedSlice, 'jar' | 'dependencies'>
+/**
+ * Concurrent jar operations: enough to hide upstream and disk latency, but too few to slow down
+ * builds.
+ */
+const CONCURRENT_JARS = 8
 
 /**
- * The jars of blueprints in the blob store. Each kept version has references of its own, so that
- * later deploys and deletes in the repository cannot remove its jars.
+ * Maximum errors reported. Without a limit, a class path whose jars are all missing would fill the
+ * screen.
+ */
+const ERRORS_SHOWN_MAX = 5
+
+/** The blobs that are retained for a slice. */
+type SliceJars = Pick<DeployedSlice, 'jar' | 'dependencies'>
+
+/**
+ * Retains the jars of blueprints in the blob store. Each version holds its own blob references, so
+ * that later deploys and deletes in the repository cannot remove its jars.
  */
 export class KeptJars {
   readonly #blobs: BlobStore
@@ -31,8 +37,8 @@ export class KeptJars {
   }
 
   /**
-   * Keeps the jar that the repository has for `artifact` now; refused with what speaks against it.
-   * `coordinates` are those of its file, in Maven's notation.
+   * Retains the repository's current jar for `artifact`, or returns an error message. The returned
+   * `coordinates` identify the file that was found, in Maven notation.
    */
   async keep(artifact: string): Promise<Result<{ jar: Jar; coordinates: string }, string>> {
     const { coordinates, found } = await this.#open(artifact)
@@ -43,30 +49,34 @@ export class KeptJars {
     return ok({ jar: { artifact, digest, reference, sizeBytes }, coordinates })
   }
 
-  /** The first file that exists of those that `artifact` may mean, or why the first does not. */
+  /**
+   * Opens the first candidate file of `artifact` that exists. If none exists, returns the error for
+   * the first candidate.
+   */
   async #open(artifact: string) {
     const [first = artifact, ...others] = parseSliceArtifact(artifact)?.candidates ?? []
     const found = await this.#artifacts.open(first)
-    for (const other of found.ok ? [] : others) {
+    if (found.ok) return { coordinates: first, found }
+    for (const other of others) {
       const opened = await this.#artifacts.open(other)
       if (opened.ok) return { coordinates: other, found: opened }
     }
     return { coordinates: first, found }
   }
 
-  /** Returns the repository's reason for each kept jar of a slice that it now blocks. */
-  async blocksOn({ jar, dependencies }: Kept): Promise<readonly string[]> {
+  /** Returns the reason for each of a slice's jars that the repository currently blocks. */
+  async blocksOn({ jar, dependencies }: SliceJars): Promise<readonly string[]> {
     const listed = dependencies && (await readClassPathList(this.#blobs, dependencies.list.digest))
     const libraries = listed?.ok ? listed.value.map(({ artifact }) => artifact) : []
     const reasons: string[] = []
-    await concurrently([jar.artifact, ...libraries], JARS_AT_ONCE, async (artifact) => {
+    await concurrently([jar.artifact, ...libraries], CONCURRENT_JARS, async (artifact) => {
       const { found } = await this.#open(artifact)
       if (!found.ok && found.error.kind === 'blocked') reasons.push(found.error.detail)
     })
     return reasons.sort()
   }
 
-  /** Keeps all dependencies of a thin jar, or none. */
+  /** Retains all dependencies of a thin jar, or none of them on failure. */
   keepClassPath(jars: ResolvedClassPath['jars']): Promise<Result<KeptClassPath, string>> {
     return this.#keepAll(jars, async ({ artifact, open }) => {
       const opened = await open()
@@ -74,7 +84,10 @@ export class KeptJars {
     })
   }
 
-  /** A blob only gets a further reference. The repository has small files in its records. */
+  /**
+   * Adds a reference to a dependency's blob. Creates the blob if it is missing, since the
+   * repository stores small files as records.
+   */
   async #keepDependency(artifact: string, { sha256, bytes }: Opened): Promise<Result<Jar, string>> {
     const retained = await this.#blobs.retain(sha256)
     const isMissing = !retained.ok && retained.error.kind === 'missing'
@@ -84,8 +97,8 @@ export class KeptJars {
     return ok({ artifact, digest, reference, sizeBytes })
   }
 
-  /** The same jars under further references. */
-  async keepAgain(slice: Kept): Promise<Result<Kept, string>> {
+  /** Takes new references on a slice's jars. */
+  async keepAgain(slice: SliceJars): Promise<Result<SliceJars, string>> {
     const jar = await this.#retain(slice.jar)
     if (!jar.ok) return jar
     if (slice.dependencies === undefined) return ok({ jar: jar.value })
@@ -102,23 +115,27 @@ export class KeptJars {
     return err(`the jar of ${jar.artifact} cannot be stored: ${retained.error.kind}`)
   }
 
-  /** Keeps each item with `keep`, and then their list. After a fault nothing stays. */
+  /**
+   * Retains each item with `keep`, then stores the list of items. Releases everything on an error.
+   */
   async #keepAll<Item>(
     items: readonly Item[],
     keep: (item: Item) => Promise<Result<Jar, string>>,
   ): Promise<Result<KeptClassPath, string>> {
     const results: Result<Jar, string>[] = []
-    let faultCount = 0
-    await concurrently(items.entries(), JARS_AT_ONCE, async ([at, item]) => {
-      if (faultCount >= FAULTS_SHOWN) return
+    let errorCount = 0
+    await concurrently(items.entries(), CONCURRENT_JARS, async ([index, item]) => {
+      if (errorCount >= ERRORS_SHOWN_MAX) return
       const result = await keep(item).catch((cause: Error) => err(cause.message))
-      if (!result.ok) faultCount++
-      results[at] = result
+      if (!result.ok) errorCount++
+      results[index] = result
     })
     const jars = results.flatMap((result) => (result.ok ? [result.value] : []))
-    const faults = results.flatMap((result) => (result.ok ? [] : [result.error]))
+    const errors = results.flatMap((result) => (result.ok ? [] : [result.error]))
     const kept =
-      faultCount > 0 ? err(faults.slice(0, FAULTS_SHOWN).join('; ')) : await this.#keepList(jars)
+      errorCount > 0
+        ? err(errors.slice(0, ERRORS_SHOWN_MAX).join('; '))
+        : await this.#keepList(jars)
     if (!kept.ok) await this.#release(jars)
     return kept
   }
@@ -134,8 +151,11 @@ export class KeptJars {
     return ok({ list: { digest, reference }, fingerprint: fingerprint.slice(0, 16) })
   }
 
-  /** Releases the jars of slices. A list that cannot be read stays, with all that it names. */
-  async release(slices: readonly Kept[]): Promise<void> {
+  /**
+   * Releases the jars of slices. If a dependency list cannot be read, the list and its jars stay
+   * retained.
+   */
+  async release(slices: readonly SliceJars[]): Promise<void> {
     for (const { jar, dependencies } of slices) {
       await this.#release([jar])
       if (dependencies === undefined) continue
@@ -145,7 +165,7 @@ export class KeptJars {
   }
 
   #release(blobs: readonly Pick<Jar, 'digest' | 'reference'>[]): Promise<void> {
-    return concurrently(blobs, JARS_AT_ONCE, async ({ digest, reference }) => {
+    return concurrently(blobs, CONCURRENT_JARS, async ({ digest, reference }) => {
       await this.#blobs.release(digest, reference)
     })
   }

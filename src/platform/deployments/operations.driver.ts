@@ -15,7 +15,10 @@ type OperationsOptions = BlueprintStoreOptions & {
 
 type Committed = Promise<Result<Deployment, PlatformRefusal>>
 
-/** Commits `aether blueprint restart` and `scale`. The reconciler carries them out. */
+/**
+ * Commits the changes of `aether blueprint restart` and `aether blueprint scale`. The reconciler
+ * carries them out.
+ */
 export class Operations {
   readonly #options: OperationsOptions
   readonly #store: BlueprintStore
@@ -33,10 +36,10 @@ export class Operations {
     await this.#options.statusReports.ask()
     return this.#commit(name, (record) => {
       const scaled = withScale(record, slice, instances)
-      const grows = record.desired.slices.some(
+      const isScaleUp = record.desired.slices.some(
         (it) => it.name === slice && it.instances < instances,
       )
-      const problem = scaled.ok && grows ? this.#capacityProblem(scaled.value) : undefined
+      const problem = scaled.ok && isScaleUp ? this.#capacityProblem(scaled.value) : undefined
       if (problem === undefined) return scaled
       return err({
         kind: 'invalid',
@@ -49,8 +52,8 @@ export class Operations {
     const { state, statusReports } = this.#options
     const { desired, scaled } = record
     const running = [...scaledSlices(desired.slices, scaled), ...canarySlices(record)]
-    const [misfit] = misfits(desired.name, running, state.records, statusReports.hosts())
-    return misfit?.detail ?? oversizeOf(desired, running)
+    const [placementFault] = misfits(desired.name, running, state.records, statusReports.hosts())
+    return placementFault?.detail ?? oversizeOf(desired, running)
   }
 
   async #commit(

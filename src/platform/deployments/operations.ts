@@ -1,6 +1,7 @@
 /**
- * Restarts and scales the slices of a running revision. Both keep its jars and secrets, and add
- * nothing to the history, so that `rollback` still returns to the previous release.
+ * Restarts and scales the slices of a running revision. Both operations keep the revision's jars
+ * and secrets and add nothing to the history, so that `rollback` still returns to the previous
+ * release.
  */
 import { sha256Hex } from '../../base/hash.ts'
 import { err, ok, type Result } from '../../base/result.ts'
@@ -9,11 +10,14 @@ import type { PlatformRefusal } from '../refusal.ts'
 import type { BlueprintRecord, DeployedSlice, Deployment } from '../state/records.ts'
 import { withVersion } from './canary.ts'
 
-type Changed = Result<BlueprintRecord, PlatformRefusal>
+type UpdateResult = Result<BlueprintRecord, PlatformRefusal>
 
-/** Gives one slice, or all, a new build, which the reconciler rolls out like any other build. */
-export function withRestart(record: BlueprintRecord, sliceName: string | undefined): Changed {
-  const selected = select(record, sliceName)
+/**
+ * Assigns a new build to one slice, or to all slices, which makes the reconciler replace their
+ * instances.
+ */
+export function withRestart(record: BlueprintRecord, sliceName: string | undefined): UpdateResult {
+  const selected = selectSlices(record, sliceName)
   if (!selected.ok) return selected
   const { name, slices } = record.desired
   if (record.canary !== undefined) {
@@ -43,10 +47,14 @@ export function withRestart(record: BlueprintRecord, sliceName: string | undefin
 
 /**
  * Sets a slice's instance count until the next apply. In a healthy revision this starts no rollout,
- * so that a failing neighbor slice cannot undo it.
+ * so that the failure of another slice cannot undo the change.
  */
-export function withScale(record: BlueprintRecord, sliceName: string, instances: number): Changed {
-  const selected = select(record, sliceName)
+export function withScale(
+  record: BlueprintRecord,
+  sliceName: string,
+  instances: number,
+): UpdateResult {
+  const selected = selectSlices(record, sliceName)
   if (!selected.ok) return selected
   if (selected.value.some(({ autoscaling }) => autoscaling !== undefined)) {
     const detail = `the instance count of ${sliceName} is managed by the autoscaler`
@@ -70,7 +78,10 @@ export function withScale(record: BlueprintRecord, sliceName: string, instances:
   return ok({ ...record, desired, good: record.good && desired, failure: undefined })
 }
 
-/** Keeps the build of a restarted slice that is applied unchanged, so that it keeps running. */
+/**
+ * Keeps the current build of a restarted slice that is applied again unchanged, so that its
+ * instances keep running.
+ */
 export function keepRestartedBuild(
   slice: DeployedSlice,
   current: Deployment | undefined,
@@ -80,7 +91,7 @@ export function keepRestartedBuild(
   return { ...slice, build: running.build, applied: appliedOf(slice) }
 }
 
-function select(
+function selectSlices(
   { desired, state }: BlueprintRecord,
   sliceName: string | undefined,
 ): Result<readonly DeployedSlice[], PlatformRefusal> {
@@ -102,7 +113,10 @@ function appliedOf({ applied, build, instances }: DeployedSlice): DeployedSlice[
   return applied ?? { build, instances }
 }
 
-/** Skips the numbers of ended canaries, which are above the desired revision. */
+/**
+ * Returns the next revision number. Skips the numbers of canceled canaries, which are higher than
+ * the desired revision.
+ */
 function nextRevisionOf({ desired, failed = [] }: BlueprintRecord): number {
   return 1 + Math.max(desired.revision, ...failed)
 }

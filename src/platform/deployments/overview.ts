@@ -32,48 +32,56 @@ export type View = {
   })[]
   readonly isActive: (service: string) => boolean
   readonly hasFailed: (service: string) => boolean
-  /** Also of a node that has reported nothing since this one has started. */
+  /** Reports whether a node is lost, even if it has sent no report since this node started. */
   readonly isLost: (node: NodeId) => boolean
-  /** The address of this node's HTTP router; undefined while it runs none. */
+  /** The address of this node's HTTP router; undefined if no router is running. */
   readonly router: string | undefined
 }
 
 /**
- * Every assigned instance with its latest report, and those that still run without being assigned.
+ * Returns every assigned instance with its latest report, plus the instances that are still running
+ * without an assignment.
  */
 export function instancesOf(view: View): readonly Instance[] {
   const assigned = [...view.assignments].flatMap(([blueprint, { record }]) =>
     record.instances.map((instance) => ({ ...instance, blueprint })),
   )
   const reports = new Map(view.reports.map((report) => [`${report.node} ${report.id}`, report]))
-  const places = new Set(assigned.map(({ node, id }) => `${node} ${id}`))
-  const given = assigned.map(({ id, node, blueprint, slice, build, isLeaving }): Reported => {
-    const { build: _, ...reported } = reports.get(`${node} ${id}`) ?? UNREPORTED
-    const state = view.isLost(node) ? 'lost' : isLeaving ? 'leaving' : reported.state
-    return {
-      ...reported,
-      id,
-      node,
-      blueprint,
-      slice,
-      state,
-      ...versionOf(view, blueprint, build),
-    }
-  })
-  const others = view.reports
-    .filter(({ node, id, isNodeUp }) => isNodeUp && !places.has(`${node} ${id}`))
+  const assignedKeys = new Set(assigned.map(({ node, id }) => `${node} ${id}`))
+  const assignedInstances = assigned.map(
+    ({ id, node, blueprint, slice, build, isLeaving }): Reported => {
+      const { build: _, ...reported } = reports.get(`${node} ${id}`) ?? UNREPORTED
+      const stateIfReachable = isLeaving ? 'leaving' : reported.state
+      const state = view.isLost(node) ? 'lost' : stateIfReachable
+      return {
+        ...reported,
+        id,
+        node,
+        blueprint,
+        slice,
+        state,
+        ...versionOf(view, blueprint, build),
+      }
+    },
+  )
+  const unassignedInstances = view.reports
+    .filter(({ node, id, isNodeUp }) => isNodeUp && !assignedKeys.has(`${node} ${id}`))
     .map(({ build, ...reported }) => ({
       ...reported,
       ...versionOf(view, reported.blueprint, build),
     }))
-  return [...given, ...others].map(({ isNodeUp: _, ...it }: Reported & { isNodeUp?: boolean }) => {
-    return { ...it, lifecycle: lifecycleOf(it) }
-  })
+  return [...assignedInstances, ...unassignedInstances].map(
+    ({ isNodeUp: _, ...it }: Reported & { isNodeUp?: boolean }) => {
+      return { ...it, lifecycle: lifecycleOf(it) }
+    },
+  )
 }
 
 type Reported = Omit<Instance, 'lifecycle'>
 
-/** An instance is ACTIVE while it takes requests. */
+/**
+ * Maps an instance's state to a lifecycle state. An instance is ACTIVE while it serves requests.
+ */
 export function lifecycleOf({
   state,
   startedMs,
@@ -111,26 +119,31 @@ function versionOf({ blueprints }: View, blueprint: string, build: string) {
   return isCanary ? { artifact, isCanary } : { artifact }
 }
 
-/** All blueprints, ascending by name, including deleted ones with running instances. */
+/**
+ * Returns the status of all blueprints, sorted by name. Includes deleted blueprints that still have
+ * instances.
+ */
 export function statusesOf(view: View): readonly BlueprintStatus[] {
   const instances = instancesOf(view)
   const owned = ownedRoutes(view)
   const names = new Set([...view.blueprints.keys(), ...view.assignments.keys()])
   return [...names].sort().map((name) => {
-    const own = instances.filter(({ blueprint }) => blueprint === name)
+    const ownInstances = instances.filter(({ blueprint }) => blueprint === name)
     const record = view.blueprints.get(name)?.record
-    if (record === undefined) return { ...NOTHING, name, instances: own }
+    if (record === undefined) return { ...DELETING_STATUS, name, instances: ownInstances }
     const { desired, state, failure, canary, scaled } = record
     const slices = summariesOf(
       scaledSlices(desired.slices, scaled),
-      own.filter(({ isCanary = false }) => !isCanary),
+      ownInstances.filter(({ isCanary = false }) => !isCanary),
     )
-    const tried = summariesOf(
+    const canarySummaries = summariesOf(
       canarySlices(record),
-      own.filter(({ isCanary = false }) => isCanary),
+      ownInstances.filter(({ isCanary = false }) => isCanary),
     )
     const latest = canary?.version ?? desired
-    const isWhole = slices.every((slice) => slice.healthy + addedTo(slice, own) >= slice.wanted)
+    const isFullyHealthy = slices.every(
+      (slice) => slice.healthy + countScalingUp(slice, ownInstances) >= slice.wanted,
+    )
     const { revision, appliedMs, by, requires, routes } = desired
     const services = new Set([...requires, ...latest.requires].map(({ service }) => service))
     const waitingFor = [...services].filter((service) => !view.isActive(service))
@@ -149,7 +162,7 @@ export function statusesOf(view: View): readonly BlueprintStatus[] {
       scalingDecisions: scaled?.decisions,
       waitingFor,
       failedServices: waitingFor.filter(view.hasFailed),
-      instances: own,
+      instances: ownInstances,
       detachedDirectories: listDirectories(name, view).filter((it) => it.state === 'detached'),
       minHealthyMs: minHealthyMsOf(latest),
       startTimeoutMs: Math.max(0, ...latest.slices.map(({ startTimeoutMs }) => startTimeoutMs)),
@@ -159,10 +172,10 @@ export function statusesOf(view: View): readonly BlueprintStatus[] {
           revision: latest.revision,
           percent: canary.percent,
           hasStarted: canary.hasStarted,
-          slices: tried,
+          slices: canarySummaries,
         },
       }),
-      state: state === 'healthy' && !isWhole ? 'degraded' : state,
+      state: state === 'healthy' && !isFullyHealthy ? 'degraded' : state,
     }
   })
 }
@@ -172,8 +185,11 @@ function longestStopTimeoutMs(record: BlueprintRecord): number {
   return Math.max(0, ...slices.map((slice) => slice.stopTimeoutMs ?? DEFAULT_STOP_TIMEOUT_MS))
 }
 
-/** Instances that the autoscaler is starting above the slice's minimum are no sign of a fault. */
-function addedTo(
+/**
+ * Counts the instances that the autoscaler is starting above the slice's minimum. They do not make
+ * the blueprint degraded.
+ */
+function countScalingUp(
   { name, healthy, autoscaling }: SliceSummary,
   instances: readonly Instance[],
 ): number {
@@ -187,17 +203,17 @@ function summariesOf(
   instances: readonly Instance[],
 ): readonly SliceSummary[] {
   return slices.map(({ name, artifact, instances: wanted, autoscaling }) => {
-    const own = instances.filter(({ slice }) => slice === name)
-    const healthy = own.filter(({ state }) => state === 'healthy').length
-    const requests = own.reduce((sum, it) => sum + (it.requests ?? 0), 0)
-    const failures = own.reduce((sum, it) => sum + (it.failures ?? 0), 0)
+    const ownInstances = instances.filter(({ slice }) => slice === name)
+    const healthy = ownInstances.filter(({ state }) => state === 'healthy').length
+    const requests = ownInstances.reduce((sum, it) => sum + (it.requests ?? 0), 0)
+    const failures = ownInstances.reduce((sum, it) => sum + (it.failures ?? 0), 0)
     const range = autoscaling && { min: autoscaling.min, max: autoscaling.max }
     return { name, artifact, wanted, healthy, requests, failures, autoscaling: range }
   })
 }
 
-/** What is left of a blueprint that was deleted. */
-const NOTHING = {
+/** Status fields of a blueprint that is being deleted. */
+const DELETING_STATUS = {
   revision: 0,
   appliedMs: 0,
   by: '',

@@ -14,16 +14,19 @@ import { misfits, unreplacedSecrets } from './checks.ts'
 import { environmentWarnings } from './environment-warnings.ts'
 import type { ResolvedSlice } from './slice-resolver.driver.ts'
 
-/** What a new version of a blueprint means. */
+/** The effects of applying a new version of a blueprint. */
 export type DeploymentPlan = {
   readonly changes: readonly SliceChange[]
-  /** As in `BlueprintStatus`, as far as slices have registered their routes already. */
+  /**
+   * The `[routing]` lines that are redundant because slices have already registered the same
+   * routes.
+   */
   readonly superfluous: readonly string[]
-  /** The blueprint as it was understood: the tables of its file, with all defaults. */
+  /** The normalized blueprint: the tables of its file, with all defaults filled in. */
   readonly settings: Readonly<Record<string, object>>
-  /** By the name of each thin slice, the coordinates of its dependencies in their order. */
+  /** Dependency coordinates in class path order, by the name of each slice with a thin jar. */
   readonly classPaths: Readonly<Record<string, readonly string[]>> | undefined
-  /** Warnings. */
+  /** Warnings for the user. */
   readonly notes: readonly string[]
 }
 
@@ -34,7 +37,7 @@ type PlanParts = {
   readonly jars: JarFiles
   readonly blobs: BlobStore
   readonly artifacts: Artifacts
-  /** Who applies it. */
+  /** The principal that applies the blueprint. */
   readonly reader: Principal
 }
 
@@ -44,30 +47,35 @@ export async function planDeployment(
   parts: PlanParts,
 ): Promise<DeploymentPlan> {
   const { records, resolved, jars } = parts
-  const thin = resolved.flatMap(({ slice: { name }, classPath }) =>
+  const thinSlices = resolved.flatMap(({ slice: { name }, classPath }) =>
     classPath === undefined ? [] : { name, ...classPath },
   )
-  const classPaths = Object.fromEntries(thin.map(({ name, artifacts }) => [name, artifacts]))
-  const warnings = thin.flatMap(({ name, warnings }) => warnings.map((it) => `${name}: ${it}`))
+  const classPaths = Object.fromEntries(thinSlices.map(({ name, artifacts }) => [name, artifacts]))
+  const warnings = thinSlices.flatMap(({ name, warnings }) =>
+    warnings.map((it) => `${name}: ${it}`),
+  )
   return {
     changes: changesOf(current, next),
     superfluous: superfluousRoutes(next, ownedRoutes(records)),
     settings: normalizeBlueprint(next),
-    classPaths: thin.length > 0 ? classPaths : undefined,
+    classPaths: thinSlices.length > 0 ? classPaths : undefined,
     notes: [
       ...directoryNotes(next, records),
-      ...earlyStops(current, next, parts),
+      ...earlyStopWarnings(current, next, parts),
       ...warnings,
       ...environmentWarnings(next, records),
       ...unreplacedSecrets(next),
-      ...(await missingMethods(next, jars)),
+      ...(await missingMethodWarnings(next, jars)),
       ...(await advisoryWarnings(next, parts)),
     ],
   }
 }
 
-/** Warns when removed slices cannot serve until the new revision is healthy. */
-function earlyStops(
+/**
+ * Returns a warning if there is not enough memory to keep removed slices running until the new
+ * revision is healthy.
+ */
+function earlyStopWarnings(
   current: Deployment | undefined,
   { name, slices }: Deployment,
   { records, hosts }: PlanParts,
@@ -94,15 +102,19 @@ async function advisoryWarnings(
   return artifacts.advisoryWarnings({ builds: await Promise.all(builds), caller: reader })
 }
 
-/** Says which methods in `[routing]` their slices do not have, as far as their jars show that. */
-async function missingMethods(
+/**
+ * Returns a warning for each method in `[routing]` that is missing from its slice, where the jar
+ * allows this check.
+ */
+async function missingMethodWarnings(
   { slices, routes }: Deployment,
   jars: JarFiles,
 ): Promise<readonly string[]> {
   const notes = slices.map(async ({ name, jar }) => {
     const calls = routes.flatMap((it) => (it.slice === name && it.call ? it.call.method : []))
-    const file = calls.length === 0 ? undefined : await jars.path(jar.digest)
-    if (!file?.ok) return []
+    if (calls.length === 0) return []
+    const file = await jars.path(jar.digest)
+    if (!file.ok) return []
     const missing = await lackedMethods(file.value, [...new Set(calls)])
     return missing.map(
       (method) =>

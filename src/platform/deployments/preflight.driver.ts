@@ -44,7 +44,10 @@ type Checked = {
 
 export const CANNOT_BE_APPLIED = 'this blueprint cannot be applied'
 
-/** Checks a blueprint against its author's rights and the cluster, before anything is written. */
+/**
+ * Validates a blueprint against its author's permissions and the cluster state before anything is
+ * written.
+ */
 export class Preflight {
   readonly #options: PreflightOptions
   readonly #kept: KeptJars
@@ -54,7 +57,10 @@ export class Preflight {
     this.#kept = kept
   }
 
-  /** Refuses what the author or an older node may not get. Returns the current version. */
+  /**
+   * Rejects a blueprint that the author may not apply, or that uses features which some node does
+   * not support. Returns the current version otherwise.
+   */
   async admit(
     blueprint: Blueprint,
     author: Author,
@@ -70,17 +76,18 @@ export class Preflight {
     if (blueprint.environment ?? blueprint.routeHost) features.push('environments')
     if (blueprint.slices.some((it) => it.isNamed ?? it.stopTimeoutMs))
       features.push('slice-options')
-    const lacking = features.find((needed) => !isKnownByAll(needed))
-    if (lacking !== undefined) return err(mixedCluster(lacking))
+    const unsupported = features.find((needed) => !isKnownByAll(needed))
+    if (unsupported !== undefined) return err(mixedCluster(unsupported))
     const read = await state.read()
     if (!read.ok) return err(unavailable(read.error.reason))
     const current = read.value.blueprints.get(blueprint.name)?.record.desired
-    const overreach = overreachOf(blueprint, author, current)
-    return overreach === undefined ? ok(current) : err({ kind: 'forbidden', detail: overreach })
+    const violation = overreachOf(blueprint, author, current)
+    return violation === undefined ? ok(current) : err({ kind: 'forbidden', detail: violation })
   }
 
   /**
-   * Keeps the jars of a blueprint that can run. Else returns all faults, with those of its file.
+   * Checks that a blueprint can run, and retains its jars if so. Otherwise returns all errors,
+   * including `fileFaults`.
    */
   async check(
     { blueprint, lineOf }: Written,
@@ -121,7 +128,7 @@ export class Preflight {
       ? [...planned.value.desired.slices, ...canarySlices(planned.value)]
       : []
     const tooLarge = oversizeOf(deployment, wanted)
-    const found = [
+    const clusterFaults = [
       ...results.flatMap((result) => (result.ok ? [] : result.error)),
       ...unknownSecrets(blueprint, records),
       ...invalidServiceSettings(blueprint, descriptors),
@@ -129,12 +136,14 @@ export class Preflight {
       ...(tooLarge === undefined ? [] : [{ path: ['slices'], detail: tooLarge }]),
       ...misfits(blueprint.name, wanted, records, statusReports.hosts()),
     ]
-    const located = found.map(({ path, detail }) => ({ line: lineOf(path), detail }))
+    const located = clusterFaults.map(({ path, detail }) => ({ line: lineOf(path), detail }))
     const faults = inOrder([...fileFaults, ...located])
     if (faults.length === 0 && required.ok && planned.ok)
       return ok({ deployment, resolved, records })
     await this.#kept.release(slices)
-    if (!required.ok) return err({ ...required.error, ...(faults.length > 0 && { faults }) })
+    if (!required.ok) {
+      return err(faults.length > 0 ? { ...required.error, faults } : { ...required.error })
+    }
     if (!planned.ok && faults.length === 0) return planned
     const detail =
       fileFaults.length > 0 ? CANNOT_BE_APPLIED : `${blueprint.name} cannot run as configured`

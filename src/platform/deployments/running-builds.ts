@@ -12,7 +12,10 @@ import {
 } from '../state/records.ts'
 import { unreadable } from './artifacts-in-use.ts'
 
-/** The builds that blueprints ask for, and earlier ones that still have instances. */
+/**
+ * Returns the desired and canary builds of all blueprints, plus previous builds that still have
+ * instances.
+ */
 export async function runningBuilds(
   control: ControlStore,
   blobs: BlobStore,
@@ -30,23 +33,27 @@ export async function runningBuilds(
     const record = decodeBlueprintRecord(value)
     if (record === undefined) return err(unreadable(key))
     const assignment = assigned.get(ASSIGNMENTS + blueprint)
-    const all = (assignment && decodeRecord<Assignment>(assignment)?.instances) || []
+    const decoded = assignment ? decodeRecord<Assignment>(assignment) : undefined
+    const allInstances = decoded?.instances ?? []
     for (const { role, slice } of slicesOf(record)) {
       const { name, build, jar, dependencies } = slice
-      const own = all.filter((it) => it.slice === name && it.build === build)
-      if (role === 'previous' && own.length === 0) continue
+      const buildInstances = allInstances.filter((it) => it.slice === name && it.build === build)
+      if (role === 'previous' && buildInstances.length === 0) continue
       const listed = dependencies && (await readClassPathList(blobs, dependencies.list.digest))
       if (listed?.ok === false) {
         return err({ kind: 'unavailable', reason: `${jar.artifact}: ${listed.error}` })
       }
-      const instances = own.map(({ id, node }) => ({ id, node }))
+      const instances = buildInstances.map(({ id, node }) => ({ id, node }))
       builds.push({ blueprint, slice: name, role, jar, classPath: listed?.value, instances })
     }
   }
   return ok(builds)
 }
 
-/** A build that several versions share counts for the first. */
+/**
+ * Returns a record's slices with their roles. A build that several versions share is listed once,
+ * with the first role.
+ */
 function slicesOf({ desired, canary, good }: BlueprintRecord) {
   const versions = [
     { role: 'desired', version: desired },
@@ -57,5 +64,5 @@ function slicesOf({ desired, canary, good }: BlueprintRecord) {
     (version?.slices ?? []).map((slice) => ({ role, slice })),
   )
   const byBuild = Map.groupBy(all, ({ slice }) => `${slice.name} ${slice.build}`)
-  return [...byBuild.values()].flatMap((equal) => equal.slice(0, 1))
+  return [...byBuild.values()].flatMap((duplicates) => duplicates.slice(0, 1))
 }

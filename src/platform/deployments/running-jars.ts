@@ -10,7 +10,10 @@ import {
   versionsIn,
 } from '../state/records.ts'
 
-/** The jars that blueprints and services run or roll out, as far as this release can read them. */
+/**
+ * Returns the jars that blueprints and services are running or rolling out. Skips records that this
+ * release cannot decode.
+ */
 export async function runningJars(
   control: ControlStore,
 ): Promise<Result<readonly RunningJar[], Unavailable>> {
@@ -24,7 +27,8 @@ export async function runningJars(
   for (const { key, value } of blueprints.value) {
     const record = decodeBlueprintRecord(value)
     const name = key.slice(BLUEPRINTS.length)
-    for (const slice of record ? versionsIn(record).flatMap(({ slices }) => slices) : []) {
+    if (record === undefined) continue
+    for (const slice of versionsIn(record).flatMap(({ slices }) => slices)) {
       jars.push({ kind: 'blueprint', name, slice: slice.name, artifact: slice.jar.artifact })
     }
   }
@@ -35,5 +39,6 @@ export async function runningJars(
       jars.push({ kind: 'service', name, artifact: jar.artifact })
     }
   }
-  return ok([...new Map(jars.map((jar) => [JSON.stringify(jar), jar])).values()])
+  const distinct = new Map(jars.map((jar) => [JSON.stringify(jar), jar]))
+  return ok([...distinct.values()])
 }

@@ -1,6 +1,6 @@
 /**
- * A revision pins the versions of its secrets. Only a current version can be newly pinned, so an
- * old value that no revision uses is never needed again.
+ * Tracks the secret versions that each revision pins. Only a current version can be newly pinned,
+ * so an old value that no revision uses is never needed again.
  */
 import { sha256Hex } from '../../base/hash.ts'
 import { ownValue } from '../../base/own-value.ts'
@@ -37,7 +37,10 @@ export function currentVersions(
   return versions.length === 0 ? undefined : Object.fromEntries(versions)
 }
 
-/** Returns the secrets as the instances of a slice get them. */
+/**
+ * Returns the secret values for a slice's instances, with pinned old versions in place of the
+ * current values.
+ */
 export function secretsFor(
   { secretVersions = {} }: DeployedSlice,
   { secrets, oldSecrets }: Pick<Records, 'secrets' | 'oldSecrets'>,
@@ -68,7 +71,10 @@ export function pinsIn(record: BlueprintRecord | undefined): readonly Pin[] {
   return [...new Map(pins.map((pin) => [JSON.stringify(pin), pin])).values()]
 }
 
-/** Returns the conditions under which the versions that a change newly pins are current. */
+/**
+ * Returns the write preconditions which ensure that every newly pinned secret version is still
+ * current.
+ */
 export function pinConditions(
   before: BlueprintRecord | undefined,
   after: BlueprintRecord | undefined,
@@ -88,7 +94,7 @@ export function pinConditions(
   return ok([...conditions.values()])
 }
 
-/** Checks whether a revision from before 0.6.0 uses the secret. */
+/** Reports whether a revision from before 0.6.0, which pins no versions, uses the secret. */
 export function usesUnpinned(record: BlueprintRecord, name: string): boolean {
   return versionsIn(record)
     .flatMap(({ slices }) => slices.filter((slice) => slice.secretVersions === undefined))
@@ -113,7 +119,10 @@ export function withPins(record: BlueprintRecord, secrets: Secrets): BlueprintRe
   }
 }
 
-/** Gives a slice of a past revision the current secrets, and names those that have changed. */
+/**
+ * Pins the current secret versions in a slice of a past revision. Also returns the names of the
+ * secrets that have changed since that revision.
+ */
 export function withCurrentSecrets(
   slice: DeployedSlice,
   appliedMs: number,
@@ -126,10 +135,9 @@ export function withCurrentSecrets(
     return hasChanged ? name : []
   })
   if (changed.length === 0) return { slice: { ...slice, secretVersions }, changed }
-  // Instances of the past build may still run, with the old values.
-  const build = sha256Hex(JSON.stringify([slice.build, secretVersions])).slice(
-    0,
-    slice.build.length,
-  )
+  // Derive a new build, because instances of the past build may still be running with the old
+  // values.
+  const digest = sha256Hex(JSON.stringify([slice.build, secretVersions]))
+  const build = digest.slice(0, slice.build.length)
   return { slice: { ...slice, secretVersions, build }, changed }
 }

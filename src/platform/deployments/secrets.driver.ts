@@ -29,7 +29,10 @@ export type SecretsOptions = {
   readonly newRequestId: () => RequestId
 }
 
-/** Values for the variables, files and configuration of instances, named by blueprints as `secret:<name>`. */
+/**
+ * Stores the secrets that blueprints reference as `secret:<name>` in environment variables, files
+ * and configuration.
+ */
 export class Secrets {
   readonly #options: SecretsOptions
 
@@ -54,16 +57,17 @@ export class Secrets {
       ? { value: bytes.toString() }
       : { value: '', base64: bytes.toString('base64') }
     return this.#change(name, (records) => {
-      const user = isText ? undefined : this.#userOf(name, ['env', 'config'])
-      if (user !== undefined) {
-        const detail = `the secret "${name}" must be UTF-8 text, because the blueprint ${user} uses it in an "env" or "config" setting`
+      const usedBy = isText ? undefined : this.#findBlueprintUsing(name, ['env', 'config'])
+      if (usedBy !== undefined) {
+        const detail = `the secret "${name}" must be UTF-8 text, because the blueprint ${usedBy} uses it in an "env" or "config" setting`
         return err({ kind: 'conflict', detail })
       }
       const previous = records.secrets.get(name)?.record
       const changedMs = Math.max(Date.now(), (previous?.changedMs ?? 0) + 1)
       const value = encodeRecord({ ...content, changedMs })
       const operations: ControlOperation[] = [{ kind: 'put', key: SECRETS + name, value }]
-      // Kept even if it is unused, since an apply may pin it before this write.
+      // Keep the previous value even if it is unused, since a concurrent apply may pin it before
+      // this write.
       if (previous !== undefined) {
         const key = OLD_SECRETS + versionKey(name, previous.changedMs)
         operations.push({ kind: 'put', key, value: encodeRecord(previous) })
@@ -77,12 +81,12 @@ export class Secrets {
       const found = secrets.get(name)
       if (found === undefined) {
         const names = [...secrets.keys()].join(', ')
-        const there = names === '' ? 'none exist yet' : `available: ${names}`
-        return err({ kind: 'not-found', detail: `there is no secret "${name}"; ${there}` })
+        const hint = names === '' ? 'none exist yet' : `available: ${names}`
+        return err({ kind: 'not-found', detail: `there is no secret "${name}"; ${hint}` })
       }
-      const user = this.#userOf(name)
-      if (user !== undefined) {
-        const detail = `${user} uses the secret "${name}", and would fail to start without it`
+      const usedBy = this.#findBlueprintUsing(name)
+      if (usedBy !== undefined) {
+        const detail = `${usedBy} uses the secret "${name}", and would fail to start without it`
         return err({ kind: 'conflict', detail })
       }
       const { changedMs } = found.record
@@ -90,7 +94,9 @@ export class Secrets {
     })
   }
 
-  /** Deletes the old values that no revision uses. The next call repeats a failed deletion. */
+  /**
+   * Deletes the old values that no revision uses. A failed deletion is retried by the next call.
+   */
   async tidy(): Promise<void> {
     const { control, state, newRequestId } = this.#options
     const { oldSecrets } = state.records
@@ -114,15 +120,18 @@ export class Secrets {
     return oldValues.length === 0 ? { name, changedMs } : { name, changedMs, oldValues }
   }
 
-  /** The name of a blueprint that uses the secret, anywhere or in one of these settings. */
-  #userOf(name: string, where?: readonly string[]): string | undefined {
-    const user = [...this.#options.state.records.blueprints.values()].find(({ record }) =>
+  /**
+   * Returns the name of a blueprint that uses the secret. If `settings` is given, considers only
+   * those settings.
+   */
+  #findBlueprintUsing(name: string, settings?: readonly string[]): string | undefined {
+    const blueprintEntry = [...this.#options.state.records.blueprints.values()].find(({ record }) =>
       versionsIn(record)
         .flatMap(({ slices }) => slices)
         .flatMap(secretsIn)
-        .some(({ secret, setting }) => secret === name && (where?.includes(setting) ?? true)),
+        .some(({ secret, setting }) => secret === name && (settings?.includes(setting) ?? true)),
     )
-    return user?.record.desired.name
+    return blueprintEntry?.record.desired.name
   }
 
   #change(

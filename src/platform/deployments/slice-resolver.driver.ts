@@ -17,7 +17,7 @@ import type { InstanceReport } from '../state/report.ts'
 import { type ClassPathParts, type PinnedClassPath, pinClassPath } from './class-path.driver.ts'
 import { currentVersions } from './secret-versions.ts'
 
-/** What the slices of a blueprint are resolved against. */
+/** The context in which a blueprint's slices are resolved. */
 export type Resolution = ClassPathParts & {
   readonly blueprint: Blueprint
   readonly jars: JarFiles
@@ -33,7 +33,10 @@ export type ResolvedSlice = {
   readonly classPath: PinnedClassPath | undefined
 }
 
-/** Resolves the slice's jars and keeps them from now on, or returns why it cannot run. */
+/**
+ * Resolves a slice's jars and retains them in the blob store, or returns the reason why the slice
+ * cannot run.
+ */
 export async function resolveSlice(
   slice: SliceSpec,
   resolution: Resolution,
@@ -65,9 +68,12 @@ export async function resolveSlice(
   })
 }
 
-type Examined = {
+type JarInfo = {
   readonly javaLeast?: number
-  /** The slice's host listens for calls, so it is never a worker. */
+  /**
+   * Whether the jar has a `Slice-Class`. Its host listens for calls, so the slice is never a
+   * worker.
+   */
   readonly hasSliceClass?: boolean
   readonly classPath?: PinnedClassPath
 }
@@ -76,7 +82,7 @@ async function examine(
   slice: SliceSpec,
   { jar, coordinates }: { readonly jar: Jar; readonly coordinates: string },
   resolution: Resolution,
-): Promise<Result<Examined, string>> {
+): Promise<Result<JarInfo, string>> {
   const file = await resolution.jars.path(jar.digest)
   if (!file.ok) return err(file.error.detail)
   const inspected = await inspectJar(file.value, { isThin: slice.classpath !== undefined })
@@ -90,26 +96,31 @@ async function examine(
   return pinned.ok ? ok({ ...facts, classPath: pinned.value }) : pinned
 }
 
-/** A version that hangs before it listens must not pass as a worker and replace one that does. */
+/**
+ * Reports whether a slice is expected to listen on its port. Without this check, a version that
+ * hangs before it listens could pass as a worker and replace a working version.
+ */
 function needsPort(
   { name, health, args, env, files = {} }: SliceSpec,
   blueprint: Blueprint,
   running: readonly InstanceReport[],
 ): boolean {
   const texts = [...args, ...Object.values(env), ...Object.values(files)]
-  const own = running.filter((it) => it.blueprint === blueprint.name && it.slice === name)
+  const runningInstances = running.filter(
+    (it) => it.blueprint === blueprint.name && it.slice === name,
+  )
   return (
     health !== undefined ||
     blueprint.routes.some(({ slice }) => slice === name) ||
     texts.some((text) => text.includes('{port}')) ||
-    own.some(({ state, isWorker }) => state === 'healthy' && !isWorker)
+    runningInstances.some(({ state, isWorker }) => state === 'healthy' && !isWorker)
   )
 }
 
 /**
- * A digest of everything that an instance can notice, including changed secrets.
- * `digest` stands for its jars; `providers` are the services that give it variables, each with
- * the salt of its secret.
+ * Computes the build: a digest of everything that affects an instance, including secret revisions.
+ * `digest` identifies the slice's jars. `providers` are the services that supply its variables,
+ * each with the salt of its secret.
  */
 export function buildOf(
   { instances, autoscaling, isSingleton, isSticky, ...slice }: SliceSpec,
@@ -118,10 +129,12 @@ export function buildOf(
   providers: readonly string[],
 ): string {
   const values = [...Object.values(slice.env), ...Object.values(slice.files ?? {})]
-  const inConfig = secretsBelow(slice.hasConfigSecrets && slice.config, []).map((it) => it.secret)
-  const changes = [...values.map(secretOf), ...inConfig].map(
+  const configSecrets = secretsBelow(slice.hasConfigSecrets && slice.config, []).map(
+    (it) => it.secret,
+  )
+  const secretRevisions = [...values.map(secretOf), ...configSecrets].map(
     (it) => secrets.get(it ?? '')?.revision,
   )
-  const text = JSON.stringify([digest, slice, changes, ...providers.toSorted()])
+  const text = JSON.stringify([digest, slice, secretRevisions, ...providers.toSorted()])
   return createHash('sha256').update(text).digest('hex').slice(0, 16)
 }
