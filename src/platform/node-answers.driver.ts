@@ -5,21 +5,21 @@ import type { NodeTopic, PlatformPeers } from './state/peers.driver.ts'
 export type AskAllOptions = {
   readonly members: Pick<ClusterAdmin, 'status'>
   readonly peers: PlatformPeers
-  /** Whether all nodes know the request. */
+  /** Whether all nodes support the request. If not, only this node is queried. */
   readonly isKnown: boolean
-  /** This node's answer; undefined while it has none. */
+  /** Returns this node's response, or undefined if it has none yet. */
   readonly answer: (topic: NodeTopic) => Promise<unknown>
 }
 
 export type NodeAnswers<Answer> = {
   readonly told: readonly { readonly node: NodeId; readonly answer: Answer }[]
-  /** Nodes that are down, do not answer in time, or do not know the request. */
+  /** Nodes that are down, did not respond in time, or do not support the request. */
   readonly silent: readonly NodeId[]
 }
 
 /**
- * Asks all nodes at the same time, this one first; takes as long as the slowest, at most the time
- * limit of a request.
+ * Queries all nodes concurrently, and lists this node's response first. Waits for the slowest node,
+ * up to the request timeout.
  */
 export async function askAll<Answer>(
   topic: NodeTopic,
@@ -27,16 +27,16 @@ export async function askAll<Answer>(
 ): Promise<NodeAnswers<Answer>> {
   const { self, members: all } = members.status()
   const others = all.filter(({ id }) => id !== self)
-  const asked = others.map(async ({ id, state }) => {
+  const remote = others.map(async ({ id, state }) => {
     if (state !== 'up' || !isKnown) return { node: id, answer: null }
-    const told = await peers.ask<Answer | null>(id, { kind: topic })
-    return { node: id, answer: told.ok ? told.value : null }
+    const result = await peers.ask<Answer | null>(id, { kind: topic })
+    return { node: id, answer: result.ok ? result.value : null }
   })
-  const own = answer(topic).then((told) => ({
+  const local = answer(topic).then((value) => ({
     node: self,
-    answer: (told ?? null) as Answer | null,
+    answer: (value ?? null) as Answer | null,
   }))
-  const answers = await Promise.all([own, ...asked])
+  const answers = await Promise.all([local, ...remote])
   return {
     told: answers.flatMap(({ node, answer }) => (answer === null ? [] : { node, answer })),
     silent: answers.flatMap(({ node, answer }) => (answer === null ? node : [])),

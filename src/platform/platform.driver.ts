@@ -59,18 +59,20 @@ export type PlatformOptions = ServiceOptions & {
   readonly audit: DeploymentsOptions['audit']
   readonly answer: (topic: NodeTopic) => Promise<unknown>
   readonly learnLocations: (locations: ArtifactLocations) => Promise<unknown>
-  /** What the services on this node report for the autoscaler. */
+  /** Returns the load figures that this node's services report for the autoscaler. */
   readonly loadFigures: () => readonly AgedFigure[]
-  /** Where instances reach this node. */
+  /** Returns the URL at which instances reach this node. */
   readonly url: () => string
-  /** The name of a load balancer in front of the routers, for the URLs that are shown. */
+  /** Host name of a load balancer in front of the routers. Used in the URLs shown to users. */
   readonly publicHost?: string | undefined
 }
 
 /**
- * The applications of this node and its cluster. Until there is a blueprint it only follows the
- * control state. Then it starts the runner, reports its instances to the other nodes, and takes
- * part in placing them. It wires the platform's parts; the public ones serve the node's API.
+ * Runs applications and services on this node. This class wires the platform's components together,
+ * and exposes those that the node's API needs.
+ *
+ * Until a blueprint exists, it only watches the control state. After that it starts the runner,
+ * reports its instances to the other nodes, and takes part in scheduling.
  */
 export class Platform {
   readonly deployments: Deployments
@@ -91,7 +93,7 @@ export class Platform {
   readonly registered: RouteRegistry
   readonly routes: RouteTables
   readonly credentials: InstanceCredentials
-  /** Signals a change of the records, the reports of nodes, the members or the tokens. */
+  /** Fires when the records, node reports, members or tokens change. */
   readonly changes = new ChangeSignal(systemClock)
   readonly #options: PlatformOptions
   readonly #peers: PlatformPeers
@@ -101,19 +103,21 @@ export class Platform {
   readonly #serviceParts: ServiceParts
   readonly #connection: RunnerConnection
   #isKnown = false
-  #tidying: Job | undefined
+  #jarCleanup: Job | undefined
   #javas: readonly number[] | undefined
   readonly #stopping = new AbortController()
-  /** As in `HostReport`; known before anything runs. */
-  readonly #withoutUsers: string | undefined
+  /** Reason why slices cannot run as separate users, if any. See `HostReport.withoutUsers`. */
+  readonly #reasonForNoUsers: string | undefined
 
   constructor(options: PlatformOptions) {
     const { self, directory, control, map, blobs, members, network } = options
     const { isKnownByAll, newRequestId } = options
     this.#options = options
-    this.#withoutUsers = reasonForNoUsers([process.execPath, import.meta.filename, directory])
+    this.#reasonForNoUsers = reasonForNoUsers([process.execPath, import.meta.filename, directory])
     const state = new PlatformState(control)
-    const peers = new PlatformPeers(network, (from, request) => this.#answer(from, request))
+    const peers = new PlatformPeers(network, (from, request) =>
+      this.#handlePeerRequest(from, request),
+    )
     const statusReports = new StatusReports({
       members,
       peers,
@@ -138,7 +142,8 @@ export class Platform {
     this.credentials = new InstanceCredentials({
       state,
       isKnown: () => this.#isKnown,
-      hasSliceUsers: () => this.#connection.mayHaveInstances && this.#withoutUsers === undefined,
+      hasSliceUsers: () =>
+        this.#connection.mayHaveInstances && this.#reasonForNoUsers === undefined,
     })
     this.#agent = this.#createAgent(this.jars)
     this.directories = new DataDirectories({
@@ -170,7 +175,7 @@ export class Platform {
     this.operations = new Operations({ control, state, newRequestId, statusReports, unknown })
   }
 
-  /** Whether this node has heard of the instances of the cluster since it has started. */
+  /** Whether this node has learned about the cluster's instances since it started. */
   get isKnown(): boolean {
     return this.#isKnown
   }
@@ -181,7 +186,7 @@ export class Platform {
       isAlone,
       members,
       sendHeartbeat: async (id, isBack) => {
-        // A late answer still counts for what has the longer lease.
+        // A late response still renews the instances that have the longer lease.
         const timeoutMs = isBack ? undefined : LEASE_MS
         return (await this.#peers.ask(id, { kind: 'greeting', isBack }, timeoutMs)).ok
       },
@@ -202,7 +207,7 @@ export class Platform {
   #createAgent(jars: JarFiles): Agent {
     const { self, directory, isAlone, host, url } = this.#options
     const { state } = this
-    const hasUsers = this.#withoutUsers === undefined
+    const hasUsers = this.#reasonForNoUsers === undefined
     const preparation = new Preparation({ self, directory, state, jars, hasUsers, host, url })
     return new Agent({
       self,
@@ -213,7 +218,7 @@ export class Platform {
           .finally(() => this.directories.notePrepared(task.id)),
       run: (specs) => void this.#connection.run(specs),
       isBusy: (id) => this.routes.isBusy(id),
-      // On a single node nobody takes over, so instances keep running until it is back.
+      // In a single-node setup no other node takes over, so instances need no lease.
       outlivesNodeMs: (task) => (isAlone ? undefined : leaseMsOf(task)),
       changed: () => this.statusReports.publish(),
     })
@@ -232,7 +237,7 @@ export class Platform {
       isActive: (name) => this.services.lifecycleOf(name) === 'ACTIVE',
       isKnownByAll: this.#options.isKnownByAll,
       tidy: () => this.registered.tidy().then(() => this.secrets.tidy()),
-      lastLines: (id, reason) => this.logs.excerpt(id, LINES_OF_FAILURE, reason),
+      lastLines: (id, reason) => this.logs.excerpt(id, FAILURE_LOG_LINES, reason),
     })
   }
 
@@ -277,29 +282,28 @@ export class Platform {
   }
 
   /**
-   * Resolves when this node knows its instances. `waitUntilAvailable` resolves when the control
-   * state may answer.
+   * Loads the state, and resolves when this node knows its instances. `waitUntilAvailable` must
+   * resolve when the control state may be readable.
    */
   async open(waitUntilAvailable: () => Promise<void>): Promise<void> {
     await this.state.open(waitUntilAvailable)
-    // Instances from before a restart of this node keep running, and have to be known before
-    // anything is decided.
+    // Instances survive a node restart, and must be known before any scheduling decision.
     await this.#connection.resume()
     this.#agent.update()
     if (this.state.records.blueprints.size > 0) await this.statusReports.ask()
     this.#isKnown = true
     this.changes.notify()
     this.directories.start()
-    this.#tidying = this.#options.jobs.start({
+    this.#jarCleanup = this.#options.jobs.start({
       name: 'unused-jars',
-      intervalMs: TIDY_MS,
+      intervalMs: JAR_CLEANUP_INTERVAL_MS,
       run: () =>
         this.jars.keep(digestsIn(this.state.records), classPathListsIn(this.state.records)),
       failure: 'could not remove unused jars',
     })
   }
 
-  /** All blueprints with their status. */
+  /** Returns the status of every blueprint. */
   statuses(): readonly BlueprintStatus[] {
     return statusesOf(this.#view()).map((status) =>
       status.state === 'degraded'
@@ -312,7 +316,9 @@ export class Platform {
     return instancesOf(this.#view())
   }
 
-  /** What each node says about a topic. Unless all know the request, only this one is asked. */
+  /**
+   * Queries all nodes about a topic. If some do not support the request, queries only this node.
+   */
   askAll<Answer>(
     topic: NodeTopic,
     isKnown = this.#options.isKnownByAll('instances'),
@@ -321,7 +327,7 @@ export class Platform {
     return askAll(topic, { members, isKnown, answer, peers: this.#peers })
   }
 
-  /** What one node, which may be this one, says about a topic. */
+  /** Queries one node, which may be this node, about a topic. */
   async ask<Answer>(
     node: NodeId,
     topic: NodeTopic,
@@ -332,32 +338,35 @@ export class Platform {
     return this.#peers.ask(node, { kind: topic }, timeoutMs)
   }
 
-  /** A node that does not answer in time has the entry from its replica by then, or is cut off. */
+  /**
+   * Sends an artifact's locations to all nodes that are up. Failures are ignored: a node that times
+   * out has received the entry from its replica by then, or is partitioned.
+   */
   async announceLocations(locations: ArtifactLocations): Promise<void> {
     const { members, learnLocations } = this.#options
     const { self, members: all } = members.status()
     const others = all.filter(({ id, state }) => id !== self && state === 'up')
-    const told = others.map(({ id }) => this.#peers.ask(id, { kind: 'locations', locations }))
-    await Promise.all([learnLocations(locations), ...told])
+    const sent = others.map(({ id }) => this.#peers.ask(id, { kind: 'locations', locations }))
+    await Promise.all([learnLocations(locations), ...sent])
   }
 
-  /** What keeps a draining node in the cluster, in words. */
+  /** Describes what still has to leave a draining node. Returns undefined if nothing does. */
   remainingOn(node: NodeId): string | undefined {
     return this.isKnown ? remainingOn(node, this.state.records) : 'an unknown number of instances'
   }
 
-  /** The instances that run on this node. */
+  /** Returns the instances on this node. */
   own(): readonly InstanceReport[] {
     return this.#agent.reports()
   }
 
-  /** The node is about to stop: answers all waiting requests. */
+  /** Completes all long-polling requests. Call it when the node is about to stop. */
   drain(): void {
     this.#stopping.abort()
     this.changes.notify()
   }
 
-  /** Aborts when the node is about to stop. */
+  /** Signal that is aborted when the node is about to stop. */
   get stopping(): AbortSignal {
     return this.#stopping.signal
   }
@@ -368,8 +377,8 @@ export class Platform {
   }
 
   /**
-   * Stops the applications, each within its `stop_timeout`. The services and the node's lease
-   * continue meanwhile, since an application needs both while it shuts down.
+   * Stops the applications, each within its `stop_timeout`. Services keep running and the node's
+   * lease stays valid, since applications need both while they shut down.
    */
   async stopApplications(): Promise<void> {
     const services = this.own().filter(({ blueprint }) => blueprint === SERVICE_OWNER)
@@ -377,14 +386,14 @@ export class Platform {
     await this.#connection.stopAllExcept(services.map(({ id }) => id))
   }
 
-  /** Leaves the instances to their runner, or stops them with this node. */
-  async close(endsInstances: boolean): Promise<void> {
-    const parts = [this.#tidying, this.#reconciler, this.#autoscaler, this.#serviceParts]
+  /** Closes the platform. Instances keep running in their runner unless `stopsInstances` is set. */
+  async close(stopsInstances: boolean): Promise<void> {
+    const parts = [this.#jarCleanup, this.#reconciler, this.#autoscaler, this.#serviceParts]
     const closing = [...parts, this.directories].map((part) => part?.close())
     this.#agent.close()
     this.state.close()
     this.#peers.close()
-    await Promise.all([...closing, this.#connection.close(endsInstances)])
+    await Promise.all([...closing, this.#connection.close(stopsInstances)])
   }
 
   #view(): View {
@@ -399,7 +408,7 @@ export class Platform {
     }
   }
 
-  #answer(from: NodeId, request: PeerRequest): Promise<unknown> | undefined {
+  #handlePeerRequest(from: NodeId, request: PeerRequest): Promise<unknown> | undefined {
     switch (request.kind) {
       case 'report':
         this.statusReports.heard(request.report)
@@ -432,19 +441,21 @@ export class Platform {
     }
   }
 
-  /** A restore brings blueprints without the request that an apply asks each node first. */
+  /**
+   * Publishes this node's Java versions once a blueprint exists. An apply requests them from each
+   * node first, but a restore adds blueprints without that request.
+   */
   async #publishJavas(): Promise<void> {
-    if (!this.isKnown || this.#javas !== undefined || this.state.records.blueprints.size === 0)
-      return
+    if (!this.isKnown || this.#javas !== undefined) return
+    if (this.state.records.blueprints.size === 0) return
     this.#javas = []
     await this.#findJavas()
     if (!this.stopping.aborted) this.statusReports.publish()
   }
 
   async #findJavas(): Promise<void> {
-    this.#javas = (await findJavas(process.env, this.#withoutUsers === undefined)).map(
-      ({ version }) => version,
-    )
+    const javas = await findJavas(process.env, this.#reasonForNoUsers === undefined)
+    this.#javas = javas.map(({ version }) => version)
   }
 
   #report(): NodeReport {
@@ -457,7 +468,7 @@ export class Platform {
         zone,
         memoryBytes: memoryForInstances(),
         javas: this.#javas ?? [],
-        withoutUsers: this.#withoutUsers,
+        withoutUsers: this.#reasonForNoUsers,
         router: this.routes.url,
         services: this.feed.statuses,
         ...releasedHostFields(this.feed.statuses),
@@ -471,7 +482,7 @@ export class Platform {
   }
 }
 
-const LINES_OF_FAILURE = 20
+const FAILURE_LOG_LINES = 20
 
-/** Jars that nothing needs are removed so often. */
-const TIDY_MS = 5 * 60_000
+/** Interval for removing unused jars. */
+const JAR_CLEANUP_INTERVAL_MS = 5 * 60_000

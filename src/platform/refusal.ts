@@ -10,9 +10,9 @@ export type PlatformRefusal = {
     | 'outcome-unknown'
     | 'conflict'
   readonly detail: string
-  /** All faults of a blueprint at once, each with its line. */
+  /** All errors in a blueprint, with their line numbers. */
   readonly faults?: readonly { readonly line?: number | undefined; readonly detail: string }[]
-  /** The command that helps. */
+  /** Suggested command or next step. */
   readonly next?: string
 }
 
@@ -25,15 +25,18 @@ export const CONTENDED: PlatformRefusal = {
   detail: 'it was changed by another request at the same time: check its state and try again',
 }
 
-/** Turns a failed write to the control state into the result of an attempt of `retryOnConflict`. */
+/** Converts a failed control state write into the result of a `retryOnConflict` attempt. */
 export function writeFailure(
   error: { readonly kind: 'conflict' } | Unavailable | OutcomeUnknown,
 ): Result<never, PlatformRefusal> | 'conflict' {
   return error.kind === 'conflict' ? 'conflict' : err({ kind: error.kind, detail: error.reason })
 }
 
-/** What nodes of an older release lack. They would misread the records, and might be the leader. */
-const LACKS = {
+/**
+ * Error text for each feature that older releases do not support. An older node would misread the
+ * feature's records, and it might be the leader.
+ */
+const UNSUPPORTED = {
   instances: 'cannot run applications yet',
   autoscaling: 'does not support autoscaling yet',
   environments: 'supports neither environment nor route_host yet',
@@ -50,13 +53,13 @@ const LACKS = {
   'service-descriptors': 'does not support services defined by a service.toml file yet',
 }
 
-export type PlatformFeature = keyof typeof LACKS
+export type PlatformFeature = keyof typeof UNSUPPORTED
 
-/** The refusal of a feature that not all nodes have. */
+/** Returns the error for a feature that some nodes do not support. */
 export function mixedCluster(feature: PlatformFeature): PlatformRefusal {
   return {
     kind: 'unavailable',
-    detail: `some nodes are down, or run a version of Aether that ${LACKS[feature]}`,
+    detail: `some nodes are down, or run a version of Aether that ${UNSUPPORTED[feature]}`,
     next: 'aether cluster status',
   }
 }

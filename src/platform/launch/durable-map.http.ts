@@ -3,7 +3,7 @@ import type { NodeResponse } from '../../slice/ask-node.http.ts'
 import { contextError } from '../../slice/context-error.ts'
 import { detailIn, type NodeClient } from './node-client.http.ts'
 
-/** A map of the blueprint, in the cluster. */
+/** Client for one of the blueprint's durable maps, using the node's HTTP API. */
 export class HttpMap<Value> implements DurableMap<Value> {
   readonly #node: Pick<NodeClient, 'ask'>
   readonly #name: string
@@ -16,32 +16,32 @@ export class HttpMap<Value> implements DurableMap<Value> {
   }
 
   async get(key: string): Promise<Entry<Value> | undefined> {
-    const answer = await this.#node.ask({ method: 'GET', path: this.#at(key) })
-    if (answer.status === 404) return undefined
-    if (answer.status !== 200) throw this.#failure(answer)
-    return { value: JSON.parse(answer.body), version: versionIn(answer) }
+    const response = await this.#node.ask({ method: 'GET', path: this.#pathOf(key) })
+    if (response.status === 404) return undefined
+    if (response.status !== 200) throw this.#errorFrom(response)
+    return { value: JSON.parse(response.body), version: versionIn(response) }
   }
 
   async set(key: string, value: Value, condition?: Condition): Promise<string | undefined> {
     const body = JSON.stringify(value)
     if (body === undefined) throw contextError('refused-input', 'the value must be JSON')
-    const path = this.#at(key)
-    const answer = await this.#node.ask({
+    const path = this.#pathOf(key)
+    const response = await this.#node.ask({
       method: 'PUT',
       path,
       headers: headersOf(condition),
       body,
     })
-    if (answer.status === 412) return undefined
-    if (answer.status !== 204) throw this.#failure(answer)
-    return versionIn(answer)
+    if (response.status === 412) return undefined
+    if (response.status !== 204) throw this.#errorFrom(response)
+    return versionIn(response)
   }
 
   async delete(key: string, condition?: Condition): Promise<boolean> {
-    const path = this.#at(key)
-    const answer = await this.#node.ask({ method: 'DELETE', path, headers: headersOf(condition) })
-    if (answer.status === 412) return false
-    if (answer.status !== 204) throw this.#failure(answer)
+    const path = this.#pathOf(key)
+    const response = await this.#node.ask({ method: 'DELETE', path, headers: headersOf(condition) })
+    if (response.status === 412) return false
+    if (response.status !== 204) throw this.#errorFrom(response)
     return true
   }
 
@@ -49,31 +49,31 @@ export class HttpMap<Value> implements DurableMap<Value> {
     let after: string | undefined
     do {
       const query = new URLSearchParams({ prefix, ...(after !== undefined && { after }) })
-      const answer = await this.#node.ask({ method: 'GET', path: `${this.#path}?${query}` })
-      if (answer.status !== 200) throw this.#failure(answer)
-      const page = JSON.parse(answer.body)
+      const response = await this.#node.ask({ method: 'GET', path: `${this.#path}?${query}` })
+      if (response.status !== 200) throw this.#errorFrom(response)
+      const page = JSON.parse(response.body)
       yield* page.entries
       after = page.next
     } while (after !== undefined)
   }
 
-  #at(key: string): string {
+  #pathOf(key: string): string {
     if (typeof key === 'string' && key !== '' && Buffer.byteLength(key) <= KEY_BYTES_MAX) {
       return `${this.#path}/${encodeURIComponent(key)}`
     }
     throw contextError('refused-input', `the key must be a string of 1 to ${KEY_BYTES_MAX} bytes`)
   }
 
-  #failure(answer: NodeResponse): CallError {
-    const kind = KINDS[answer.status] ?? 'refused-input'
-    return contextError(kind, `map '${this.#name}': ${detailIn(answer)}`)
+  #errorFrom(response: NodeResponse): CallError {
+    const kind = ERROR_KINDS[response.status] ?? 'refused-input'
+    return contextError(kind, `map '${this.#name}': ${detailIn(response)}`)
   }
 }
 
 const KEY_BYTES_MAX = 1_024
 
-/** Other statuses mean that the key or the value is not accepted. */
-const KINDS: Readonly<Record<number, CallErrorKind>> = {
+/** Error kind by HTTP status. Any other status means that the key or value is invalid. */
+const ERROR_KINDS: Readonly<Record<number, CallErrorKind>> = {
   401: 'forbidden',
   500: 'failed',
   503: 'overloaded',

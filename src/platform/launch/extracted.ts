@@ -1,29 +1,32 @@
 import { MANIFEST_PATH } from '../../slice/index.ts'
 
-/** What the launcher goes by; the rest of the manifest the application may read. */
-const OF_THE_LAUNCHER =
+/** Manifest attributes that only launchers use. Others are copied, since the app may read them. */
+const LAUNCHER_ATTRIBUTE =
   /^(manifest-version|main-class|class-path|start-class|spring-boot-(classes|lib|classpath-index|layers-index))$/
 
 /**
- * The lines of manifest of an application whose libraries lie beside it: `libraries` are their
- * paths, in the order of the class path.
+ * Returns the manifest lines for an application whose libraries are separate files. `libraries`
+ * holds their paths in class path order.
  */
 export function manifestOfExtracted(
   attributes: ReadonlyMap<string, string>,
   mainClass: string,
   libraries: readonly string[],
 ): string[] {
-  const kept = [...attributes].filter(([name]) => !OF_THE_LAUNCHER.test(name))
+  const kept = [...attributes].filter(([name]) => !LAUNCHER_ATTRIBUTE.test(name))
   return [
     'Manifest-Version: 1.0',
     `Main-Class: ${mainClass}`,
-    // URLs; a jar without libraries needs no such line.
+    // Class-Path entries are URLs, so they must be encoded.
     ...(libraries.length > 0 ? [`Class-Path: ${libraries.map(encodePath).join(' ')}`] : []),
     ...kept.map(([name, value]) => `${name}: ${value}`),
   ]
 }
 
-/** The usual name of a jar, by which Tomcat and others decide whether to scan it. */
+/**
+ * Returns the conventional Maven file name of an artifact. Tomcat and others use the name to decide
+ * whether to scan a jar.
+ */
 export function fileNameOf(artifact: string): string {
   const parts = artifact.split(':')
   const classifier = parts.length === 5 ? parts[3] : undefined
@@ -35,8 +38,8 @@ function encodePath(path: string): string {
 }
 
 /**
- * Under which name an entry of a Spring Boot jar belongs to the extracted application; undefined
- * when it does not.
+ * Maps an entry of a Spring Boot jar to its name in the extracted application jar. Returns
+ * undefined if the entry must be left out.
  */
 export function nameInExtracted(
   path: string,
@@ -47,10 +50,10 @@ export function nameInExtracted(
   const name = path.startsWith(classes) ? path.slice(classes.length) : path
   if (name === MANIFEST_PATH || SIGNATURE.test(name)) return undefined
   if (name !== path) return name
-  // The service's class stays behind with the launcher.
+  // This file names a class of Spring Boot's launcher, which is not extracted.
   if (path === 'META-INF/services/java.nio.file.spi.FileSystemProvider') return undefined
   return path.startsWith('META-INF/') && !names.has(classes + path) ? path : undefined
 }
 
-/** Signatures are valid only for the original jar. */
+/** Signature files, which are valid only for the original jar. */
 const SIGNATURE = /^META-INF\/[^/]+\.(SF|RSA|DSA|EC)$/i

@@ -16,16 +16,18 @@ import { readManifest, withJar } from './jar.disk.ts'
 import type { ClassPath, NestedClasses } from './program.ts'
 
 /**
- * Unpacks a Spring Boot jar into `directory`, as its own tools do: the libraries as files, and the
- * application as a small jar that names them in order. Resolves with the path of that jar. Rejects
- * when the jar is damaged or more than an application.
+ * Unpacks a Spring Boot jar into `directory` the way Spring Boot's tools do: each library becomes a
+ * file, and the application becomes a small jar that lists them in order. Returns the path of that
+ * jar. Rejects if the jar is damaged or too large.
  */
 export async function extractNested(
   jar: string,
   nested: NestedClasses,
   directory: string,
 ): Promise<string> {
-  await fill(directory, jar, (part, zip, entries) => extract(zip, entries, nested, part))
+  await createDirectory(directory, jar, (staging, zip, entries) =>
+    extract(zip, entries, nested, staging),
+  )
   return join(directory, APPLICATION)
 }
 
@@ -41,10 +43,10 @@ export async function linkClassPath(
   directory: string,
 ): Promise<string> {
   const named = libraries.map(({ artifact, path }) => ({ file: fileNameOf(artifact), path }))
-  // Each has a folder of its own, so that no Class-Path in its manifest changes the order.
-  const links = [{ file: `${name}.jar`, path: jar }, ...named].map(({ file, path }, at) => ({
+  // One folder per jar, so that a Class-Path in its own manifest cannot change the order.
+  const links = [{ file: `${name}.jar`, path: jar }, ...named].map(({ file, path }, index) => ({
     source: path,
-    target: `${at}/${file}`,
+    target: `${index}/${file}`,
   }))
   const isIntact = async () => {
     for (const { source, target } of links) {
@@ -52,23 +54,23 @@ export async function linkClassPath(
     }
     return true
   }
-  const writeLinks: WriteFiles = async (part, zip, entries) => {
+  const writeLinks: WriteFiles = async (staging, zip, entries) => {
     for (const { source, target } of links) {
-      const path = join(part, target)
-      await makeOpenDirectory(dirname(path))
-      await link(source, path).catch(() => write(path, createReadStream(source)))
+      const path = join(staging, target)
+      await makePublicDirectory(dirname(path))
+      await link(source, path).catch(() => writePublicFile(path, createReadStream(source)))
     }
     const paths = links.map(({ target }) => target)
     const attributes = parseAttributes(await readManifest(zip, entries))
     const application = newJar(manifestOfExtracted(attributes, mainClass, paths))
     application.end()
-    await write(join(part, APPLICATION), application.outputStream)
+    await writePublicFile(join(staging, APPLICATION), application.outputStream)
   }
-  await fill(directory, jar, writeLinks, isIntact)
+  await createDirectory(directory, jar, writeLinks, isIntact)
   return join(directory, APPLICATION)
 }
 
-/** Gives a jar a second name. Resolves with the jar's own path where that is impossible. */
+/** Hard-links `jar` to `path` and returns `path`. Returns `jar` if the link cannot be created. */
 export function linkJar(jar: string, path: string): Promise<string> {
   return jarLinks.of(path, async () => {
     if (await hasSameContent(jar, path)) return path
@@ -82,7 +84,10 @@ export function linkJar(jar: string, path: string): Promise<string> {
 
 const jarLinks = new SingleFlight<string>()
 
-/** A link keeps the content of a damaged jar after that jar was fetched again. */
+/**
+ * Reports whether `target` has the content of `source`. If a damaged jar is downloaded again, an
+ * existing hard link still points to the damaged content.
+ */
 async function hasSameContent(source: string, target: string): Promise<boolean> {
   if (!(await exists(target))) return false
   const [a, b] = [await stat(source, { bigint: true }), await stat(target, { bigint: true })]
@@ -90,65 +95,69 @@ async function hasSameContent(source: string, target: string): Promise<boolean> 
   return a.size === b.size && (await digestOfFile(source)) === (await digestOfFile(target))
 }
 
-/** Writes all files of a jar into `directory`. Rejects like `extractNested`. */
+/** Extracts all files of a jar into `directory`. Rejects like `extractNested`. */
 export function extractAll(jar: string, directory: string): Promise<void> {
-  return fill(directory, jar, async (part, zip, entries) => {
-    const made = new Set([part])
+  return createDirectory(directory, jar, async (staging, zip, entries) => {
+    const created = new Set([staging])
     for (const [path, entry] of entries) {
       if (path.endsWith('/')) continue
-      // yauzl refuses names that lead out of the directory.
-      const file = join(part, path)
-      for (const folder of foldersOf(part, file)) {
-        if (!made.has(folder)) await makeOpenDirectory(folder)
-        made.add(folder)
+      // yauzl rejects entry names that would escape the directory.
+      const file = join(staging, path)
+      for (const folder of foldersOf(staging, file)) {
+        if (!created.has(folder)) await makePublicDirectory(folder)
+        created.add(folder)
       }
-      await write(file, contentOf(zip, entry))
+      await writePublicFile(file, contentOf(zip, entry))
     }
   })
 }
 
-/** All folders between `root` and the file, the highest first. */
+/** Returns the folders between `root` and `file`, outermost first. */
 function foldersOf(root: string, file: string): string[] {
   const folder = dirname(file)
   return folder === root ? [] : [...foldersOf(root, folder), folder]
 }
 
-type WriteFiles = (part: string, zip: ZipFile, entries: ReadonlyMap<string, Entry>) => Promise<void>
+type WriteFiles = (
+  staging: string,
+  zip: ZipFile,
+  entries: ReadonlyMap<string, Entry>,
+) => Promise<void>
 
 /**
- * Creates `directory` with `write`, unless it is intact. It appears as a whole and durable. Every
- * user may read it, only the node's may change it.
+ * Creates `directory` atomically and durably with `write`, unless it is already intact. The
+ * directory is readable by all users, and writable only by the node's user.
  */
-function fill(
+function createDirectory(
   directory: string,
   jar: string,
   write: WriteFiles,
   isIntact = () => exists(directory),
 ): Promise<void> {
-  return fills.of(directory, async () => {
+  return directoryCreations.of(directory, async () => {
     if (await isIntact()) return
-    const part = `${directory}.part`
-    // Left by a process that was killed.
-    await rm(part, { recursive: true, force: true })
+    const staging = `${directory}.part`
+    // A killed process may have left a partial directory.
+    await rm(staging, { recursive: true, force: true })
     try {
-      await makeOpenDirectory(part)
+      await makePublicDirectory(staging)
       await withJar(jar, (zip, entries) => {
-        refuseBomb(zip, entries)
-        return write(part, zip, entries)
+        rejectZipBomb(zip, entries)
+        return write(staging, zip, entries)
       })
-      await syncDirectories(part)
+      await syncDirectories(staging)
       await rm(directory, { recursive: true, force: true })
-      await renameDurably(part, directory)
+      await renameDurably(staging, directory)
     } catch (cause) {
-      await rm(part, { recursive: true, force: true })
+      await rm(staging, { recursive: true, force: true })
       throw cause
     }
   })
 }
 
-const fills = new SingleFlight<void>()
+const directoryCreations = new SingleFlight<void>()
 
-function refuseBomb(zip: ZipFile, entries: ReadonlyMap<string, Entry>): void {
+function rejectZipBomb(zip: ZipFile, entries: ReadonlyMap<string, Entry>): void {
   if (entries.size < zip.entryCount) throw new Error('it has two entries with the same name')
   const sizeBytes = [...entries.values()].reduce((sum, it) => sum + it.uncompressedSize, 0)
   if (sizeBytes > EXTRACTED_BYTES_MAX)
@@ -161,13 +170,13 @@ async function extract(
   nested: NestedClasses,
   directory: string,
 ): Promise<void> {
-  await makeOpenDirectory(join(directory, LIBRARIES))
+  await makePublicDirectory(join(directory, LIBRARIES))
   const libraries: string[] = []
   for (const [path, entry] of entries) {
     const name = path.startsWith(nested.libraries) ? path.slice(nested.libraries.length) : ''
     if (name === '' || name.includes('/')) continue
     libraries.push(`${LIBRARIES}/${name}`)
-    await write(join(directory, LIBRARIES, name), contentOf(zip, entry))
+    await writePublicFile(join(directory, LIBRARIES, name), contentOf(zip, entry))
   }
   const attributes = parseAttributes(await readManifest(zip, entries))
   const application = newJar(manifestOfExtracted(attributes, nested.mainClass, libraries))
@@ -175,22 +184,24 @@ async function extract(
   for (const [path, entry] of entries) {
     const name = nameInExtracted(path, nested.classes, entries)
     if (name === undefined) continue
-    // Java finds a package or a folder of migrations only if the folder has an entry.
+    // Java finds a package or a migrations folder only if the jar has a directory entry for it.
     for (const folder of foldersOf('.', name).filter((each) => !folders.has(each))) {
       application.addEmptyDirectory(`${folder}/`)
       folders.add(folder)
     }
-    application.addReadStreamLazy(name, { mtime: entry.getLastModDate() }, (take) =>
-      take(null, Readable.from(contentOf(zip, entry))),
+    application.addReadStreamLazy(name, { mtime: entry.getLastModDate() }, (callback) =>
+      callback(null, Readable.from(contentOf(zip, entry))),
     )
   }
   application.end()
-  await write(join(directory, APPLICATION), application.outputStream)
+  await writePublicFile(join(directory, APPLICATION), application.outputStream)
 }
 
-/** A jar that has a manifest of these lines, and is open for more entries. */
+/**
+ * Creates a jar with the given manifest lines. The caller may add entries, and must end the jar.
+ */
 function newJar(lines: readonly string[]): NewZipFile {
-  // Manifest lines are folded by bytes.
+  // The line length limit of a manifest is in bytes, and Latin-1 has one character per byte.
   const folded = [...lines, '', ''].map((line) => foldLine(Buffer.from(line).toString('latin1')))
   const jar = new NewZipFile()
   jar.on('error', (cause: Error) => (jar.outputStream as Readable).destroy(cause))
@@ -198,24 +209,24 @@ function newJar(lines: readonly string[]): NewZipFile {
   return jar
 }
 
-/** yauzl checks the length and leaves the checksum to its callers. */
+/** Streams an entry's content and verifies its CRC-32, since yauzl checks only the length. */
 async function* contentOf(zip: ZipFile, entry: Entry): AsyncGenerator<Buffer> {
   let sum = 0
-  for await (const part of (await zip.openReadStreamPromise(entry)) as AsyncIterable<Buffer>) {
-    sum = crc32(part, sum)
-    yield part
-    discardedBuffer(part.length)
+  for await (const chunk of (await zip.openReadStreamPromise(entry)) as AsyncIterable<Buffer>) {
+    sum = crc32(chunk, sum)
+    yield chunk
+    discardedBuffer(chunk.length)
   }
   if (sum !== entry.crc32) throw new Error(`${entry.fileName} is damaged`)
 }
 
-/** Independent of the node's umask, since the users of instances read these files. */
-async function write(path: string, content: AsyncIterable<unknown>): Promise<void> {
+/** Writes a world-readable file regardless of the umask, since instances run as other users. */
+async function writePublicFile(path: string, content: AsyncIterable<unknown>): Promise<void> {
   await pipeline(content, createWriteStream(path, { flags: 'wx', flush: true }))
   await chmod(path, 0o644)
 }
 
-async function makeOpenDirectory(path: string): Promise<void> {
+async function makePublicDirectory(path: string): Promise<void> {
   await mkdir(path)
   await chmod(path, 0o755)
 }
@@ -237,5 +248,5 @@ function exists(path: string): Promise<boolean> {
 const APPLICATION = 'application.jar'
 const LIBRARIES = 'lib'
 
-/** Several times the largest applications; a bomb has a thousand times its own size. */
+/** Zip bomb limit: several times the size of the largest real applications. */
 const EXTRACTED_BYTES_MAX = 4 * 1_024 ** 3

@@ -15,7 +15,10 @@ import {
   SLICE_HOST,
 } from './program.ts'
 
-/** Finds out what kind of program a jar is, without running it. `isThin`: it gets a class path. */
+/**
+ * Determines what kind of program a jar contains, without running it. Set `isThin` if the jar will
+ * be given a class path.
+ */
 export async function inspectJar(
   path: string,
   { isThin = false } = {},
@@ -32,7 +35,7 @@ export async function inspectJar(
   }
 }
 
-/** Opens a jar while `use` runs. Rejects when it is not a jar. */
+/** Opens a jar, calls `use`, and closes the jar. Rejects if the file is not a jar. */
 export async function withJar<T>(
   path: string,
   use: (zip: ZipFile, entries: ReadonlyMap<string, Entry>) => Promise<T>,
@@ -72,16 +75,20 @@ async function inspect(
   if (mainClass === undefined) return err({ detail: describeLibrary(entries.keys()) })
   const file = classFileOf(mainClass, entries)
   if (isThin) {
-    // The main class may be in a dependency, as the launcher of Vert.x is.
-    const own = file ?? [...entries.keys()].find((name) => /^(?!META-INF).*\/.*\.class$/.test(name))
-    const javaLeast = Math.max(JAVA_LEAST, await javaOf(zip, own && entries.get(own)))
+    // The main class may be in a dependency, like the launcher of Vert.x.
+    const ownClass =
+      file ?? [...entries.keys()].find((name) => /^(?!META-INF).*\/.*\.class$/.test(name))
+    const javaLeast = Math.max(
+      MIN_JAVA_VERSION,
+      await readJavaVersion(zip, ownClass && entries.get(ownClass)),
+    )
     return ok({ kind: 'java', mainClass, javaLeast, isWar: false, usesPlay: false, isThin })
   }
   if (file === undefined) return err({ detail: describeMissing(mainClass, attributes) })
   const nested = nestedIn(mainClass, attributes)
   const nestedFile = nested && classFileOf(nested.mainClass, entries, nested.classes)
-  const versions = [file, nestedFile].map((name) => javaOf(zip, name && entries.get(name)))
-  const javaLeast = Math.max(JAVA_LEAST, ...(await Promise.all(versions)))
+  const versions = [file, nestedFile].map((name) => readJavaVersion(zip, name && entries.get(name)))
+  const javaLeast = Math.max(MIN_JAVA_VERSION, ...(await Promise.all(versions)))
   const names = [...entries.keys()]
   return ok({
     kind: 'java',
@@ -93,7 +100,9 @@ async function inspect(
   })
 }
 
-/** A slice of the Java library. The library is its dependency, unless it was packed into it. */
+/**
+ * Inspects a slice built on the Java library, which is either a dependency or shaded into the jar.
+ */
 async function inspectSlice(
   zip: ZipFile,
   entries: ReadonlyMap<string, Entry>,
@@ -105,7 +114,7 @@ async function inspectSlice(
   return ok({
     kind: 'java',
     mainClass: SLICE_HOST,
-    javaLeast: Math.max(HOST_JAVA_LEAST, await javaOf(zip, entries.get(file))),
+    javaLeast: Math.max(HOST_MIN_JAVA_VERSION, await readJavaVersion(zip, entries.get(file))),
     isWar: false,
     usesPlay: false,
     sliceClass,
@@ -114,7 +123,7 @@ async function inspectSlice(
   })
 }
 
-/** The POM that Maven has put into a jar; undefined when it has none, or those of several. */
+/** Reads the POM that Maven embedded in a jar. Returns undefined unless there is exactly one. */
 export function readEmbeddedPom(path: string): Promise<Uint8Array | undefined> {
   return withJar(path, async (zip, entries) => {
     const poms = [...entries.values()].filter(({ fileName }) => EMBEDDED_POM.test(fileName))
@@ -122,7 +131,7 @@ export function readEmbeddedPom(path: string): Promise<Uint8Array | undefined> {
   }).catch(() => undefined)
 }
 
-/** The first of these files that a jar has, with which its build has listed its dependencies. */
+/** Reads the dependency list that the build put into a jar: the first of `names` that exists. */
 export function readDependencyList(
   path: string,
   names: readonly string[],
@@ -136,36 +145,42 @@ export function readDependencyList(
   }).catch(({ message }: Error) => err(`it is damaged (${message}): build or upload it again`))
 }
 
-/** An SBOM takes some kilobytes for each of up to 2,000 dependencies. */
+/** Size limit of a dependency list. An SBOM takes a few KB for each of up to 2,000 dependencies. */
 const LIST_BYTES_MAX = 8 * 1_024 * 1_024
 
 const EMBEDDED_POM = /^META-INF\/maven\/[^/]+\/[^/]+\/pom\.xml$/
 
-/** As much as the repository reads of one. */
+/** Size limit of a POM, the same as in the repository. */
 const POM_BYTES_MAX = 2 * 1_024 * 1_024
 
-/** The main section of the manifest; after it come digests, possibly many. */
+/**
+ * Reads the start of the manifest, and unfolds its lines. Only the main section is needed, and many
+ * per-entry digests may follow it.
+ */
 export async function readManifest(
   zip: ZipFile,
   entries: ReadonlyMap<string, Entry>,
 ): Promise<string> {
-  // Java finds it in any letter case.
+  // Java looks up the manifest case-insensitively.
   const name = [...entries.keys()].find((it) => it.toUpperCase() === MANIFEST_PATH)
   const bytes = await readStart(zip, name && entries.get(name), MANIFEST_BYTES_MAX)
-  // A manifest's lines end after 72 bytes, also within a character.
+  // Lines are folded after 72 bytes, even inside a UTF-8 character, so unfold before decoding.
   const unfolded = bytes.toString('latin1').replace(/(\r\n|\r|\n) /g, '')
   return Buffer.from(unfolded, 'latin1').toString()
 }
 
 function describeMissing(mainClass: string, attributes: ReadonlyMap<string, string>): string {
   const missing = `Main-Class refers to ${mainClass}, which is not in the jar`
-  const others = attributes.get('class-path')?.split(' ', 1)[0]
-  if (others === undefined)
+  const dependency = attributes.get('class-path')?.split(' ', 1)[0]
+  if (dependency === undefined)
     return `${missing}: rebuild the jar. If the class is in a dependency, set classpath = "pom" to load the dependencies from the POM`
-  return `${missing}: the jar depends on external files, such as ${others}. If its POM lists them as dependencies, set classpath = "pom". Otherwise build a fat jar (with Quarkus: -Dquarkus.package.jar.type=uber-jar)`
+  return `${missing}: the jar depends on external files, such as ${dependency}. If its POM lists them as dependencies, set classpath = "pom". Otherwise build a fat jar (with Quarkus: -Dquarkus.package.jar.type=uber-jar)`
 }
 
-/** Only the plain launcher has a class path that can be derived from the jar. */
+/**
+ * Returns the layout of a Spring Boot jar that uses `JarLauncher`. The class path of other
+ * launchers cannot be derived from the jar.
+ */
 function nestedIn(
   mainClass: string,
   attributes: ReadonlyMap<string, string>,
@@ -174,8 +189,8 @@ function nestedIn(
   if (start === undefined || !/^org\.springframework\.boot\..*\.JarLauncher$/.test(mainClass)) {
     return undefined
   }
-  const folder = (name: string, usual: string) =>
-    `${attributes.get(name) ?? usual}/`.replace(/\/+$/, '/')
+  const folder = (name: string, fallback: string) =>
+    `${attributes.get(name) ?? fallback}/`.replace(/\/+$/, '/')
   return {
     mainClass: start,
     classes: folder('spring-boot-classes', 'BOOT-INF/classes/'),
@@ -183,9 +198,9 @@ function nestedIn(
   }
 }
 
-async function javaOf(zip: ZipFile, entry: Entry | undefined | ''): Promise<number> {
+async function readJavaVersion(zip: ZipFile, entry: Entry | undefined | ''): Promise<number> {
   const bytes = await readStart(zip, entry, CLASS_HEAD_BYTES)
-  // The major version of the class file's format; 52 is Java 8.
+  // Bytes 6 and 7 hold the major version of the class file format, where 52 is Java 8.
   return bytes.length < CLASS_HEAD_BYTES ? 0 : bytes.readUInt16BE(6) - 44
 }
 
@@ -205,12 +220,12 @@ async function readStart(
   return Buffer.concat(parts).subarray(0, limit)
 }
 
-const JAVA_LEAST = 8
-const HOST_JAVA_LEAST = 17
+const MIN_JAVA_VERSION = 8
+const HOST_MIN_JAVA_VERSION = 17
 const CLASS_HEAD_BYTES = 8
 
-/** The main section of a large application with its Class-Path has some ten kilobytes. */
+/** Read limit for a manifest. Even with a long Class-Path, the main section has tens of KB. */
 const MANIFEST_BYTES_MAX = 1_024 * 1_024
 
-/** The largest applications have a tenth of that; each takes some memory. */
+/** Limit on jar entries, since each costs memory. The largest applications have a tenth of this. */
 const ENTRIES_MAX = 500_000

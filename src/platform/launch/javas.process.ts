@@ -4,33 +4,34 @@ import { readdir, readFile, realpath } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { promisify } from 'node:util'
 
-/** `path` is resolved, without links that an update could change. */
+/** A Java installation. `path` is the real path, since an update could change symbolic links. */
 export type Java = { readonly path: string; readonly version: number }
 
 /**
- * Every Java of this machine, one of each version, the newest first. The one that JAVA_HOME names
- * comes before others of its version. `isForOthers` leaves out what other users cannot reach, such
- * as one in root's home directory.
+ * Finds this machine's Java installations, one per version, newest first. JAVA_HOME wins over other
+ * installations of the same version. `isForOtherUsers` excludes installations that other users
+ * cannot access, such as one in root's home directory.
  */
 export async function findJavas(
   env: Readonly<Record<string, string | undefined>>,
-  isForOthers = false,
+  isForOtherUsers = false,
 ): Promise<readonly Java[]> {
   const { JAVA_HOME, PATH = '', HOME } = env
-  const own = HOME === undefined ? [] : [join(HOME, '.sdkman/candidates/java'), join(HOME, '.jdks')]
-  const installed = await Promise.all([...FOLDERS, ...own].map(homesIn))
+  const userFolders =
+    HOME === undefined ? [] : [join(HOME, '.sdkman/candidates/java'), join(HOME, '.jdks')]
+  const installed = await Promise.all([...FOLDERS, ...userFolders].map(homesIn))
   const candidates = [
     ...(JAVA_HOME ? [join(JAVA_HOME, 'bin/java')] : []),
     ...PATH.split(':').flatMap((folder) => (folder === '' ? [] : join(folder, 'java'))),
     ...installed.flat().flatMap((home) => [
       join(home, 'bin/java'),
-      // As macOS has them.
+      // The layout on macOS.
       join(home, 'Contents/Home/bin/java'),
     ]),
   ]
   const real = await Promise.all(candidates.map((path) => realpath(path).catch(() => undefined)))
   const paths = [...new Set(real)].flatMap((path) =>
-    path === undefined || (isForOthers && !isOpenToOthers(path)) ? [] : path,
+    path === undefined || (isForOtherUsers && !isAccessibleToOthers(path)) ? [] : path,
   )
   const found = (await Promise.all(paths.map(inspect))).flatMap((java) => java ?? [])
   return found
@@ -52,16 +53,17 @@ async function homesIn(folder: string): Promise<string[]> {
   return names.map((name) => join(folder, name))
 }
 
-function isOpenToOthers(path: string): boolean {
+function isAccessibleToOthers(path: string): boolean {
   const folder = dirname(path)
   return (
-    (statSync(folder).mode & OTHERS_MAY_PASS) !== 0 && (folder === '/' || isOpenToOthers(folder))
+    (statSync(folder).mode & OTHERS_EXECUTE_BIT) !== 0 &&
+    (folder === '/' || isAccessibleToOthers(folder))
   )
 }
 
-const OTHERS_MAY_PASS = 0o001
+const OTHERS_EXECUTE_BIT = 0o001
 
-/** Undefined for what does not run. */
+/** Determines the version of a Java executable. Returns undefined if that fails. */
 async function inspect(path: string): Promise<Java | undefined> {
   try {
     const version = (await versionInReleaseFile(path)) ?? (await versionByRunning(path))
@@ -71,7 +73,7 @@ async function inspect(path: string): Promise<Java | undefined> {
   }
 }
 
-/** Reads the file `release`, which every Java has; starting Java takes 50 ms and more. */
+/** Reads the version from the `release` file, which avoids starting Java (50 ms or more). */
 async function versionInReleaseFile(path: string): Promise<number | undefined> {
   const file = join(dirname(dirname(path)), 'release')
   const text = await readFile(file, 'utf8').catch(() => '')
@@ -79,15 +81,15 @@ async function versionInReleaseFile(path: string): Promise<number | undefined> {
 }
 
 async function versionByRunning(path: string): Promise<number | undefined> {
-  const { stderr } = await promisify(execFile)(path, ['-version'], { timeout: ANSWER_MS })
+  const { stderr } = await promisify(execFile)(path, ['-version'], { timeout: VERSION_TIMEOUT_MS })
   return majorIn(/version "(.*?)"/.exec(stderr)?.[1])
 }
 
-/** Java 8 calls itself 1.8. */
+/** Parses the major version from a version string. Java 8 reports itself as 1.8. */
 function majorIn(version = ''): number | undefined {
   const major = /^(?:1\.)?(\d+)/.exec(version)?.[1]
   return major === undefined ? undefined : Number(major)
 }
 
-/** Generous for a busy machine; a Java that takes longer does not work. */
-const ANSWER_MS = 10_000
+/** Timeout for `java -version`. It is generous, to allow for a busy machine. */
+const VERSION_TIMEOUT_MS = 10_000

@@ -3,51 +3,54 @@ import { parseBytes } from '../../base/quantity.ts'
 const MB = 1_024 * 1_024
 
 /**
- * Options that make a program start fast and stay within `memoryBytes`. Those on the command line
- * override JAVA_TOOL_OPTIONS, so each is left out if one of the user's `own` has the same purpose.
+ * Returns JVM options that make a program start fast and stay within `memoryBytes`. Command-line
+ * options override JAVA_TOOL_OPTIONS, so an option is omitted if one of `userOptions` has the same
+ * purpose.
  */
 export function jvmOptions(
   memoryBytes: number,
   version: number,
-  own: readonly string[],
+  userOptions: readonly string[],
 ): readonly string[] {
   const memoryMb = Math.floor(memoryBytes / MB)
   const heapMb = Math.floor(
-    Math.max(memoryMb * 0.4, Math.min(memoryMb * 0.75, memoryMb - BESIDE_HEAP_MB)),
+    Math.max(memoryMb * 0.4, Math.min(memoryMb * 0.75, memoryMb - NON_HEAP_MB)),
   )
   const options: string[] = []
-  const add = (ours: string, samePurpose = sameName(ours)) => {
-    if (!own.some((option) => samePurpose.test(option))) options.push(ours)
+  const add = (candidate: string, samePurpose = sameName(candidate)) => {
+    if (!userOptions.some((option) => samePurpose.test(option))) options.push(candidate)
   }
-  // Without a control group, Java would take percentages of the machine's memory.
+  // Without a cgroup, Java would size itself from the machine's total memory.
   add(`-XX:MaxRAM=${memoryMb}m`)
-  // Java refuses a maximum below the initial size.
-  add(`-Xmx${Math.max(heapMb, Math.ceil(megabytesOf(own, INITIAL_HEAP) ?? 0))}m`, MAX_HEAP_CHOICE)
-  // The heap begins small and grows as needed.
+  // Java rejects a maximum heap size below the initial size.
+  const maxMb = Math.max(heapMb, Math.ceil(megabytesOf(userOptions, INITIAL_HEAP) ?? 0))
+  add(`-Xmx${maxMb}m`, MAX_HEAP_CHOICE)
+  // The heap starts small and grows as needed.
   const initialMb = Math.floor(
-    Math.min(INITIAL_HEAP_MB, heapMb, megabytesOf(own, MAX_HEAP) ?? heapMb),
+    Math.min(INITIAL_HEAP_MB, heapMb, megabytesOf(userOptions, MAX_HEAP) ?? heapMb),
   )
   add(`-Xms${initialMb}m`, INITIAL_HEAP_CHOICE)
-  // The others pay off with heaps of gigabytes, and take memory and threads of their own.
+  // Other collectors pay off only with heaps of gigabytes, and need extra memory and threads.
   if (heapMb < 2_048) add('-XX:+UseSerialGC', COLLECTOR)
-  // Of 240 MB, which a small instance does not have; services use some 30.
+  // The default of 240 MB is too much for a small instance. Typical services use about 30 MB.
   if (memoryMb < 1_024) add('-XX:ReservedCodeCacheSize=64m', /^-XX:\w+Code(Cache|Heap)Size=/)
-  // Otherwise each start collects garbage several times just because classes are loaded.
+  // With the default size, class loading alone triggers several garbage collections at startup.
   add('-XX:MetaspaceSize=64m')
-  // Half of a start is work of the optimising compiler for code that runs only then. It gets what
-  // is ten times as hot; and nothing where its own memory would be a large part of all.
+  // The optimizing compiler spends half of the startup time on code that runs only at startup, so
+  // its thresholds are raised tenfold. In a small instance it is disabled, since it would use a
+  // large share of the memory.
   if (memoryMb <= 256) add('-XX:TieredStopAtLevel=1', /^-XX:[+-]?Tiered(StopAtLevel|Compilation)/)
-  else for (const threshold of COMPILED_LATER) add(threshold)
-  // The program restarts instead of continuing with dead threads.
+  else for (const threshold of RAISED_JIT_THRESHOLDS) add(threshold)
+  // After an OutOfMemoryError, a restart is better than continuing with dead threads.
   add('-XX:+ExitOnOutOfMemoryError', /^-XX:([+-]Exit|\+Crash)OnOutOfMemoryError$/)
-  // A newer Java would refuse to start with an option that it has dropped.
-  if (version > KNOWN_VERSION) options.unshift('-XX:+IgnoreUnrecognizedVMOptions')
+  // A newer Java would fail to start if it has removed one of these options.
+  if (version > NEWEST_TESTED_VERSION) options.unshift('-XX:+IgnoreUnrecognizedVMOptions')
   return options
 }
 
 /**
- * The options that Java takes from these variables, in the order in which it applies them. Files
- * of options are followed if they are among the instance's `files`.
+ * Returns the JVM options that the user has set in `env`, in the order in which Java applies them.
+ * References to option files are expanded if the file is in `files`.
  */
 export function ownOptions(
   env: Readonly<Record<string, string>>,
@@ -64,49 +67,51 @@ export function ownOptions(
     })
 }
 
-/** At white space outside of quotes. */
+/** Splits options at white space outside quotes, and removes the quotes. */
 function splitOptions(text: string): readonly string[] {
   const words = text.match(/(?:"[^"]*"|'[^']*'|\S)+/g) ?? []
   return words.map((word) => word.replace(/"([^"]*)"|'([^']*)'/g, '$1$2'))
 }
 
-/** Whether the user has options of their own for shared class data. */
-export function sharesClassesItself(own: readonly string[]): boolean {
+/** Reports whether the user has configured class data sharing. */
+export function sharesClassesItself(userOptions: readonly string[]): boolean {
   const sharing =
     /^-Xshare|^-XX:\+?(\w*SharedArchive|SharedClassList|DumpLoaded|ArchiveClasses|AOT)/
-  return own.some((option) => sharing.test(option))
+  return userOptions.some((option) => sharing.test(option))
 }
 
-/** Matches `-XX:Name=…` with any value. */
+/** Returns a pattern that matches the same `-XX:Name=…` option with any value. */
 function sameName(option: string): RegExp {
   return new RegExp(`^${option.split('=')[0]}=`)
 }
 
-/** The size in the last option that matches. */
-function megabytesOf(own: readonly string[], option: RegExp): number | undefined {
-  const size = own.flatMap((it) => option.exec(it)?.[1] ?? []).at(-1)
+/** Returns the size given by the last matching option, in megabytes. */
+function megabytesOf(userOptions: readonly string[], option: RegExp): number | undefined {
+  const size = userOptions.flatMap((it) => option.exec(it)?.[1] ?? []).at(-1)
   const bytes = size === undefined ? undefined : parseBytes(size)
   return bytes === undefined ? undefined : bytes / MB
 }
 
-/** Classes, compiled code, threads and buffers of a service of usual size. */
-const BESIDE_HEAP_MB = 192
+/** Non-heap memory of a typical service: classes, compiled code, threads and buffers. */
+const NON_HEAP_MB = 192
 
 const INITIAL_HEAP_MB = 32
 
 const MAX_HEAP = /^(?:-Xmx|-XX:MaxHeapSize=)(.+)$/
 const INITIAL_HEAP = /^(?:-Xms|-XX:(?:Initial|Min)HeapSize=)(.+)$/
 const MAX_HEAP_CHOICE = /^-Xmx|^-XX:(MaxHeapSize|MaxRAM(Percentage|Fraction)?)=/
-/** With the young generation, which has to fit into the initial heap. */
+/**
+ * Options that affect the initial heap size, including the young generation, which must fit in it.
+ */
 const INITIAL_HEAP_CHOICE = /^-Xm[sn]|^-XX:((Initial|Min)HeapSize|InitialRAM\w+|NewSize)=/
 const COLLECTOR =
   /^-XX:(-UseSerial|\+Use(Serial|Parallel|ParallelOld|ParNew|ConcMarkSweep|G1|Z|Shenandoah|Epsilon))GC$/
 
 /**
- * Several times what they are by default. What is compiled at all takes memory, of which a start
- * has no use for much.
+ * JIT thresholds, several times the defaults. Compiled code takes memory, and much of the code that
+ * runs at startup is not worth compiling.
  */
-const COMPILED_LATER = [
+const RAISED_JIT_THRESHOLDS = [
   '-XX:Tier3InvocationThreshold=1000',
   '-XX:Tier3MinInvocationThreshold=500',
   '-XX:Tier3CompileThreshold=4000',
@@ -116,5 +121,5 @@ const COMPILED_LATER = [
   '-XX:Tier4BackEdgeThreshold=400000',
 ]
 
-/** The newest version with which all options were tried. */
-const KNOWN_VERSION = 25
+/** The newest Java version that all options were tested with. */
+const NEWEST_TESTED_VERSION = 25

@@ -22,28 +22,28 @@ import {
 export type LaunchOptions = {
   readonly jar: string
   readonly digest: string
-  /** The slice's name, if that is not its artifactId. */
+  /** Slice name, if it differs from the artifactId. */
   readonly name?: string | undefined
-  /** From SIGTERM to SIGKILL, if the blueprint sets it. */
+  /** Time between SIGTERM and SIGKILL, if the blueprint sets it. */
   readonly stopTimeoutMs?: number | undefined
-  /** For a thin jar. */
+  /** Dependencies of a thin jar. */
   readonly classPath?: ClassPath | undefined
   /** The directory for unpacked jars, with a folder for each digest. */
   readonly directory: string
   /** The program's data directory, if it has one. */
   readonly data: string | undefined
   readonly memoryBytes: number
-  /** Exactly this version of Java; undefined: the newest. */
+  /** Exact Java version to use. Undefined selects the newest. */
   readonly java: number | undefined
   readonly args: readonly string[]
   readonly env: Readonly<Record<string, string>>
-  /** The texts of the files in its working directory, where it may have options for Java. */
+  /** Text files in the working directory, by path. They may contain JVM options. */
   readonly files?: Readonly<Record<string, string>> | undefined
-  /** Without one, all processes of the jar share a working directory. */
+  /** The instance to launch. If omitted, all processes of the jar share a working directory. */
   readonly instance?: InstanceIdentity | undefined
   readonly config: Readonly<Record<string, unknown>>
   readonly platform: { readonly url: string; readonly token: string }
-  /** The user that runs it; undefined for the node's own user. */
+  /** User to run the program as. Defaults to the node's user. */
   readonly user?: { readonly uid: number; readonly gid: number } | undefined
 }
 
@@ -54,7 +54,7 @@ export type PreparedLaunch = {
   readonly cwd: string
 }
 
-/** Prepares a jar on this machine, and returns how to start it. */
+/** Prepares a jar on this machine, and returns the command that starts it. */
 export async function prepareLaunch(
   options: LaunchOptions,
 ): Promise<Result<PreparedLaunch, JarRefusal>> {
@@ -67,7 +67,7 @@ export async function prepareLaunch(
   await chmod(home, 0o755)
   const cwd = data ?? (instance ? await makeWorkingDirectory(home, instance, user) : work)
   const paths: LaunchPaths = { files: join(home, 'files'), home, work, cwd }
-  const start = await startOf(program.value, options, paths)
+  const start = await prepareCommand(program.value, options, paths)
   if (!start.ok) return start
   return ok({
     command: start.value.command,
@@ -88,63 +88,70 @@ export async function prepareLaunch(
   })
 }
 
-/** The instances of a slice are prepared at the same time. */
+/** Deduplicates jar inspections, since the instances of a slice are prepared concurrently. */
 const inspections = new SingleFlight<Result<Program, JarRefusal>>()
 
 type LaunchPaths = {
-  /** The contents of the jar. */
+  /** Directory for the extracted jar. */
   readonly files: string
   readonly home: string
-  /** For compiled code and class data, which the instances of one user share. */
+  /** Directory for compiled code and class data, shared by the instances of one user. */
   readonly work: string
   readonly cwd: string
 }
 
-type Start = Pick<PreparedLaunch, 'command' | 'args' | 'env'>
+type StartCommand = Pick<PreparedLaunch, 'command' | 'args' | 'env'>
 
-async function startOf(
+async function prepareCommand(
   program: Program,
   options: LaunchOptions,
   paths: LaunchPaths,
-): Promise<Result<Start, JarRefusal>> {
+): Promise<Result<StartCommand, JarRefusal>> {
   try {
     return program.kind === 'java'
-      ? await startJava(program, options, paths)
-      : await startModule(program, options, paths)
+      ? await prepareJavaCommand(program, options, paths)
+      : await prepareModuleCommand(program, options, paths)
   } catch (cause) {
     return err({ detail: `its jar cannot be unpacked: ${errorMessage(cause)}` })
   }
 }
 
-async function startJava(
+async function prepareJavaCommand(
   program: JavaProgram,
   options: LaunchOptions,
   paths: LaunchPaths,
-): Promise<Result<Start, JarRefusal>> {
+): Promise<Result<StartCommand, JarRefusal>> {
   const { memoryBytes, env, args, user } = options
   const { javaLeast, usesPlay, sliceClass } = program
   const { home, work } = paths
   const javas = await findJavas(process.env, user !== undefined)
   const java = chooseJava(javas, javaLeast, options.java)
-  if (java === undefined) return err({ detail: describeMissing(javas, javaLeast, options.java) })
+  if (java === undefined) {
+    return err({ detail: describeMissingJava(javas, javaLeast, options.java) })
+  }
   const jar = await jarToRun(program, options, paths)
-  const own = ownOptions(env, java.version, new Map(Object.entries(options.files ?? {})))
-  const hasPidFile = usesPlay && !own.some((option) => /^-D(play\.server\.)?pidfile\./.test(option))
-  const ours = [...jvmOptions(memoryBytes, java.version, own), ...(hasPidFile ? NO_PID_FILE : [])]
-  const sharing = sharesClassesItself(own)
+  const files = new Map(Object.entries(options.files ?? {}))
+  const userOptions = ownOptions(env, java.version, files)
+  const hasPidFile =
+    usesPlay && !userOptions.some((option) => /^-D(play\.server\.)?pidfile\./.test(option))
+  const defaults = [
+    ...jvmOptions(memoryBytes, java.version, userOptions),
+    ...(hasPidFile ? NO_PID_FILE : []),
+  ]
+  const sharing = sharesClassesItself(userOptions)
     ? []
     : await shareClasses({ java, jar, home, work, user })
   return ok({
     command: java.path,
-    args: [...ours, ...sharing, '-jar', jar, ...(sliceClass ? [sliceClass] : []), ...args],
-    // glibc gives each core several heaps, and keeps what was freed in each.
+    args: [...defaults, ...sharing, '-jar', jar, ...(sliceClass ? [sliceClass] : []), ...args],
+    // By default glibc creates several malloc arenas per core, and each retains freed memory.
     env: { MALLOC_ARENA_MAX: '2' },
   })
 }
 
 type JavaProgram = Extract<Program, { kind: 'java' }>
 
-/** Play refuses to start beside the RUNNING_PID that a crash has left. */
+/** Disables Play's RUNNING_PID file. Play does not start if a crash has left one behind. */
 const NO_PID_FILE = ['-Dpidfile.path=/dev/null']
 
 async function jarToRun(
@@ -153,41 +160,46 @@ async function jarToRun(
   paths: LaunchPaths,
 ) {
   if (classPath !== undefined) return linkClassPath(jar, mainClass, classPath, paths.files)
-  // Unpacking only saves time.
+  // Extraction only speeds up the start, so fall back to the original jar.
   if (nested !== undefined) return extractNested(jar, nested, paths.files).catch(() => jar)
   if (!isWar) return jar
-  // Spring Boot serves the pages of a war only if it is named so. Java resolves symbolic links.
+  // Spring Boot serves a war's pages only if the file name ends in .war. The link must be a hard
+  // link, since Java resolves symbolic links.
   return linkJar(jar, join(paths.home, 'application.war'))
 }
 
-/** The newest Java that can load its classes, or the wanted version; `javas` are sorted. */
+/**
+ * Returns the newest Java that satisfies `minVersion` and `wanted`. `javas` is sorted newest first.
+ */
 function chooseJava(
   javas: readonly Java[],
-  least: number,
+  minVersion: number,
   wanted: number | undefined,
 ): Java | undefined {
-  return javas.find(({ version }) => version >= least && (wanted ?? version) === version)
+  return javas.find(
+    ({ version }) => version >= minVersion && (wanted === undefined || version === wanted),
+  )
 }
 
-function describeMissing(
+function describeMissingJava(
   javas: readonly Java[],
-  least: number,
+  minVersion: number,
   wanted: number | undefined,
 ): string {
-  if (wanted !== undefined && wanted < least) {
-    return `its classes require Java ${least} or newer, but the slice sets java = ${wanted}`
+  if (wanted !== undefined && wanted < minVersion) {
+    return `its classes require Java ${minVersion} or newer, but the slice sets java = ${wanted}`
   }
-  const needed = wanted === undefined ? `Java ${least} or newer` : `Java ${wanted}`
-  const there = javas.map(({ version }) => version).join(', ') || 'none'
-  const install = `apt-get install openjdk-${wanted ?? least}-jre-headless`
-  return `it needs ${needed}, but this node has ${there}. Install the required version (${install}), or set JAVA_HOME to its directory when starting the node`
+  const needed = wanted === undefined ? `Java ${minVersion} or newer` : `Java ${wanted}`
+  const installed = javas.map(({ version }) => version).join(', ') || 'none'
+  const install = `apt-get install openjdk-${wanted ?? minVersion}-jre-headless`
+  return `it needs ${needed}, but this node has ${installed}. Install the required version (${install}), or set JAVA_HOME to its directory when starting the node`
 }
 
-async function startModule(
+async function prepareModuleCommand(
   { main, artifact }: Extract<Program, { kind: 'module' }>,
   options: LaunchOptions,
   { files, work, cwd }: LaunchPaths,
-): Promise<Result<Start, JarRefusal>> {
+): Promise<Result<StartCommand, JarRefusal>> {
   const { jar, digest, config, env, args, memoryBytes } = options
   await extractAll(jar, files)
   const identity = { name: options.name ?? artifact.split(':')[1] ?? '', artifact, digest }
@@ -196,48 +208,61 @@ async function startModule(
     identity,
     configuration: config,
   }
-  const own = env['NODE_OPTIONS'] ?? ''
-  const mine = await withRealPaths([work, cwd, tmpdir()])
-  const readable = [...(await withRealPaths([PROGRAM, files])), ...mine]
+  const userOptions = env['NODE_OPTIONS'] ?? ''
+  const writable = await withRealPaths([work, cwd, tmpdir()])
+  const readable = [...(await withRealPaths([INSTALL_ROOT, files])), ...writable]
   const permissions = [
     '--permission',
     '--allow-net',
     '--allow-worker',
-    ...WARNED_OF,
+    ...DISABLED_WARNINGS,
     ...readable.map((path) => `--allow-fs-read=${path}`),
-    ...mine.map((path) => `--allow-fs-write=${path}`),
+    ...writable.map((path) => `--allow-fs-write=${path}`),
   ]
-  // By default V8 uses the memory of the machine.
-  const heap = `--max-old-space-size=${Math.floor((memoryBytes * HEAP_PART) / 1_024 ** 2)}`
+  // By default V8 sizes its heap from the machine's total memory.
+  const heap = `--max-old-space-size=${Math.floor((memoryBytes * HEAP_SHARE) / 1_024 ** 2)}`
   return ok({
     command: process.execPath,
-    args: [...permissions, ...(/max.old.space/.test(own) ? [] : [heap]), HOST, ...args],
+    args: [
+      ...permissions,
+      ...(/max.old.space/.test(userOptions) ? [] : [heap]),
+      MODULE_HOST,
+      ...args,
+    ],
     env: {
       AETHER_SLICE: JSON.stringify(hosted),
       NODE_COMPILE_CACHE: join(work, 'compiled'),
-      // glibc would give each thread of V8 a heap, and keep what was freed in each.
+      // By default glibc gives each V8 thread a malloc arena, and each retains freed memory.
       MALLOC_ARENA_MAX: '1',
     },
   })
 }
 
-/** Node's permissions compare paths as text, while modules and `process.cwd()` have real paths. */
+/**
+ * Adds the real path of each path. Node's permission model compares paths as text, but modules and
+ * `process.cwd()` use real paths.
+ */
 async function withRealPaths(paths: readonly string[]): Promise<string[]> {
   const real = await Promise.all(paths.map((path) => realpath(path).catch(() => path)))
   return [...new Set([...paths, ...real])]
 }
 
-/** The rest is for buffers, and for Node itself. */
-const HEAP_PART = 0.7
+/** Share of the memory limit for the V8 heap. The rest is for buffers and Node itself. */
+const HEAP_SHARE = 0.7
 
-const HOST = fileURLToPath(
+const MODULE_HOST = fileURLToPath(
   new URL(`../launch/module-host.driver${extname(import.meta.url)}`, import.meta.url),
 )
 /**
- * Warnings that Node prints at each start: that the flags are new, and that workers have the rights
- * of their process.
+ * Silences two warnings that Node prints at every start: that the flags are experimental, and that
+ * workers have the permissions of their process.
  */
-const WARNED_OF = ['PERM0006', 'ExperimentalWarning'].map((name) => `--disable-warning=${name}`)
+const DISABLED_WARNINGS = ['PERM0006', 'ExperimentalWarning'].map(
+  (name) => `--disable-warning=${name}`,
+)
 
-/** Where the host and its packages are: above `src/platform/launch` or `dist/launch`. */
-const PROGRAM = join(HOST, extname(HOST) === '.ts' ? '../../../..' : '../../..')
+/**
+ * Aether's installation root, above `src/platform/launch` or `dist/launch`. It contains the module
+ * host and its packages.
+ */
+const INSTALL_ROOT = join(MODULE_HOST, extname(MODULE_HOST) === '.ts' ? '../../../..' : '../../..')

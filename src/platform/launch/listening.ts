@@ -1,13 +1,13 @@
 /**
- * Variables that tell a program where to listen, as frameworks document them. The runner replaces
- * `{port}`. Only the node's router reaches the program, so it should trust the proxy headers, and
- * answer requests under way when it stops.
+ * Environment variables that tell common frameworks where to listen. The runner replaces `{port}`.
+ * Only the node's router connects to the program, so the variables also enable proxy headers, and
+ * graceful shutdown.
  */
 export const LISTENING: Readonly<Record<string, string>> = {
-  // By convention: Javalin, Ktor, Vert.x and http4k applications read it themselves.
+  // Generic names, which Javalin, Ktor, Vert.x and http4k applications read by convention.
   PORT: '{port}',
   HOST: '127.0.0.1',
-  // Spring Boot; Helidon reads the port and SERVER_HOST.
+  // Spring Boot. Helidon reads SERVER_PORT and SERVER_HOST.
   SERVER_PORT: '{port}',
   SERVER_ADDRESS: '127.0.0.1',
   SERVER_HOST: '127.0.0.1',
@@ -29,7 +29,7 @@ export const LISTENING: Readonly<Record<string, string>> = {
   PLAY_HTTP_ADDRESS: '127.0.0.1',
 }
 
-/** The rest of the grace period is for closing resources. */
+/** Share of the grace period for in-flight requests. The rest is for closing resources. */
 const DRAIN_SHARE = 0.8
 
 /** Returns the variables that replace the timeouts above for a slice with a `stop_timeout`. */

@@ -1,7 +1,7 @@
 import type { Log, Metrics } from 'aether/slice'
 import type { NodeClient } from './node-client.http.ts'
 
-/** The metrics of this instance, sent to the node for its `/metrics`. */
+/** Collects this instance's metrics and sends them to the node, which serves them at `/metrics`. */
 export class MetricReports implements Metrics {
   readonly #node: () => Promise<NodeClient>
   readonly #log: Log
@@ -27,11 +27,11 @@ export class MetricReports implements Metrics {
   }
 
   #valuesOf(name: string, help: string, type: Metric['type']): Map<string, number> {
-    const known = this.#metrics.get(name) ?? { help, type, values: new Map() }
-    this.#metrics.set(name, known)
-    // Also when nothing has changed: a restarted node knows nothing of them.
-    this.#timer ??= setInterval(() => void this.#report(), PAUSE_MS).unref()
-    return known.values
+    const metric = this.#metrics.get(name) ?? { help, type, values: new Map() }
+    this.#metrics.set(name, metric)
+    // Unchanged values are sent too, since a node loses them when it restarts.
+    this.#timer ??= setInterval(() => void this.#report(), REPORT_INTERVAL_MS).unref()
+    return metric.values
   }
 
   async #report(): Promise<void> {
@@ -42,20 +42,21 @@ export class MetricReports implements Metrics {
       values: [...values].map(([labels, value]) => ({ labels: JSON.parse(labels), value })),
     }))
     const path = `/api/v1/self/${process.env['PORT']}/metrics`
-    const sent = { method: 'PUT', path, body: JSON.stringify(metrics) }
-    // A node that is away gets them the next time.
-    const answer = await (await this.#node()).ask(sent).catch(() => undefined)
-    if (answer === undefined || answer.status === 204) return
-    this.#log.warn({ answer: answer.body }, 'the node did not accept the metrics')
+    const request = { method: 'PUT', path, body: JSON.stringify(metrics) }
+    const node = await this.#node()
+    // If the node is unreachable, the next report makes up for this one.
+    const response = await node.ask(request).catch(() => undefined)
+    if (response === undefined || response.status === 204) return
+    this.#log.warn({ answer: response.body }, 'the node did not accept the metrics')
   }
 }
 
 type Metric = {
   readonly help: string
   readonly type: 'counter' | 'gauge'
-  /** By their labels, as JSON. */
+  /** Values by their JSON-encoded labels. */
   readonly values: Map<string, number>
 }
 
-/** Prometheus usually asks every 15 s. */
-const PAUSE_MS = 5_000
+/** Report interval. Prometheus usually scrapes every 15 s. */
+const REPORT_INTERVAL_MS = 5_000

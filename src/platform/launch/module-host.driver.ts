@@ -1,10 +1,10 @@
 /**
- * The process of one JavaScript slice: imports its module and serves its exports.
+ * Entry point for a JavaScript slice's process. Imports the module and serves its exports:
  *
- *     export default app    // the function `fetch(request)`, or anything with it, such as Hono
+ *     export default app    // a `fetch(request)` function, or an object with one, such as Hono
  *     export const slice = defineSlice({ methods, admin, start(context), stop() })
  *
- * A module may have both, or neither. One that listens on PORT itself gets the requests there.
+ * Both exports are optional. A module may also listen on PORT and handle requests itself.
  */
 
 import { subscribe } from 'node:diagnostics_channel'
@@ -29,7 +29,7 @@ import type { MultiplexerServer } from '../../slice/calls/multiplexer-server.htt
 import { publicUrlOf } from './public-url.ts'
 import { contextOf, openServiceClient } from './slice-context.driver.ts'
 
-/** The node's description of the module, in AETHER_SLICE. */
+/** The module to host. The node passes it as JSON in AETHER_SLICE. */
 export type HostedModule = {
   readonly main: string
   readonly identity: { readonly name: string; readonly artifact: string; readonly digest: string }
@@ -52,35 +52,36 @@ const logAt = (level: string) => (fields: object, message: string) =>
 const log = { info: logAt('info'), warn: logAt('warn'), error: logAt('error') }
 
 const MULTIPLEXER = 'aether-trunk/1'
-const OFFERED = new WeakSet<Socket>()
+const offeredSockets = new WeakSet<Socket>()
 
 let listener: Promise<RequestListener> | undefined
 let calls: Promise<CallServer> | undefined
 let multiplexers: Promise<MultiplexerServer> | undefined
 let registering: Promise<RouteRegistry> | undefined
 let hasStarted = false
-/** Undefined until the slice registers a route. */
+/** Routes registered by the slice. Undefined until the first registration. */
 let routes: RouteRegistry | undefined
 const http: HttpRoutes = {
-  register: async (...given) => (await registry()).register(...given),
-  unregister: async (...given) => (await registry()).unregister(...given),
+  register: async (...args) => (await registry()).register(...args),
+  unregister: async (...args) => (await registry()).unregister(...args),
 }
 
-/** The host's own server, from when it is about to listen. */
+/** The host's own HTTP server. Set just before it starts listening. */
 let server: Server | undefined
 let listensItself = false
-// Node publishes this before it binds, so the port can still be freed for the module.
+// Detects a module that listens on PORT itself. Node publishes this event before it binds, so the
+// host can still free the port.
 subscribe('tracing:net.server.listen:asyncStart', (message) => {
   const { server: other, options } = message as { server: unknown; options: { port?: unknown } }
   if (other === server || String(options.port) !== process.env['PORT']) return
   listensItself = true
   if (server === undefined) return
-  refuseIfHostIsNeeded()
+  exitIfHostNeedsPort()
   server.close().closeAllConnections()
 })
 
 keepNextTickFast()
-// An instance outlives upgrades of Aether.
+// An instance keeps running while Aether is upgraded, which replaces the module files.
 retainModules(import.meta.url)
 const module: Exports = await import(pathToFileURL(main).href)
 const handler = handlerIn(module)
@@ -93,21 +94,21 @@ for (const [name, method] of Object.entries(methods ?? {})) {
   process.exit(1)
 }
 if (handler !== undefined || module.slice !== undefined) await serve()
-// For later starts: this process may be killed before it writes the cache.
+// Write the compile cache now, since this process may be killed before it exits normally.
 flushCompileCache()
 releaseMemoryWhenIdle()
 
 process.once('SIGTERM', async () => {
-  // Answers requests under way; longer ones are cut off while there is still time for `stop`.
-  const isAnswered = server && new Promise((resolve) => server?.close(resolve))
+  // Finish in-flight requests, but abort slow ones early enough to leave time for `stop`.
+  const serverClosed = server && new Promise((resolve) => server?.close(resolve))
   const upgraded = await Promise.all([calls, multiplexers])
   for (const each of upgraded) each?.leave()
-  const cut = setTimeout(() => {
+  const abortTimer = setTimeout(() => {
     server?.closeAllConnections()
     for (const each of upgraded) each?.cut()
-  }, ANSWER_MS)
-  await isAnswered
-  clearTimeout(cut)
+  }, DRAIN_TIMEOUT_MS)
+  await serverClosed
+  clearTimeout(abortTimer)
   await module.slice?.stop?.()
   process.exit(0)
 })
@@ -118,7 +119,7 @@ function handlerIn({ default: main, fetch }: Exports): Fetch | undefined {
   return fetch
 }
 
-function refuseIfHostIsNeeded(): void {
+function exitIfHostNeedsPort(): void {
   if (Object.keys(methods ?? {}).length === 0 && routes === undefined) return
   const reason =
     'the module must not listen on PORT, because Aether serves the slice methods and registered routes on that port'
@@ -136,55 +137,54 @@ async function serve(): Promise<void> {
   if (blueprintMethods !== undefined) client?.serveMethods(identity.name, blueprintMethods)
   const registered = await registering
   hasStarted = true
-  if (listensItself) refuseIfHostIsNeeded()
+  if (listensItself) exitIfHostNeedsPort()
   await registered?.begin().catch(({ message }: Error) => {
-    // Without a stack: nothing is wrong with the code.
+    // No stack trace, since this is not a bug in the module.
     process.stderr.write(`its routes were rejected: ${message}\n`)
     process.exit(1)
   })
   if (listensItself) return
-  const started = createServer({ shouldUpgradeCallback: asksForFrames })
-  server = started
-  started.on('request', offerMultiplexer)
-  started.on('request', answer)
-  started.on('request', (_, response) => {
+  const hostServer = createServer({ shouldUpgradeCallback: isSupportedUpgrade })
+  server = hostServer
+  hostServer.on('request', offerMultiplexer)
+  hostServer.on('request', dispatch)
+  hostServer.on('request', (_, response) => {
     response.on('close', () => {
       if (response.errored) logFailure(response.errored)
-      if (!started.listening) started.closeIdleConnections()
+      if (!hostServer.listening) hostServer.closeIdleConnections()
     })
   })
-  started.on('upgrade', ({ headers }, socket: Socket, first) => {
+  hostServer.on('upgrade', ({ headers }, socket: Socket, head) => {
     socket.on('error', () => {})
-    if (headers.upgrade === MULTIPLEXER) multiplexers ??= openMultiplexerServer(started)
-    void (headers.upgrade === MULTIPLEXER ? multiplexers : callServer())?.then((it) =>
-      it.accept(socket, first),
-    )
+    if (headers.upgrade === MULTIPLEXER) multiplexers ??= openMultiplexerServer(hostServer)
+    const acceptor = headers.upgrade === MULTIPLEXER ? multiplexers : callServer()
+    void acceptor?.then((it) => it.accept(socket, head))
   })
   await new Promise<void>((resolve) =>
-    started.listen(Number(process.env['PORT']), process.env['HOST'], resolve),
+    hostServer.listen(Number(process.env['PORT']), process.env['HOST'], resolve),
   )
 }
 
-function asksForFrames({ headers }: IncomingMessage): boolean {
+function isSupportedUpgrade({ headers }: IncomingMessage): boolean {
   return (
     headers.upgrade === MULTIPLEXER ||
     (methods !== undefined && headers.upgrade === 'aether-call/1')
   )
 }
 
-/** With the first response of a connection, offers the router one for all its requests. */
+/** Offers the router a multiplexed connection, in the first response of each connection. */
 function offerMultiplexer({ socket, headers }: IncomingMessage, response: ServerResponse): void {
-  if (OFFERED.has(socket)) return
-  OFFERED.add(socket)
+  if (offeredSockets.has(socket)) return
+  offeredSockets.add(socket)
   if (headers['x-forwarded-port'] === undefined) return
   response.setHeader('Connection', 'Upgrade').setHeader('Upgrade', MULTIPLEXER)
 }
 
 /**
- * A call is a request with its header; others are for the handler. What they need is loaded with
- * the first one: it costs memory and time.
+ * Dispatches a request: to a slice method if it has the `aether-call` header, otherwise to the HTTP
+ * handler. The code for each is loaded on first use, to save memory and startup time.
  */
-function answer(...[request, response]: Parameters<RequestListener>): void {
+function dispatch(...[request, response]: Parameters<RequestListener>): void {
   const hasHttp = handler !== undefined || routes !== undefined
   if ((methods !== undefined || !hasHttp) && request.headers['aether-call'] !== undefined) {
     callServer()
@@ -198,7 +198,7 @@ function answer(...[request, response]: Parameters<RequestListener>): void {
   }
   request.url = publicUrlOf(request.url ?? '/', request.headers)
   listener ??= import('@hono/node-server').then(({ getRequestListener }) =>
-    getRequestListener(respond, { errorHandler: describeFailure }),
+    getRequestListener(respond, { errorHandler: errorResponse }),
   )
   void listener.then((listen) => listen(request, response))
 }
@@ -215,9 +215,9 @@ async function openCallServer(): Promise<CallServer> {
   return new CallServer(new Callee({ name: identity.name, methods: methods ?? {}, failed }))
 }
 
-async function openMultiplexerServer(of: Server): Promise<MultiplexerServer> {
+async function openMultiplexerServer(httpServer: Server): Promise<MultiplexerServer> {
   const { MultiplexerServer } = await import('../../slice/calls/multiplexer-server.http.ts')
-  return new MultiplexerServer(of)
+  return new MultiplexerServer(httpServer)
 }
 
 function registry(): Promise<RouteRegistry> {
@@ -229,25 +229,25 @@ function registry(): Promise<RouteRegistry> {
   return registering
 }
 
-/** Returns a synchronous answer directly, which is faster. */
+/** Runs the matching route or the fetch handler. Not async, so synchronous handlers stay fast. */
 function respond(request: Request): Response | Promise<Response> {
-  const answered = routes?.matcher.answer(request, logFailure)
-  if (answered !== undefined) return answered
+  const routed = routes?.matcher.answer(request, logFailure)
+  if (routed !== undefined) return routed
   if (handler === undefined && routes !== undefined) return routes.matcher.refuse(request)
-  const given = handler?.(request)
-  return given instanceof Promise ? given.then(checked) : checked(given)
+  const result = handler?.(request)
+  return result instanceof Promise ? result.then(requireResponse) : requireResponse(result)
 }
 
-function checked(given: unknown): Response {
-  if (given instanceof Response) return given
+function requireResponse(result: unknown): Response {
+  if (result instanceof Response) return result
   throw new TypeError(
-    `the fetch handler returned ${given === undefined ? 'nothing' : typeof given}, not a Response`,
+    `the fetch handler returned ${result === undefined ? 'nothing' : typeof result}, not a Response`,
   )
 }
 
-function describeFailure(cause: unknown): Response {
-  const isRefused = cause instanceof Error && cause.name === 'RequestError'
-  if (isRefused) return new Response('Bad Request\n', { status: 400 })
+function errorResponse(cause: unknown): Response {
+  const isBadRequest = cause instanceof Error && cause.name === 'RequestError'
+  if (isBadRequest) return new Response('Bad Request\n', { status: 400 })
   logFailure(cause)
   return new Response('Internal Server Error\n', { status: 500 })
 }
@@ -256,5 +256,8 @@ function logFailure(cause: unknown, message = 'a request failed'): void {
   log.error({ error: errorStack(cause) }, message)
 }
 
-/** The runner kills an instance at the end of its grace period. The rest of it is for `stop`. */
-const ANSWER_MS = 0.7 * Number(process.env['AETHER_STOP_TIMEOUT_MS'] ?? 10_000)
+/**
+ * Time for in-flight requests after SIGTERM. The rest of the grace period, after which the runner
+ * kills the instance, is for `stop`.
+ */
+const DRAIN_TIMEOUT_MS = 0.7 * Number(process.env['AETHER_STOP_TIMEOUT_MS'] ?? 10_000)

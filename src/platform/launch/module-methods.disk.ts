@@ -3,8 +3,8 @@ import { text } from 'node:stream/consumers'
 import { inspectJar, withJar } from './jar.disk.ts'
 
 /**
- * The `methods` that the module of a slice cannot have, since it mentions their names nowhere. None
- * for other programs, and where other files of the jar may have them.
+ * Returns the `methods` that a slice's module cannot define, because its source never mentions
+ * their names. Returns none if the jar is not a module, or if the module imports other files.
  */
 export async function lackedMethods(
   path: string,
@@ -23,5 +23,5 @@ export async function lackedMethods(
   return methods.filter((method) => !words.has(method))
 }
 
-/** A module with many large packages. */
+/** Size limit for the source to scan. Enough for a bundle with many large packages. */
 const SOURCE_BYTES_MAX = 32 * 1_024 ** 2

@@ -10,7 +10,7 @@ import {
 import { currentCall } from '../../slice/calls/callee.driver.ts'
 import { contextError } from '../../slice/context-error.ts'
 
-/** The node's HTTP interface for one instance. While the node restarts, requests wait for it. */
+/** An instance's client for its node's HTTP API. Requests are retried while the node restarts. */
 export class NodeClient {
   readonly #node: OwnNode
 
@@ -20,36 +20,40 @@ export class NodeClient {
   }
 
   /**
-   * Rejects with a `CallError` when there is no answer. Only what was not sent, or reads only, is
-   * sent again.
+   * Sends a request, and retries it if the node is starting, the connection was refused, or the
+   * method is GET. Rejects with a `CallError` if there is no response.
    */
-  async ask(sent: NodeRequest): Promise<NodeResponse> {
-    const endMs = performance.now() + Math.min(WAIT_MS, currentCall()?.remainingMs ?? WAIT_MS)
+  async ask(request: NodeRequest): Promise<NodeResponse> {
+    const startMs = performance.now()
+    const deadlineMs = startMs + Math.min(TIMEOUT_MS, currentCall()?.remainingMs ?? TIMEOUT_MS)
     for (;;) {
-      const answer = await this.send(sent, endMs - performance.now()).catch((cause) => cause)
-      const isStarting = !(answer instanceof Error) && answer.status === 503
-      if (!(answer instanceof Error) && !isStarting) return answer
-      const wasSent = !isStarting && answer.code !== 'ECONNREFUSED'
-      const isLate = performance.now() + RETRY_MS >= endMs
-      if (wasSent && sent.method !== 'GET') {
+      const remainingMs = deadlineMs - performance.now()
+      const outcome = await this.send(request, remainingMs).catch((cause) => cause)
+      const isStarting = !(outcome instanceof Error) && outcome.status === 503
+      if (!(outcome instanceof Error) && !isStarting) return outcome
+      const wasSent = !isStarting && outcome.code !== 'ECONNREFUSED'
+      const isOutOfTime = performance.now() + RETRY_MS >= deadlineMs
+      if (wasSent && request.method !== 'GET') {
         throw contextError(
           'outcome-unknown',
-          `the connection to the node was lost: ${answer.message}`,
+          `the connection to the node was lost: ${outcome.message}`,
         )
       }
-      if (isLate && isStarting) return answer
-      if (isLate) throw contextError('timeout', `the node is not responding: ${answer.message}`)
+      if (isOutOfTime) {
+        if (isStarting) return outcome
+        throw contextError('timeout', `the node is not responding: ${outcome.message}`)
+      }
       await sleep(RETRY_MS)
     }
   }
 
-  /** Once; rejects when there is no answer. */
-  send(sent: NodeRequest, waitMs: number): Promise<NodeResponse> {
-    return askNode(this.#node, sent, AbortSignal.timeout(Math.max(1, Math.ceil(waitMs))))
+  /** Sends a request without retries. Rejects if there is no response within `waitMs`. */
+  send(request: NodeRequest, waitMs: number): Promise<NodeResponse> {
+    return askNode(this.#node, request, AbortSignal.timeout(Math.max(1, Math.ceil(waitMs))))
   }
 }
 
-/** Why the node refuses. */
+/** Returns the error message of a response. */
 export function detailIn({ status, body }: NodeResponse): string {
   const { detail = `the node responded with ${status}` } = body.startsWith('{')
     ? JSON.parse(body)
@@ -57,9 +61,9 @@ export function detailIn({ status, body }: NodeResponse): string {
   return detail
 }
 
-/** A node that restarts is back after a second or two. */
-const WAIT_MS = 10_000
+/** Time limit for a request with its retries. A node restart takes a second or two. */
+const TIMEOUT_MS = 10_000
 const RETRY_MS = 50
 
-/** The node keeps idle connections for minutes. */
+/** HTTP agent options. The idle timeout is well below the node's, which is minutes. */
 const AGENT = { keepAlive: true, timeout: 30_000 }

@@ -3,17 +3,19 @@ export type Program =
   | {
       readonly kind: 'java'
       readonly mainClass: string
-      /** The oldest version of Java that can load its main class. */
+      /** Oldest Java version that can load the main class. */
       readonly javaLeast: number
-      /** Undefined: it is run as it is. */
+      /** Layout of a Spring Boot jar to extract. If undefined, the jar runs unmodified. */
       readonly nested?: NestedClasses | undefined
       readonly isWar: boolean
       readonly usesPlay: boolean
-      /** The class that `mainClass`, the host of the Java library, runs as a slice. */
+      /**
+       * The slice's class. If set, `mainClass` is the Java library's host, which runs this class.
+       */
       readonly sliceClass?: string | undefined
-      /** It needs the dependencies that its POM declares. */
+      /** Whether the jar needs the dependencies that its POM declares. */
       readonly isThin?: boolean | undefined
-      /** The host of its `sliceClass` has to be among those. */
+      /** Whether the jar is missing the host class, which must then come from a dependency. */
       readonly lacksHost?: boolean | undefined
     }
   | {
@@ -24,46 +26,46 @@ export type Program =
       readonly artifact: string
     }
 
-/** The Java library for slices, and its class that runs one. */
+/** Coordinates of the Java library for slices, and its main class. */
 export const SLICE_LIBRARY = 'dev.aether:aether-slice'
 export const SLICE_HOST = 'dev.aether.slice.SliceHost'
 
 /** A dependency of a thin jar: its coordinates in Maven's notation, and its file on this node. */
 export type Library = { readonly artifact: string; readonly path: string }
 
-/** What a thin jar runs with. */
+/** The dependencies of a thin jar. */
 export type ClassPath = {
-  /** The name of the slice. */
+  /** Slice name. */
   readonly name: string
-  /** Equal for equal libraries. */
+  /** Hash of the libraries. */
   readonly fingerprint: string
   readonly libraries: readonly Library[]
 }
 
 /**
- * A Spring Boot jar has its libraries as jars inside, which its own loader opens: slowly, and
- * without shared class data.
+ * Layout of a Spring Boot jar, whose libraries are nested jars. Spring Boot's loader opens them
+ * slowly, and without class data sharing.
  */
 export type NestedClasses = {
   readonly mainClass: string
-  /** Folders in the jar, with a slash at the end. */
+  /** Folder paths in the jar, with a trailing slash. */
   readonly classes: string
   readonly libraries: string
 }
 
 /**
- * Whether the unpacked application would behave as under `java -jar`. Spring's devtools take an
- * unpacked one for a developer's and switch themselves on.
+ * Reports whether the unpacked application would behave as it does under `java -jar`. Spring's
+ * devtools would mistake an unpacked application for a development setup, and enable themselves.
  */
 export function canBeUnpacked({ libraries }: NestedClasses, names: readonly string[]): boolean {
   const files = names.filter((name) => name.startsWith(libraries) && !name.endsWith('/'))
   return !files.some((name) => /spring-boot-devtools|\//.test(name.slice(libraries.length)))
 }
 
-/** Why a jar cannot be run, and what to do. */
+/** Explanation of why a jar cannot be run, and how to fix it. */
 export type JarRefusal = { readonly detail: string }
 
-/** Describes a jar that cannot be run, by the names of its files. */
+/** Explains why a jar without a Main-Class cannot be run, based on its file names. */
 export function describeLibrary(names: Iterable<string>): string {
   const found = [...names]
   const has = (pattern: RegExp) => found.some((name) => pattern.test(name))
@@ -83,8 +85,8 @@ export function describeLibrary(names: Iterable<string>): string {
 }
 
 /**
- * The path of a class in a jar, preferably that for the oldest Java; `names` are all names in the
- * jar.
+ * Returns the path of a class file among a jar's entry `names`. In a multi-release jar, prefers the
+ * variant for the oldest Java.
  */
 export function classFileOf(
   mainClass: string,
@@ -96,5 +98,5 @@ export function classFileOf(
   return ['', ...versions].map((part) => folder + part + file).find((name) => names.has(name))
 }
 
-/** More than there are; a jar for several versions of Java has a folder for each. */
+/** Highest Java version to look for in a multi-release jar. Well above any existing version. */
 const JAVA_MAX = 99

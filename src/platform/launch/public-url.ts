@@ -1,8 +1,8 @@
 type Headers = Readonly<Record<string, string | string[] | undefined>>
 
 /**
- * The target of a request with the scheme, host and port that its client has used, as the router
- * reports them. It stays a path where `http://` and the header `Host` say the same.
+ * Returns the absolute URL that the client requested, based on the router's X-Forwarded headers.
+ * Returns `target` unchanged if `http://` and the Host header already give that URL.
  */
 export function publicUrlOf(target: string, headers: Headers): string {
   const scheme = headers['x-forwarded-proto']

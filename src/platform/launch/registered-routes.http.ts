@@ -7,50 +7,56 @@ import { contextError } from '../../slice/context-error.ts'
 import { detailIn, NodeClient } from './node-client.http.ts'
 
 /**
- * The routes of this instance. They are sent to its node after each change, and after a restart.
+ * Creates this instance's route registry. It sends the routes to the node after each change, and
+ * again when the node restarts.
  */
 export function registeredRoutes(log: Log): RouteRegistry {
   const { AETHER_URL = '', AETHER_TOKEN = '', PORT } = process.env
   const node = new NodeClient(AETHER_URL, AETHER_TOKEN, { keepAlive: true, maxSockets: 1 })
   const registry = new RouteRegistry(publish)
-  /** The node that knows them is gone when it closes. */
+  /** Connection that sent the last registration. If it closes, the node may have restarted. */
   let connection: Socket | undefined
   return registry
 
   async function publish(routes: readonly Route[]): Promise<void> {
-    const answer = await answerFor(JSON.stringify({ routes }))
-    if (answer.status !== 204) throw contextError('refused-input', detailIn(answer))
-    if (answer.connection === connection) return
-    connection = answer.connection
+    const response = await putWithRetries(JSON.stringify({ routes }))
+    if (response.status !== 204) throw contextError('refused-input', detailIn(response))
+    if (response.connection === connection) return
+    connection = response.connection
     connection.once('close', registerAgain)
   }
 
   async function registerAgain(): Promise<void> {
-    await sleep(PAUSE_MS, undefined, { ref: false })
+    await sleep(RETRY_DELAY_MS, undefined, { ref: false })
     await registry
       .repeat()
       .catch(({ message }) => log.warn({ reason: message }, 'routes were rejected'))
   }
 
-  /** Waits for a node that is away or not ready. */
-  async function answerFor(body: string): Promise<NodeResponse> {
+  /** Sends the routes, and retries while the node is unreachable or not ready. */
+  async function putWithRetries(body: string): Promise<NodeResponse> {
     const put = { method: 'PUT', path: `/api/v1/self/${PORT}/routes`, body }
     for (let attempt = 1; ; attempt++) {
-      const answer = await node.send(put, ANSWER_MS).catch((cause: Error) => cause)
-      const isAnswer = !(answer instanceof Error)
-      if (isAnswer && DECIDED.has(answer.status)) return answer
-      const reason = isAnswer ? detailIn(answer) : answer.message
-      if (attempt === PATIENCE) log.warn({ reason }, 'the node has not accepted the routes yet')
-      await sleep(PAUSE_MS)
+      const outcome = await node.send(put, REQUEST_TIMEOUT_MS).catch((cause: Error) => cause)
+      const isResponse = !(outcome instanceof Error)
+      if (isResponse && FINAL_STATUSES.has(outcome.status)) return outcome
+      const reason = isResponse ? detailIn(outcome) : outcome.message
+      if (attempt === WARN_AT_ATTEMPT) {
+        log.warn({ reason }, 'the node has not accepted the routes yet')
+      }
+      await sleep(RETRY_DELAY_MS)
     }
   }
 }
 
-/** Other statuses mean that the node does not know the instance or the state of the cluster yet. */
-const DECIDED = new Set([204, 400, 403, 409])
+/**
+ * Statuses that are not retried. Any other status means that the node does not know the instance or
+ * the cluster state yet.
+ */
+const FINAL_STATUSES = new Set([204, 400, 403, 409])
 
-/** A node that restarts is back after a second or two. */
-const PAUSE_MS = 250
-const PATIENCE = 20
-/** A cluster that has lost a node decides again within a second. */
-const ANSWER_MS = 10_000
+/** Delay between attempts. A node restart takes a second or two. */
+const RETRY_DELAY_MS = 250
+const WARN_AT_ATTEMPT = 20
+/** Request timeout. A cluster that loses a node commits writes again within a second. */
+const REQUEST_TIMEOUT_MS = 10_000

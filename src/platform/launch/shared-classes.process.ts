@@ -12,24 +12,25 @@ import type { Java } from './javas.process.ts'
 
 export type SharedClasses = {
   readonly java: Java
-  /** The jar that is run. */
+  /** Path of the jar to run. */
   readonly jar: string
-  /** A directory that only the node changes. */
+  /** Directory that only the node can write to. */
   readonly home: string
-  /** A directory of the user that runs the program. */
+  /** Directory owned by the user that runs the program. */
   readonly work: string
   readonly user?: { readonly uid: number; readonly gid: number } | undefined
 }
 
 /**
- * Returns the option for shared class data, with which Java starts faster. The first start records
- * the loaded classes; from that list another Java makes an archive in the background, without
- * running the program. The option names a file of options, so a restart finds the archive as soon
- * as there is one. Java ignores an archive that is not its own, as after an update; then the next
- * preparation has a new one made.
+ * Returns the JVM option for class data sharing, which speeds up startup.
+ *
+ * The first start records the loaded classes. A background JVM then builds an archive from that
+ * list, without running the program. The option refers to an options file, so a restart uses the
+ * archive as soon as it exists. Java ignores an archive from another build, as after an update; the
+ * next call then builds a new archive.
  */
 export function shareClasses(shared: SharedClasses): Promise<readonly string[]> {
-  // No instance may get the option while the file is still being written for another one.
+  // Concurrent instances must not get the option before the options file has been written.
   return preparations.of(`${shared.work} ${shared.java.path}`, () => prepare(shared))
 }
 
@@ -37,29 +38,32 @@ const preparations = new SingleFlight<readonly string[]>()
 
 async function prepare(shared: SharedClasses): Promise<readonly string[]> {
   const { java, home, work } = shared
-  if (java.version < JAVA_LEAST) return []
+  if (java.version < MIN_JAVA_VERSION) return []
   const key = await identityOf(java)
-  // The paths in it are those of one user, and each blueprint has another.
+  // One options file per user: it contains user-specific paths, and each blueprint has its own
+  // user.
   const file = join(home, `${key}-${basename(work)}.options`)
   const archive = join(work, `${key}.jsa`)
-  const use = `-XX:SharedArchiveFile="${quote(archive)}"\n${QUIET}\n`
-  const isMade = (await readFile(file, 'utf8').catch(() => '')) === use && (await isThere(archive))
-  if (!isMade && !underWay.has(file)) {
-    underWay.add(file)
-    await write(file, `-XX:DumpLoadedClassList="${quote(join(work, `${key}-%p${LIST}`))}"\n`)
+  const useArchive = `-XX:SharedArchiveFile="${escapePath(archive)}"\n${DISABLE_CDS_LOG}\n`
+  const currentOptions = await readFile(file, 'utf8').catch(() => '')
+  const hasArchive = currentOptions === useArchive && (await isNonEmptyFile(archive))
+  if (!hasArchive && !inProgress.has(file)) {
+    inProgress.add(file)
+    const listPattern = join(work, `${key}-%p${LIST_SUFFIX}`)
+    await writeOptions(file, `-XX:DumpLoadedClassList="${escapePath(listPattern)}"\n`)
     void makeArchive(shared, key, archive)
-      .then((isDone) => (isDone ? write(file, use) : undefined))
+      .then((isDone) => (isDone ? writeOptions(file, useArchive) : undefined))
       // Without the archive the program just starts more slowly.
       .catch(() => undefined)
-      .finally(() => underWay.delete(file))
+      .finally(() => inProgress.delete(file))
   }
   return [`@${file}`]
 }
 
-/** Files of options whose archives are being made. */
-const underWay = new Set<string>()
+/** Options files whose archives are being built. */
+const inProgress = new Set<string>()
 
-/** Changes with each update of Java. */
+/** Returns a key for a Java installation. The key changes with every update. */
 async function identityOf({ path }: Java): Promise<string> {
   const modules = join(dirname(dirname(path)), 'lib/modules')
   const { size, mtimeMs } = await stat(modules).catch(() => stat(path))
@@ -71,14 +75,14 @@ async function makeArchive(
   key: string,
   archive: string,
 ): Promise<boolean> {
-  const list = await completeList(work, key)
+  const list = await waitForClassList(work, key)
   if (list === undefined) return false
   const args = [
     '-Xshare:dump',
     `-XX:SharedClassListFile=${list}`,
     `-XX:SharedArchiveFile=${archive}`,
-    // Only with G1 the archive also contains objects, which every collector can use. The other
-    // options keep the load low.
+    // Only G1 also archives heap objects, which every collector can then use. The other options
+    // keep the load low.
     '-XX:+UseG1GC',
     '-XX:ParallelGCThreads=1',
     '-XX:TieredStopAtLevel=1',
@@ -86,30 +90,31 @@ async function makeArchive(
     '-jar',
     jar,
   ]
-  const isDone = await turns.take(async () => {
-    const signal = AbortSignal.timeout(ARCHIVE_MS)
+  const isDone = await archiveBuilds.take(async () => {
+    const signal = AbortSignal.timeout(ARCHIVE_TIMEOUT_MS)
     const child = spawn(java.path, args, { cwd: work, env: {}, stdio: 'ignore', signal, ...user })
     child.on('spawn', () => setPriority(child.pid ?? 0, constants.priority.PRIORITY_LOW))
-    // A stopping node does not wait for the archive. Its next start makes it again.
-    const end = () => child.kill('SIGKILL')
+    // A stopping node does not wait for the archive. It is built again after the next start.
+    const kill = () => child.kill('SIGKILL')
     child.unref()
-    process.on('exit', end)
-    const [code] = await once(child, 'exit').finally(() => process.off('exit', end))
+    process.on('exit', kill)
+    const [code] = await once(child, 'exit').finally(() => process.off('exit', kill))
     return code === 0
   })
   await Promise.all((await listsIn(work, key)).map((name) => rm(join(work, name), { force: true })))
   if (isDone !== true) return false
-  // Java does not sync the archive. The directory is the program's, which could leave a pipe there.
-  await using made = await open(archive, flags.O_RDONLY | flags.O_NOFOLLOW | flags.O_NONBLOCK)
-  await made.sync()
+  // Java does not sync the archive. The program owns the directory, and could put a symbolic link
+  // or a pipe at this path.
+  await using handle = await open(archive, flags.O_RDONLY | flags.O_NOFOLLOW | flags.O_NONBLOCK)
+  await handle.sync()
   return true
 }
 
 /**
- * The class list of a program that has started completely; undefined when there is none within an
- * hour.
+ * Waits until a program has finished starting, and returns the path of its class list. Returns
+ * undefined after an hour.
  */
-async function completeList(work: string, key: string): Promise<string | undefined> {
+async function waitForClassList(work: string, key: string): Promise<string | undefined> {
   for (let i = 0; i < POLLS_MAX; i++) {
     await sleep(POLL_INTERVAL_MS, undefined, { ref: false })
     for (const name of await listsIn(work, key)) {
@@ -123,10 +128,13 @@ async function completeList(work: string, key: string): Promise<string | undefin
 
 async function listsIn(work: string, key: string): Promise<string[]> {
   const names = await readdir(work)
-  return names.filter((name) => name.startsWith(`${key}-pid`) && name.endsWith(LIST))
+  return names.filter((name) => name.startsWith(`${key}-pid`) && name.endsWith(LIST_SUFFIX))
 }
 
-/** A program that crashed at its start has an incomplete list. */
+/**
+ * Reports whether the process that wrote a class list is running. A program that crashed during
+ * startup leaves an incomplete list.
+ */
 function isRunning(list: string): boolean {
   try {
     return process.kill(Number(/-pid(\d+)/.exec(list)?.[1]), 0)
@@ -135,41 +143,41 @@ function isRunning(list: string): boolean {
   }
 }
 
-function isThere(path: string): Promise<boolean> {
+function isNonEmptyFile(path: string): Promise<boolean> {
   return stat(path).then(
     ({ size }) => size > 0,
     () => false,
   )
 }
 
-/** Replaced atomically, since programs may start at any moment; readable for every user. */
-function write(file: string, text: string): Promise<void> {
+/** Writes a world-readable options file atomically, since programs may start at any moment. */
+function writeOptions(file: string, text: string): Promise<void> {
   return writeDurably(file, text, { mode: 0o644 })
 }
 
-/** As files of options want it. */
-function quote(path: string): string {
+/** Escapes a path for a quoted value in a JVM options file. */
+function escapePath(path: string): string {
   return path.replace(/[\\"]/g, '\\$&')
 }
 
 /**
- * From here on Java makes an archive of all classes from a list that it wrote itself, and takes
- * options from files.
+ * First Java version that supports options files, and can archive all classes of a list that it
+ * wrote itself.
  */
-const JAVA_LEAST = 17
+const MIN_JAVA_VERSION = 17
 
-/** Users could do nothing about a warning that an archive does not match. */
-const QUIET = '-Xlog:cds=off\n-Xlog:cds+dynamic=off'
+/** Silences the warning about a mismatched archive, which users cannot act on. */
+const DISABLE_CDS_LOG = '-Xlog:cds=off\n-Xlog:cds+dynamic=off'
 
-const LIST = '.classes'
+const LIST_SUFFIX = '.classes'
 
 const POLL_INTERVAL_MS = 5_000
 const POLLS_MAX = 720
-/** A program that has loaded nothing new for so long has started, also on a busy machine. */
+/** A program that loads no class for this long has finished starting, even on a busy machine. */
 const QUIET_MS = 15_000
 
-/** Writing the archive takes some seconds of processor time, and longer on a busy machine. */
-const ARCHIVE_MS = 10 * 60_000
+/** Timeout for building an archive, which takes seconds of CPU time at low priority. */
+const ARCHIVE_TIMEOUT_MS = 10 * 60_000
 
-/** One at a time takes a core and some 300 MB of memory. */
-const turns = new Semaphore(1, 1_000)
+/** Allows one archive build at a time, since each takes a core and about 300 MB of memory. */
+const archiveBuilds = new Semaphore(1, 1_000)

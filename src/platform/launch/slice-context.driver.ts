@@ -11,9 +11,9 @@ import type { ServiceClient } from '../../slice/context/client/service-client.dr
 import { contextError } from '../../slice/context-error.ts'
 import { MetricReports } from './metric-reports.http.ts'
 
-type Given = Pick<SliceContext, 'identity' | 'configuration' | 'http' | 'log'>
+type BaseContext = Pick<SliceContext, 'identity' | 'configuration' | 'http' | 'log'>
 
-/** Where the node is, and the token for it. */
+/** The node's URL, and this instance's token. */
 type Platform = { readonly url: string; readonly token: string }
 
 const platform: Platform = {
@@ -21,10 +21,13 @@ const platform: Platform = {
   token: process.env['AETHER_TOKEN'] ?? '',
 }
 
-/** Undefined in a slice of a blueprint, which never loads the code. */
+/**
+ * Opens a service's client for its node. Returns undefined in an application, which therefore never
+ * loads the client's code.
+ */
 export async function openServiceClient(
   service: string,
-  log: Given['log'],
+  log: BaseContext['log'],
 ): Promise<ServiceClient | undefined> {
   const environment = process.env['AETHER_SERVICE']
   if (environment === undefined) return undefined
@@ -33,11 +36,11 @@ export async function openServiceClient(
 }
 
 /**
- * The context of a slice in its own process. What reaches the node is loaded on first use, since
- * most instances are idle most of the time. `platform` is for the services of 0.2.0.
+ * Builds the context of a slice that runs in its own process. Clients are loaded on first use,
+ * since most instances are idle most of the time. `platform` exists for services of 0.2.0.
  */
 export function contextOf(
-  given: Given,
+  base: BaseContext,
   client: ServiceClient | undefined,
 ): SliceContext & { readonly platform: Platform } {
   const node = once(async () => {
@@ -45,7 +48,7 @@ export function contextOf(
     return new NodeClient(platform.url, platform.token)
   })
   const durableMap = <Value>(name: string) =>
-    mapOf<Value>(
+    lazyMap<Value>(
       once(async () => {
         const { HttpMap } = await import('./durable-map.http.ts')
         return new HttpMap(await node(), name)
@@ -61,19 +64,19 @@ export function contextOf(
   const space: SliceContext['map']['space'] = (name, options) =>
     serviceOnly('map.space').map.space(name, options)
   const context = {
-    ...given,
+    ...base,
     platform,
-    metrics: new MetricReports(node, given.log),
+    metrics: new MetricReports(node, base.log),
     service: servicesOf(platform),
     map: Object.assign(durableMap, { space }),
-    cache: cachesOf(given.identity),
+    cache: cachesOf(base.identity),
     clock: { nowMs: () => Date.now() },
     newRequestId: () => crypto.randomUUID() as ReturnType<SliceContext['newRequestId']>,
     auditPurge: (subject: string, detail: string) =>
       serviceOnly('auditPurge').auditPurge(subject, detail),
     reportLoad: (figures: readonly LoadFigure[]) => serviceOnly('reportLoad').reportLoad(figures),
   }
-  // Not enumerable in an application, which may copy or log its context.
+  // In an application these getters throw, so hide them from code that copies or logs the context.
   for (const member of SERVICE_MEMBERS) {
     const get = () => serviceOnly(member)[member]
     Object.defineProperty(context, member, { get, enumerable: client !== undefined })
@@ -83,8 +86,11 @@ export function contextOf(
 
 const SERVICE_MEMBERS = ['blobs', 'control', 'deletionClock', 'feed', 'environment'] as const
 
-/** A cache has a connection, so a slice that asks for it with each request gets the same one. */
-function cachesOf(identity: Given['identity']): SliceContext['cache'] {
+/**
+ * Returns `context.cache`. Caches are memoized, since each holds a connection and a slice may look
+ * one up on every request.
+ */
+function cachesOf(identity: BaseContext['identity']): SliceContext['cache'] {
   const opened = new Map<string, Cache<unknown>>()
   return <Value>(name: string, options: CacheOptions = {}) => {
     const key = JSON.stringify([name, options])
@@ -92,16 +98,16 @@ function cachesOf(identity: Given['identity']): SliceContext['cache'] {
       const { openCache } = await import('../../cache/client/slice-cache.driver.ts')
       return openCache(name, options, identity)
     }
-    if (!opened.has(key)) opened.set(key, cacheOf(once(open)))
+    if (!opened.has(key)) opened.set(key, lazyCache(once(open)))
     return opened.get(key) as Cache<Value>
   }
 }
 
 function once<T>(make: () => Promise<T>): () => Promise<T> {
-  let made: Promise<T> | undefined
+  let promise: Promise<T> | undefined
   return () => {
-    made ??= make()
-    return made
+    promise ??= make()
+    return promise
   }
 }
 
@@ -113,46 +119,45 @@ function servicesOf({ url, token }: Platform): SliceContext['service'] {
     return client
   })
   return (service: string) =>
-    // Has a function for every name that is asked for: which methods there are, only the service
-    // knows.
+    // Only the service knows its methods, so the proxy provides a function for any name.
     new Proxy(Object.create(null), {
-      get(known, method) {
-        // A value with `then` would be taken for a promise.
+      get(methods, method) {
+        // An object with a `then` method would be mistaken for a promise.
         if (typeof method !== 'string' || method === 'then') return undefined
-        known[method] ??= (input: unknown, options?: CallOptions) =>
+        methods[method] ??= (input: unknown, options?: CallOptions) =>
           client === undefined
             ? load().then((loaded) => loaded.call(service, method, input, options))
             : client.call(service, method, input, options)
-        return known[method]
+        return methods[method]
       },
     })
 }
 
-function cacheOf<Value>(load: () => Promise<Cache<Value>>): Cache<Value> {
+function lazyCache<Value>(load: () => Promise<Cache<Value>>): Cache<Value> {
   return {
-    get: async (...given) => (await load()).get(...given),
-    set: async (...given) => (await load()).set(...given),
-    getOrSet: async (...given) => (await load()).getOrSet(...given),
-    has: async (...given) => (await load()).has(...given),
-    delete: async (...given) => (await load()).delete(...given),
+    get: async (...args) => (await load()).get(...args),
+    set: async (...args) => (await load()).set(...args),
+    getOrSet: async (...args) => (await load()).getOrSet(...args),
+    has: async (...args) => (await load()).has(...args),
+    delete: async (...args) => (await load()).delete(...args),
     clear: async () => (await load()).clear(),
-    getMany: async (...given) => (await load()).getMany(...given),
-    setMany: async (...given) => (await load()).setMany(...given),
-    deleteMany: async (...given) => (await load()).deleteMany(...given),
-    increment: async (...given) => (await load()).increment(...given),
-    replace: async (...given) => (await load()).replace(...given),
-    on: (...given) => {
-      const end = load().then((cache) => cache.on(...given))
-      return () => void end.then((stop) => stop())
+    getMany: async (...args) => (await load()).getMany(...args),
+    setMany: async (...args) => (await load()).setMany(...args),
+    deleteMany: async (...args) => (await load()).deleteMany(...args),
+    increment: async (...args) => (await load()).increment(...args),
+    replace: async (...args) => (await load()).replace(...args),
+    on: (...args) => {
+      const subscription = load().then((cache) => cache.on(...args))
+      return () => void subscription.then((stop) => stop())
     },
     stats: async () => (await load()).stats(),
-    put: async (...given) => (await load()).put(...given),
-    putWithTtl: async (...given) => (await load()).putWithTtl(...given),
-    remove: async (...given) => (await load()).remove(...given),
+    put: async (...args) => (await load()).put(...args),
+    putWithTtl: async (...args) => (await load()).putWithTtl(...args),
+    remove: async (...args) => (await load()).remove(...args),
   }
 }
 
-function mapOf<Value>(load: () => Promise<DurableMap<Value>>): DurableMap<Value> {
+function lazyMap<Value>(load: () => Promise<DurableMap<Value>>): DurableMap<Value> {
   return {
     get: async (key) => (await load()).get(key),
     set: async (key, value, condition) => (await load()).set(key, value, condition),

@@ -4,13 +4,13 @@ import { join } from 'node:path'
 /** The instance that a program is prepared for. */
 export type InstanceIdentity = {
   readonly id: string
-  /** Whether another instance may still run. */
+  /** Reports whether the instance with this id may still be running. */
   readonly isAssigned: (id: string) => boolean
 }
 
 type User = { readonly uid: number; readonly gid: number }
 
-/** Makes a directory for one user alone. */
+/** Creates a directory that only `user` can access. */
 export async function makePrivateDirectory(path: string, user: User | undefined): Promise<string> {
   await mkdir(path, { recursive: true })
   await chmod(path, 0o700)
@@ -19,8 +19,9 @@ export async function makePrivateDirectory(path: string, user: User | undefined)
 }
 
 /**
- * Makes the working directory of an instance in `home`, and removes those of ended ones. Programs
- * put lock files, PID files and embedded databases there, which two processes cannot share.
+ * Creates an instance's working directory in `home`, and removes the directories of stopped
+ * instances. Each instance needs its own, since programs put lock files, PID files and embedded
+ * databases there.
  */
 export async function makeWorkingDirectory(
   home: string,
@@ -30,13 +31,13 @@ export async function makeWorkingDirectory(
   for (const name of await readdir(home)) {
     const instance = instanceOfWorkingDirectory(name)
     if (instance === undefined || isAssigned(instance)) continue
-    // What cannot be removed now goes with the jar.
+    // If this fails, the directory is removed later together with the jar.
     await rm(join(home, name), { recursive: true, force: true }).catch(() => undefined)
   }
   return makePrivateDirectory(join(home, PREFIX + id), user)
 }
 
-/** Returns the id of the instance whose working directory has this name, if it is one. */
+/** Returns the instance id in a working directory's name, or undefined for any other name. */
 export function instanceOfWorkingDirectory(name: string): string | undefined {
   return name.startsWith(PREFIX) ? name.slice(PREFIX.length) : undefined
 }

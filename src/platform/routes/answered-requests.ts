@@ -1,16 +1,16 @@
 import type { Answered } from '../../slice/route-table/index.ts'
 
-/** The requests that a node's instances have answered, as its routers count them. */
+/** Request counts of this node's instances, as reported by its routers. */
 export class AnsweredRequests {
-  /** By router: there are two while one replaces the other. */
+  /** Counts by router. There are two routers while one replaces the other. */
   readonly #counts = new Map<string, readonly Answered[]>()
 
-  /** Takes the counts of a router since it has started. */
+  /** Stores a router's counts, which are totals since the router started. */
   report(router: string, counts: readonly Answered[]): void {
     this.#counts.set(router, counts)
   }
 
-  /** Nothing for an instance that no router knows. */
+  /** Returns an instance's totals, or an empty object if no router has reported the instance. */
   of(id: string): Partial<Omit<Answered, 'instance'>> {
     const counts = [...this.#counts.values()].flat().filter(({ instance }) => instance === id)
     if (counts.length === 0) return {}

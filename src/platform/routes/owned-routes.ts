@@ -22,7 +22,7 @@ import {
 } from '../state/records.ts'
 import { outgoingInUse, stableRevisionOf } from '../state/revisions.ts'
 
-/** A route and the slice that has it: as a line of `[routing]`, or registered by its instances. */
+/** A route and its owning slice. It is declared in `[routing]`, or registered by instances. */
 export type OwnedRoute = RegisteredRoute & {
   readonly source: 'blueprint' | 'registered'
   readonly blueprint: string
@@ -30,13 +30,13 @@ export type OwnedRoute = RegisteredRoute & {
   readonly call?: RoutedCall | undefined
   readonly keepsPrefix?: true | undefined
   readonly skipsRewrite?: true | undefined
-  /** The builds that have registered the route, or whose revisions have it in `[routing]`. */
+  /** Builds that registered the route, or whose revisions declare it in `[routing]`. */
   readonly builds: readonly string[]
-  /** Whether the version that is to run has it; an earlier one may still need it. */
+  /** Whether the desired version has the route. If not, an earlier version may still need it. */
   readonly isWanted: boolean
   /**
-   * A rollout, rollback or canary is adding or removing the route. It exists only while an instance
-   * serves it, since it would otherwise take requests from a less specific route that works.
+   * Whether a rollout, rollback or canary is adding or removing the route. Such a route exists only
+   * while an instance serves it, so that it never shadows a less specific route that works.
    */
   readonly isProvisional: boolean
 }
@@ -44,20 +44,20 @@ export type OwnedRoute = RegisteredRoute & {
 export type RouteRecords = {
   readonly blueprints: ReadonlyMap<string, Read<BlueprintRecord>>
   readonly assignments: ReadonlyMap<string, Read<Assignment>>
-  /** By `<blueprint>/<slice>/<build>`. */
+  /** Registered routes by `<blueprint>/<slice>/<build>`. */
   readonly routes: ReadonlyMap<string, Read<RoutesRecord>>
 }
 
-/** All routes, those of `[routing]` first. */
+/** Returns all routes: first the routes declared in `[routing]`, then the registered routes. */
 export function ownedRoutes(records: RouteRecords): readonly OwnedRoute[] {
-  const written = [...records.blueprints].flatMap(([blueprint, { record }]) =>
-    writtenRoutes(blueprint, record, records.assignments.get(blueprint)?.record.instances ?? []),
+  const declared = [...records.blueprints].flatMap(([blueprint, { record }]) =>
+    declaredRoutes(blueprint, record, records.assignments.get(blueprint)?.record.instances ?? []),
   )
-  return [...written, ...registered(records)]
+  return [...declared, ...mergeRegistered(records)]
 }
 
 /** Returns the union of `[routing]` over the revisions in use. Equal lines become one route. */
-function writtenRoutes(
+function declaredRoutes(
   blueprint: string,
   record: BlueprintRecord,
   instances: readonly Instance[],
@@ -67,7 +67,7 @@ function writtenRoutes(
   const outgoing = outgoingInUse(record, instances)
   const revisions = [desired, stable, ...canaryOutline(record), ...outgoing]
   const known = new Set(revisions.flatMap(({ slices }) => slices.map(({ build }) => build)))
-  // Nodes before 0.6.0 keep no outlines of outgoing revisions.
+  // Builds may be unknown, since nodes before 0.6.0 store no outlines of outgoing revisions.
   const unknown = instances.filter(({ build }) => !known.has(build))
   // A rollback adds the routes that the failed revision had removed.
   const earlierKeys = [stable, ...outgoing].map(({ routes }) => new Set(routes.map(routeKey)))
@@ -93,8 +93,8 @@ function writtenRoutes(
 }
 
 /**
- * Returns the canary's own slices and routes. A new route within a stable route waits for the
- * promotion: the canary would get all of its requests instead of a share.
+ * Returns the canary's own slices and routes. A new route that is covered by a stable route is left
+ * out until the promotion, since the canary would get all of its requests instead of a share.
  */
 function canaryOutline(record: BlueprintRecord): readonly RevisionOutline[] {
   if (record.canary === undefined) return []
@@ -113,9 +113,10 @@ function canaryOutline(record: BlueprintRecord): readonly RevisionOutline[] {
 }
 
 /**
- * The routes of several builds of a slice are one, with the settings of the version that is to run.
+ * Returns the registered routes. A route that several builds of a slice register is merged into
+ * one, with the settings of the desired version.
  */
-function registered(records: RouteRecords): Iterable<OwnedRoute> {
+function mergeRegistered(records: RouteRecords): Iterable<OwnedRoute> {
   const found = new Map<string, OwnedRoute>()
   for (const [name, { record }] of records.routes) {
     const [blueprint = '', slice = '', build = ''] = name.split('/')
@@ -138,18 +139,21 @@ function registered(records: RouteRecords): Iterable<OwnedRoute> {
   return found.values()
 }
 
-/** Whether there are instances of the build, or may be some without it being applied again. */
+/** Reports whether a build has instances, or can get some without being applied again. */
 export function mayRun(
   { blueprints, assignments }: Omit<RouteRecords, 'routes'>,
   blueprint: string,
   build: string,
 ): boolean {
   const instances = assignments.get(blueprint)?.record.instances ?? []
-  const isThere = instances.some((it) => it.build === build)
-  return isThere || sliceOf(blueprints.get(blueprint)?.record, build) !== undefined
+  const hasInstances = instances.some((it) => it.build === build)
+  return hasInstances || sliceOf(blueprints.get(blueprint)?.record, build) !== undefined
 }
 
-/** Returns the routes that a build must not register: a canary shares those of a renamed slice. */
+/**
+ * Returns the routes that a build's registration must not conflict with. A canary may share the
+ * routes of a slice that it renames.
+ */
 export function routesBeside(
   blueprint: string,
   build: string,
@@ -163,8 +167,8 @@ export function routesBeside(
 }
 
 /**
- * The other owner of a route for the same requests. Within a blueprint a route can move from one
- * slice to another: there only the version that is to run counts.
+ * Returns another slice's route for the same requests. A route can move between the slices of one
+ * blueprint, so within a blueprint only the desired version's routes conflict.
  */
 export function rivalOf(
   route: RoutePattern,
@@ -172,20 +176,18 @@ export function rivalOf(
   owned: readonly OwnedRoute[],
 ): OwnedRoute | undefined {
   const key = routeKey(route)
-  return owned.find(
-    (it) =>
-      (it.blueprint === blueprint ? it.slice !== slice && it.isWanted : true) &&
-      routeKey(it) === key,
-  )
+  const hasOtherOwner = (it: OwnedRoute) =>
+    it.blueprint !== blueprint || (it.slice !== slice && it.isWanted)
+  return owned.find((it) => hasOtherOwner(it) && routeKey(it) === key)
 }
 
-/** Why a route is refused: one that two slices have would be answered by either of them. */
+/** Describes a route conflict. A route needs a single owner, or either slice might serve it. */
 export function rivalText({ blueprint, slice, ...route }: OwnedRoute): string {
   return `${routeText(route)} belongs to the slice "${slice}" of the blueprint "${blueprint}"`
 }
 
 /**
- * The lines of `[routing]` that slices of the blueprint have made superfluous: they register the
+ * Returns the `[routing]` entries that are redundant, because the blueprint's slices register the
  * same routes.
  */
 export function superfluousRoutes(
@@ -200,7 +202,7 @@ export function superfluousRoutes(
   return routes.filter((route) => registered.has(routeKey(route))).map(routeText)
 }
 
-/** Where clients reach the routes of a blueprint; `router` is the URL of one. */
+/** Returns the public URLs of a blueprint's routes. `router` is the URL of any router. */
 export function urlsOf(
   blueprint: string,
   owned: readonly OwnedRoute[],
@@ -216,12 +218,12 @@ export function urlsOf(
   return [...new Set(urls)]
 }
 
-/** The URL of a router under another name, if there is one. */
+/** Replaces the host name in a router's URL, if `host` is set. */
 export function withHost(router: string | undefined, host: string | undefined): string | undefined {
   return host === undefined ? router : router?.replace(/(?<=\/\/).*(?=:\d+$)/, host)
 }
 
-/** The cluster features that all nodes must know before the blueprint's routes can be stored. */
+/** Returns the features that all nodes must support before the blueprint's routes can be stored. */
 export function routeFeaturesOf({
   routes,
   slices,
@@ -235,15 +237,15 @@ export function routeFeaturesOf({
   return features
 }
 
-/** The lines of `[routing]` that others have already. */
+/** Returns an error for each `[routing]` entry that another slice already owns. */
 export function takenRoutes(desired: Deployment, records: RouteRecords): Fault[] {
   const { name, routes } = desired
   const record: BlueprintRecord = { desired: { ...desired, routes: [] }, state: 'changing' }
   const blueprints = new Map(records.blueprints).set(name, { record, revision: 0 })
   const owned = ownedRoutes({ ...records, blueprints })
   return routes.flatMap((route) => {
-    const rival = rivalOf(route, { blueprint: name, slice: route.slice }, owned)
-    if (rival === undefined) return []
-    return [{ path: ['routing', routeText(route)], detail: rivalText(rival) }]
+    const conflict = rivalOf(route, { blueprint: name, slice: route.slice }, owned)
+    if (conflict === undefined) return []
+    return [{ path: ['routing', routeText(route)], detail: rivalText(conflict) }]
   })
 }

@@ -1,25 +1,28 @@
 import { parseTarget, type Route, RouteFinder, type Target } from '../../slice/route-table/index.ts'
 import type { PlacedRoute } from './routes.ts'
 
-/** A route as administrators see it. */
+/** A route as shown to administrators. */
 export type ListedRoute = Omit<Route, 'targets' | 'canary'> & {
-  /** The healthy instances that get its requests. */
+  /** Healthy instances that receive the route's requests. */
   readonly instances: readonly string[]
-  /** The instances of the canary, with their share. */
+  /** The canary's instances, and its share of the requests. */
   readonly canary?: { readonly percent: number; readonly instances: readonly string[] }
-  /** Another route for the same requests is in its place. */
+  /** Whether another route for the same requests takes precedence. */
   readonly isSuperseded: boolean
 }
 
-/** A request without its headers and body. */
+/** The parts of a request that determine its route. */
 export type AskedRequest = {
   readonly method: string
-  /** Without the query. */
+  /** Path without the query string. */
   readonly path: string
   readonly host: string | undefined
 }
 
-/** `target` is a path, or a URL with the host. Undefined when it is neither. */
+/**
+ * Builds a request from `target`, which is a path or an absolute URL. Returns undefined if it is
+ * neither.
+ */
 export function requestOf(
   method: string,
   target: string,
@@ -30,10 +33,10 @@ export function requestOf(
   return { method: method.toUpperCase(), path: parsed.path, host: host ?? parsed.host }
 }
 
-/** Who answers a request, and why not another. */
+/** Result of a route test: the route that serves a request, and why other routes do not. */
 export type RouteTest = AskedRequest & {
   readonly route: ListedRoute | undefined
-  /** What the router answers itself; undefined when an instance does. */
+  /** Error status that the router would return. Undefined if an instance serves the request. */
   readonly refusal: 404 | 405 | 503 | undefined
   /** Other routes that match the path. */
   readonly others: readonly (ListedRoute & { readonly why: WhyNot })[]
@@ -41,10 +44,10 @@ export type RouteTest = AskedRequest & {
 
 type WhyNot = 'less-specific' | 'other-method' | 'superseded'
 
-/** All routes, by host and path. */
+/** Returns all routes, sorted by host and path. */
 export function listedRoutes(placed: readonly PlacedRoute[]): readonly ListedRoute[] {
-  const textOf = ({ host = '', path, method = '' }: ListedRoute) => `${host}${path} ${method}`
-  return placed.map(listed).sort((a, b) => (textOf(a) < textOf(b) ? -1 : 1))
+  const sortKey = ({ host = '', path, method = '' }: ListedRoute) => `${host}${path} ${method}`
+  return placed.map(toListedRoute).sort((a, b) => (sortKey(a) < sortKey(b) ? -1 : 1))
 }
 
 export function testRoute(placed: readonly PlacedRoute[], request: AskedRequest): RouteTest {
@@ -52,30 +55,43 @@ export function testRoute(placed: readonly PlacedRoute[], request: AskedRequest)
   const used = placed.flatMap(({ route, isUsed }) => (isUsed ? route : []))
   const found = new RouteFinder(used).find(method, path, host)?.route
   const others = placed.flatMap(({ route, isUsed }) => {
-    const alone = new RouteFinder([route])
-    if (route === found || alone.methodsOf(path, host).length === 0) return []
-    const isFor = alone.find(method, path, host) !== undefined
-    const why: WhyNot = !isFor ? 'other-method' : isUsed ? 'less-specific' : 'superseded'
-    return [{ ...listed({ route, isUsed }), why }]
+    const finder = new RouteFinder([route])
+    if (route === found || finder.methodsOf(path, host).length === 0) return []
+    const matchesMethod = finder.find(method, path, host) !== undefined
+    const why = whyNotChosen(matchesMethod, isUsed)
+    return [{ ...toListedRoute({ route, isUsed }), why }]
   })
-  const answering = found && listed({ route: found, isUsed: true })
-  const isServed = answering !== undefined && answering.instances.length > 0
-  const isKnown = others.some(({ why }) => why === 'other-method')
-  const refusal = isServed ? undefined : answering ? 503 : isKnown ? 405 : 404
-  return { ...request, route: answering, refusal, others }
+  const chosen = found && toListedRoute({ route: found, isUsed: true })
+  return { ...request, route: chosen, refusal: errorStatus(chosen, others), others }
 }
 
-function listed({ route: { targets, canary, ...route }, isUsed }: PlacedRoute): ListedRoute {
-  const shared = canary && { percent: canary.percent, instances: staying(canary.targets) }
+function whyNotChosen(matchesMethod: boolean, isUsed: boolean): WhyNot {
+  if (!matchesMethod) return 'other-method'
+  return isUsed ? 'less-specific' : 'superseded'
+}
+
+function errorStatus(
+  route: ListedRoute | undefined,
+  others: RouteTest['others'],
+): RouteTest['refusal'] {
+  if (route !== undefined) return route.instances.length > 0 ? undefined : 503
+  return others.some(({ why }) => why === 'other-method') ? 405 : 404
+}
+
+function toListedRoute({ route: { targets, canary, ...route }, isUsed }: PlacedRoute): ListedRoute {
+  const canaryShare = canary && {
+    percent: canary.percent,
+    instances: activeInstances(canary.targets),
+  }
   return {
     ...route,
-    instances: staying(targets),
-    ...(shared && { canary: shared }),
+    instances: activeInstances(targets),
+    ...(canaryShare && { canary: canaryShare }),
     isSuperseded: !isUsed,
   }
 }
 
-function staying(targets: readonly Target[]): readonly string[] {
+function activeInstances(targets: readonly Target[]): readonly string[] {
   return targets.flatMap((target) =>
     'isLeaving' in target && target.isLeaving ? [] : target.instance,
   )

@@ -25,34 +25,34 @@ export type RouteRegistryOptions = {
   readonly isKnownByAll: (feature: 'routes') => boolean
 }
 
-/** The build that registers: all its instances have the same routes. */
+/** The build that registers routes. All its instances have the same routes. */
 export type Registrar = {
   readonly blueprint: string
   readonly slice: string
   readonly build: string
 }
 
-/** The routes that instances register, in the control state. */
+/** Stores the routes that instances register in the control state. */
 export class RouteRegistry {
   readonly #options: RouteRegistryOptions
-  /** Each write changes the same key, so those of one node take turns. */
-  readonly #turns = new Semaphore(1, WAITING_MAX)
+  /** Serializes this node's writes, since they all change the `ROUTE_OWNERS` key. */
+  readonly #writeLock = new Semaphore(1, WAITING_MAX)
 
   constructor(options: RouteRegistryOptions) {
     this.#options = options
   }
 
   /**
-   * Replaces the routes of a build by those in `given`, unless it is no list of routes, or somebody
-   * else has one of them. Resolves when that is committed.
+   * Replaces a build's routes with `input`, and resolves when the change is committed. Fails if
+   * `input` is not a valid route list, or if another slice owns one of the routes.
    */
-  async register(registrar: Registrar, given: unknown): Promise<Result<void, PlatformRefusal>> {
+  async register(registrar: Registrar, input: unknown): Promise<Result<void, PlatformRefusal>> {
     if (!(await waitForFeature(() => this.#options.isKnownByAll('routes'))))
       return err(MIXED_CLUSTER)
-    return (await this.#turns.take(() => this.#replace(registrar, given))) ?? err(BUSY)
+    return (await this.#writeLock.take(() => this.#replace(registrar, input))) ?? err(BUSY)
   }
 
-  /** Removes what builds have registered that are gone for good. */
+  /** Deletes the routes of builds that can no longer run. */
   async tidy(): Promise<void> {
     const { control, state, newRequestId } = this.#options
     const { records } = state
@@ -62,8 +62,8 @@ export class RouteRegistry {
       const key = ROUTES + name
       const preconditions = [
         { key, revision },
-        // The build may be applied again at this moment, and then its instances find their routes
-        // registered.
+        // The build may be applied again concurrently. Its instances would then find their routes
+        // registered, so the routes must not be deleted.
         ...[
           { key: BLUEPRINTS + blueprint, read: records.blueprints.get(blueprint) },
           { key: ASSIGNMENTS + blueprint, read: records.assignments.get(blueprint) },
@@ -76,7 +76,7 @@ export class RouteRegistry {
 
   async #replace(
     { blueprint, slice, build }: Registrar,
-    given: unknown,
+    input: unknown,
   ): Promise<Result<void, PlatformRefusal>> {
     const { control, state, newRequestId } = this.#options
     const name = `${blueprint}/${slice}/${build}`
@@ -85,22 +85,22 @@ export class RouteRegistry {
       const read = await state.read()
       if (!read.ok) return err({ kind: 'unavailable', detail: read.error.reason })
       const records = read.value
-      const known = records.routes.get(name)
+      const existing = records.routes.get(name)
       const record = records.blueprints.get(blueprint)?.record
       const deployed = sliceOf(record, build)
-      // The host of a build without a revision is unknown, so the build keeps its routes.
-      if (deployed === undefined && known !== undefined) return ok(undefined)
-      const parsed = registeredRoutes(given, (deployed ?? record?.desired)?.routeHost)
+      // A build without a revision has no known route host, so it keeps its existing routes.
+      if (deployed === undefined && existing !== undefined) return ok(undefined)
+      const parsed = registeredRoutes(input, (deployed ?? record?.desired)?.routeHost)
       if (!parsed.ok) return err({ kind: 'invalid', detail: parsed.error })
       const routes = parsed.value
       const value = encodeRecord({ routes })
-      if (encodeRecord(known?.record ?? { routes: [] }) === value) return ok(undefined)
+      if (encodeRecord(existing?.record ?? { routes: [] }) === value) return ok(undefined)
       const owned = routesBeside(blueprint, build, records)
       for (const route of routes) {
-        const rival = rivalOf(route, { blueprint, slice }, owned)
-        if (rival === undefined) continue
-        const next = `aether blueprint status ${shellWord(rival.blueprint)}`
-        return err({ kind: 'conflict', detail: rivalText(rival), next })
+        const conflict = rivalOf(route, { blueprint, slice }, owned)
+        if (conflict === undefined) continue
+        const next = `aether blueprint status ${shellWord(conflict.blueprint)}`
+        return err({ kind: 'conflict', detail: rivalText(conflict), next })
       }
       const written = await control.write(
         [
@@ -109,7 +109,7 @@ export class RouteRegistry {
         ],
         {
           preconditions: [
-            { key, revision: known?.revision ?? 'absent' },
+            { key, revision: existing?.revision ?? 'absent' },
             { key: ROUTE_OWNERS, revision: records.routeOwners ?? 'absent' },
           ],
           requestId: newRequestId(),
@@ -122,16 +122,16 @@ export class RouteRegistry {
       if (written.error.kind === 'unavailable') {
         return err({ kind: 'unavailable', detail: written.error.reason })
       }
-      // Where the outcome is unknown, the records show it.
+      // Retry an unknown outcome too: the next attempt reads whether the write succeeded.
       return 'conflict'
     })
   }
 }
 
-/** A machine has room for fewer instances. */
+/** Limit on queued registrations. It exceeds the number of instances that fit on a machine. */
 const WAITING_MAX = 1_000
 
-/** Other nodes would answer 404. */
+/** Error for a cluster with older nodes, which would return 404 for registered routes. */
 const MIXED_CLUSTER: PlatformRefusal = {
   kind: 'unavailable',
   detail:

@@ -17,14 +17,17 @@ export type RouteTablesOptions = {
 
 const ALL_CAPABILITIES: RouterCapabilities = { calls: true, hosts: true, prefixes: true }
 
-/** The routes for this node's router: whichever service subscribes to them and reports on them. */
+/**
+ * Builds the route table for this node's router, and tracks the router's reports. The router is
+ * whichever service subscribes to routes.
+ */
 export class RouteTables {
-  /** Where the router is reached; undefined until one has reported. */
+  /** The router's URL. Undefined until its first report. */
   url: string | undefined
   readonly #options: RouteTablesOptions
   readonly #reported = new ChangeSignal(systemClock)
   #busy: ReadonlySet<string> = new Set()
-  /** The table that the router has. */
+  /** The table that the router last reported using. */
   #inUse: { readonly version: string; readonly capabilities: RouterCapabilities } | undefined
   #cached: { readonly inputs: readonly unknown[]; readonly table: RouteTable } | undefined
 
@@ -32,14 +35,14 @@ export class RouteTables {
     this.#options = options
   }
 
-  /** The same object until its inputs change. */
+  /** Returns the current route table. The same object is returned until its inputs change. */
   table(capabilities = ALL_CAPABILITIES): RouteTable {
     const { state, statusReports } = this.#options
     const up = statusReports.hosts().flatMap(({ id, downMs }) => (downMs === 0 ? id : []))
     const nodes = `${up} ${statusReports.restartingNode()}`
     const inputs = [state.records, statusReports.reports, nodes, JSON.stringify(capabilities)]
     const cached = this.#cached
-    if (cached?.inputs.every((input, at) => input === inputs[at])) return cached.table
+    if (cached?.inputs.every((input, index) => input === inputs[index])) return cached.table
     const routes = routesOf(this.#view(capabilities))
     const hop = makeInstanceToken(Buffer.from(state.records.key ?? '', 'hex'), serviceOwner('hop'))
     const version = createHash('sha256').update(JSON.stringify(routes)).digest('hex').slice(0, 16)
@@ -47,7 +50,7 @@ export class RouteTables {
     return this.#cached.table
   }
 
-  /** Takes a report of the router. */
+  /** Records a status report from the router. */
   report({ url, version, busy }: RoutingStatus, capabilities = ALL_CAPABILITIES): void {
     this.#busy = new Set(busy)
     this.#inUse = { version, capabilities }
@@ -57,25 +60,25 @@ export class RouteTables {
     this.#options.statusReports.publish()
   }
 
-  /** A router that has ended has no requests, whatever it reported last. */
+  /** Records that the router has exited, so none of its requests are still in flight. */
   noteRouterGone(): void {
     this.#busy = new Set()
   }
 
-  /** Whether the router has requests under way to the instance. */
+  /** Reports whether the router has in-flight requests to the instance. */
   isBusy(instance: string): boolean {
     return this.#busy.has(instance)
   }
 
-  /** Resolves when the router, if there is one, knows what runs now. */
+  /** Waits until the router, if there is one, uses the current route table. */
   async untilTaken(): Promise<void> {
-    const isTaken = () =>
+    const isApplied = () =>
       !this.#inUse || this.table(this.#inUse.capabilities).version === this.#inUse.version
-    // The router has ended, and reports again when it is back.
-    if (!(await this.#reported.until(isTaken, TAKEN_MS))) this.#inUse = undefined
+    // On a timeout, assume that the router has exited. It reports again after a restart.
+    if (!(await this.#reported.until(isApplied, APPLY_TIMEOUT_MS))) this.#inUse = undefined
   }
 
-  /** All routes of all blueprints. */
+  /** Returns the routes of all blueprints. */
   all(): readonly PlacedRoute[] {
     return placedRoutes(this.#view(ALL_CAPABILITIES))
   }
@@ -93,5 +96,5 @@ export class RouteTables {
   }
 }
 
-/** A router that runs takes a new table within milliseconds. */
-const TAKEN_MS = 1_000
+/** Time to wait for the router to apply a table. A running router needs milliseconds. */
+const APPLY_TIMEOUT_MS = 1_000

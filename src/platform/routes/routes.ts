@@ -8,18 +8,18 @@ import { type OwnedRoute, ownedRoutes, type RouteRecords } from './owned-routes.
 import { sharesOf } from './route-shares.ts'
 
 /**
- * The features of a router, which may be older than its node: it gets no route that it would
- * misread.
+ * The features that a router supports. A router may be older than its node, and must not get routes
+ * that it would misinterpret.
  */
 export type RouterCapabilities = {
   /**
-   * The router calls methods, and knows `{name}` in paths. Older ones would pass on the requests as
-   * they are.
+   * Whether the router can call slice methods, and supports `{name}` in paths. Older routers would
+   * forward such requests unchanged.
    */
   readonly calls: boolean
-  /** The router matches hosts, and leaves the paths of registered routes as they are. */
+  /** Whether the router matches hosts, and leaves the paths of registered routes unchanged. */
   readonly hosts: boolean
-  /** The router knows routes that keep their prefix. Older ones would remove it. */
+  /** Whether the router supports routes that keep their prefix. Older routers would strip it. */
   readonly prefixes: boolean
 }
 
@@ -30,34 +30,35 @@ export type RoutingView = {
     readonly node: NodeId
     readonly isNodeUp: boolean
   })[]
-  /** A node that restarts by plan: its router and its instances go on meanwhile. */
+  /** A node in a planned restart. Its router and instances keep serving. */
   readonly restarting?: NodeId | undefined
   readonly routerOf: (node: NodeId) => string | undefined
   readonly capabilities: RouterCapabilities
 }
 
-/** `isUsed`: no other route for the same requests is in its place. */
+/** A route with its targets. `isUsed` is false if another route takes precedence. */
 export type PlacedRoute = { readonly route: Route; readonly isUsed: boolean }
 
-/** The routes by which requests go. */
+/** Returns the routes that are in effect. */
 export function routesOf(view: RoutingView): readonly Route[] {
   return placedRoutes(view).flatMap(({ route, isUsed }) => (isUsed ? route : []))
 }
 
 /**
- * The routes of all blueprints, with the healthy instances behind each. A route without any stays:
- * it is answered with 503. What is about to be replaced in its place is leaving too.
+ * Returns the routes of all blueprints, each with its healthy instances. A route without instances
+ * is kept, so that the router returns 503 for it. An instance that is about to be replaced in place
+ * counts as leaving.
  */
 export function placedRoutes(view: RoutingView): readonly PlacedRoute[] {
   const targets = targetsOf(view)
   const candidates = ownedRoutes(view.records).flatMap((owned): Candidate[] => {
-    const ofSlice = targets.get(`${owned.blueprint}/${owned.slice}`) ?? []
-    const own = ofSlice.filter(({ build }) => owned.builds.includes(build))
+    const sliceTargets = targets.get(`${owned.blueprint}/${owned.slice}`) ?? []
+    const own = sliceTargets.filter(({ build }) => owned.builds.includes(build))
     const isServed = own.some(({ target }) => !('isLeaving' in target && target.isLeaving))
-    return isKnown(owned, view.capabilities) ? [{ owned, own, isServed }] : []
+    return isSupported(owned, view.capabilities) ? [{ owned, own, isServed }] : []
   })
   const byKey = Map.groupBy(candidates, ({ owned }) => routeKey(owned))
-  const placed: { readonly route: Route; readonly key: string; readonly rank: number }[] = []
+  const placed: { readonly route: Route; readonly key: string; readonly precedence: number }[] = []
   const best = new Map<string, (typeof placed)[0]>()
   for (const candidate of candidates) {
     const { builds, isWanted, isProvisional, ...route } = candidate.owned
@@ -66,10 +67,10 @@ export function placedRoutes(view: RoutingView): readonly PlacedRoute[] {
     const record = view.records.blueprints.get(route.blueprint)?.record
     const shares = sharesOf(pooledTargets(candidate, byKey.get(key) ?? [], record), record)
     const isSticky = record?.desired.slices.find(({ name }) => name === route.slice)?.isSticky
-    const rank = rankOf(candidate)
-    const found = { route: { ...route, ...shares, isSticky }, key, rank }
-    placed.push(found)
-    if (rank > (best.get(key)?.rank ?? 0)) best.set(key, found)
+    const precedence = precedenceOf(candidate)
+    const entry = { route: { ...route, ...shares, isSticky }, key, precedence }
+    placed.push(entry)
+    if (precedence > (best.get(key)?.precedence ?? 0)) best.set(key, entry)
   }
   return placed.map((it) => ({ route: it.route, isUsed: best.get(it.key) === it }))
 }
@@ -107,23 +108,25 @@ function optionsOf({ slice, builds, isWanted, isProvisional, ...options }: Owned
 }
 
 /**
- * Several slices have the same route only while it moves from one to the other, or from `[routing]`
- * to what instances register. Then the later one has it as soon as it has an instance.
+ * Ranks routes for the same requests; the highest wins. Duplicates exist only while a route moves
+ * between slices, or from `[routing]` to registration. The new owner wins as soon as it has an
+ * instance.
  */
-function rankOf({ owned: { source, isWanted }, isServed }: Candidate): number {
-  const order = !isWanted ? 1 : source === 'blueprint' ? 2 : 3
-  return isServed ? order + 3 : order
+function precedenceOf({ owned: { source, isWanted }, isServed }: Candidate): number {
+  const servedBonus = isServed ? 3 : 0
+  if (!isWanted) return 1 + servedBonus
+  return (source === 'blueprint' ? 2 : 3) + servedBonus
 }
 
-function isKnown(route: OwnedRoute, capabilities: RouterCapabilities): boolean {
+function isSupported(route: OwnedRoute, capabilities: RouterCapabilities): boolean {
   const { source, host, path, call, keepsPrefix } = route
   if (keepsPrefix && !capabilities.prefixes) return false
-  const isWhole = source === 'registered' && path.endsWith('/*')
-  if (!capabilities.hosts && (host !== undefined || isWhole)) return false
+  const isRegisteredPrefix = source === 'registered' && path.endsWith('/*')
+  if (!capabilities.hosts && (host !== undefined || isRegisteredPrefix)) return false
   return capabilities.calls || (call === undefined && !path.includes('{'))
 }
 
-/** The healthy instances of each slice, by `<blueprint>/<slice>`. */
+/** Returns the healthy instances of each slice, by `<blueprint>/<slice>`. */
 function targetsOf({ records, instances, self, restarting, routerOf }: RoutingView) {
   const staying = new Set(
     [...records.assignments.values()].flatMap(({ record }) =>
@@ -132,7 +135,8 @@ function targetsOf({ records, instances, self, restarting, routerOf }: RoutingVi
   )
   const targets = new Map<string, BuildTarget[]>()
   for (const { id, node, port, build, blueprint, slice, state, isNodeUp } of instances) {
-    if (state !== 'healthy' || !(isNodeUp || node === restarting)) continue
+    const isReachable = isNodeUp || node === restarting
+    if (state !== 'healthy' || !isReachable) continue
     const isLeaving = !staying.has(`${id} ${build}`)
     const router = node === self ? undefined : routerOf(node)
     if (node !== self && (router === undefined || isLeaving)) continue

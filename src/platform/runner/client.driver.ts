@@ -10,24 +10,24 @@ import { ALIVE_MS, type InstanceSpec, type InstanceStatus, type RunnerMessage } 
 import { killRunner, startRunner } from './start.process.ts'
 
 export type RunnerOptions = NodeLease & {
-  /** The data directory of the node. */
+  /** The node's data directory. */
   readonly directory: string
-  /** The directory of the runner's own files, if that is not the data directory. */
+  /** Directory for the runner's own files. Defaults to the data directory. */
   readonly home?: string
-  /** The runner only finishes what it runs, and no other is started in its home. */
+  /** Whether the runner only finishes its current instances. If it exits, it is not replaced. */
   readonly isRetired?: boolean
-  /** Called with all instances, after each change and once a second while they use anything. */
+  /** Called with the status of all instances after each change, and every second while any run. */
   readonly onState: (instances: readonly InstanceStatus[]) => void
   /**
-   * Called with what is wrong with the runner, when it does not start or does not answer. It is
-   * tried again until it does.
+   * Called with the reason when the runner fails to start or stops responding. The client keeps
+   * retrying.
    */
   readonly onFailure: (reason: string) => void
 }
 
 /**
- * A node's connection to its runner. Finds a running one, or starts one as soon as there is
- * something to run. If it dies, a new one runs the same instances.
+ * A node's connection to its runner. Connects to an existing runner, or starts one when there is
+ * something to run. If the runner dies, a new one is started with the same instances.
  */
 export class Runner {
   readonly #options: RunnerOptions
@@ -36,24 +36,24 @@ export class Runner {
   #socket: Socket | undefined
   #retry: NodeJS.Timeout | undefined
   readonly #watchdog: NodeJS.Timeout
-  /** A runner that this process has started lives, or has just failed. */
+  /** Whether a runner started by this process is running, or has only just failed. */
   #isStarting = false
-  /** How long an expected runner has been silent. */
+  /** Time since the last message, counted while a runner is expected to respond. */
   #silentMs = 0
   #isClosed = false
 
   /**
-   * Resolves when a runner that is there has reported the status of its instances, or when there is
-   * none.
+   * Connects to the runner. Resolves when it has reported its instances, when there is no runner,
+   * or after `CONNECT_TIMEOUT_MS`.
    */
   static async connect(options: RunnerOptions): Promise<Runner> {
     const runner = new Runner(options)
-    const late = new AbortController()
+    const timeout = new AbortController()
     await Promise.race([
       runner.#connect(),
-      sleep(HEARTBEAT_MS, undefined, late).catch(() => undefined),
+      sleep(CONNECT_TIMEOUT_MS, undefined, timeout).catch(() => undefined),
     ])
-    late.abort()
+    timeout.abort()
     return runner
   }
 
@@ -63,46 +63,51 @@ export class Runner {
     this.#watchdog = setInterval(() => this.#replaceIfSilent(), ALIVE_MS)
   }
 
-  /** Whether it is of an older release, and would ignore the newer fields of a spec. */
+  /** Whether the runner is from an older release, and would ignore newer spec fields. */
   get isOutdated(): boolean {
     return this.#socket !== undefined && this.#healthyTimes.isRunnerOutdated
   }
 
-  /** Sets the complete list of instances; sent while it is valid. */
+  /** Sets the complete list of instances. The list is sent only while the node's lease is valid. */
   run(instances: readonly InstanceSpec[]): void {
     this.#renewal.setInstances(instances)
     if (this.#socket === undefined && this.#hasWork) this.#connectSoon(0)
   }
 
-  /** Sends the list again, which starts instances that had ended while the node was cut off. */
+  /**
+   * Resends the list, which restarts instances that were stopped while the node was partitioned.
+   */
   repeat(): void {
     this.#renewal.sendList()
   }
 
-  /** Stops all instances within their own grace periods, also if the lease is not current. */
+  /** Stops all instances, each within its grace period, even if the node's lease has expired. */
   stopAll(): void {
     this.#renewal.setInstances(undefined)
     if (this.#socket !== undefined) sendMessage(this.#socket, { kind: 'run', instances: [] })
   }
 
-  /** Ends all instances and the runner; resolves when they are gone, with whether there was one. */
+  /**
+   * Stops all instances and the runner, and waits for the exit. Returns false if there was no
+   * runner.
+   */
   async quit(): Promise<boolean> {
     this.#renewal.setInstances(undefined)
     if (this.#socket === undefined) await this.#connect()
     const socket = this.#socket
     if (socket !== undefined) {
-      const gone = new Promise((resolve) => socket.once('close', resolve))
+      const closed = new Promise((resolve) => socket.once('close', resolve))
       sendMessage(socket, { kind: 'quit' })
       const kill = () => void killRunner(this.#home)
       const deadline = setTimeout(kill, QUIT_TIMEOUT_MS)
-      await gone
+      await closed
       clearTimeout(deadline)
     }
     this.close()
     return socket !== undefined
   }
 
-  /** Leaves the runner to the next process of this node. */
+  /** Disconnects, and leaves the runner running for the node's next process. */
   close(): void {
     this.#isClosed = true
     clearTimeout(this.#retry)
@@ -115,7 +120,7 @@ export class Runner {
     return this.#options.home ?? this.#options.directory
   }
 
-  /** Whether a runner is expected to respond. A retired one is, until it has exited. */
+  /** Whether a runner is expected to respond. A retired runner is expected until it exits. */
   get #hasWork(): boolean {
     return !this.#isClosed && (this.#options.isRetired || this.#renewal.hasInstances)
   }
@@ -125,7 +130,7 @@ export class Runner {
     this.#retry = setTimeout(() => void this.#connect(), waitMs)
   }
 
-  /** Resolves when a runner has said something, or there is none. */
+  /** Opens the socket. Resolves on the runner's first message, or when the socket closes. */
   #connect(): Promise<void> {
     return new Promise((resolve) => {
       const socket = connect(socketPath(this.#home))
@@ -142,15 +147,15 @@ export class Runner {
         resolve()
       })
       socket.on('error', ({ code }: NodeJS.ErrnoException) => {
-        // EAGAIN comes from one that has too many callers.
+        // Other errors do not mean that the runner is gone. EAGAIN means that its backlog is full.
         if (!this.#hasWork || (code !== 'ENOENT' && code !== 'ECONNREFUSED')) return
-        if (this.#options.isRetired) void this.#forgetRetired()
+        if (this.#options.isRetired) void this.#cleanUpRetired()
         else this.#start()
       })
       socket.on('close', () => {
-        // The runner's instances have ended with it.
-        const hasEnded = this.#socket !== undefined && !this.#options.isRetired
-        if (hasEnded && !this.#isClosed) this.#options.onState([])
+        // If the runner has exited, so have its instances.
+        const hasExited = this.#socket !== undefined && !this.#options.isRetired
+        if (hasExited && !this.#isClosed) this.#options.onState([])
         this.#socket = undefined
         this.#renewal.disconnected()
         if (this.#hasWork) this.#connectSoon(RETRY_MS)
@@ -160,20 +165,21 @@ export class Runner {
   }
 
   /**
-   * Called regularly. The time is counted in calls, since a node that was stopped has heard nobody.
+   * Kills a runner that has stopped responding. Silence is counted in calls, not by the clock, so
+   * that a pause of the node itself is not blamed on the runner.
    */
   #replaceIfSilent(): void {
     this.#silentMs = this.#hasWork ? this.#silentMs + ALIVE_MS : 0
-    if (this.#silentMs < SILENCE_MS) return
+    if (this.#silentMs < SILENCE_TIMEOUT_MS) return
     this.#silentMs = 0
     this.#options.onFailure(
-      `the runner has not responded for ${SILENCE_MS / 1_000} s and is being replaced`,
+      `the runner has not responded for ${SILENCE_TIMEOUT_MS / 1_000} s and is being replaced`,
     )
     void killRunner(this.#home)
   }
 
-  /** Kills what a retired runner has left, since no successor in its home will. */
-  async #forgetRetired(): Promise<void> {
+  /** Kills the processes left by a retired runner, since no new runner in its home will do that. */
+  async #cleanUpRetired(): Promise<void> {
     this.close()
     await killRunner(this.#home)
     this.#options.onState([])
@@ -182,36 +188,36 @@ export class Runner {
   #start(): void {
     if (this.#isStarting) return
     this.#isStarting = true
-    const nextMs = performance.now() + PAUSE_MS
-    const ended = (failure: string | undefined) => {
+    const nextMs = performance.now() + RESTART_INTERVAL_MS
+    const onExit = (failure: string | undefined) => {
       if (failure !== undefined) this.#options.onFailure(failure)
-      const again = () => {
+      const allowRestart = () => {
         this.#isStarting = false
       }
-      setTimeout(again, Math.max(nextMs - performance.now(), 0)).unref()
+      setTimeout(allowRestart, Math.max(nextMs - performance.now(), 0)).unref()
     }
     try {
-      startRunner(this.#options.directory, ended, this.#home)
+      startRunner(this.#options.directory, onExit, this.#home)
     } catch (error) {
-      ended(errorMessage(error))
+      onExit(errorMessage(error))
     }
   }
 }
 
-/** A runner listens some 100 ms after it was started. */
+/** Delay between connection attempts. A runner starts listening after about 100 ms. */
 const RETRY_MS = 20
 
-/** From the start of one to that of the next, if the first one fails. */
-const PAUSE_MS = 1_000
+/** Minimum interval between two attempts to start a runner. */
+const RESTART_INTERVAL_MS = 1_000
 
 /**
- * Several times what a runner lets pass between two messages; less, and a busy machine would cost
- * all instances.
+ * Time without a message after which a runner is replaced. It is several report intervals, since a
+ * false alarm on a busy machine would kill all instances.
  */
-const SILENCE_MS = 30_000
+const SILENCE_TIMEOUT_MS = 30_000
 
-/** Instances have 10 s to end. A runner that takes much longer is frozen, and is killed. */
+/** Time after which a quitting runner counts as frozen and is killed. Its instances get 10 s. */
 const QUIT_TIMEOUT_MS = 15_000
 
-/** A node does not wait longer for a runner that is stopped. */
-const HEARTBEAT_MS = 2_000
+/** Maximum wait for a runner's first report, in case the runner is frozen. */
+const CONNECT_TIMEOUT_MS = 2_000

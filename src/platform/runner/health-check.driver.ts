@@ -5,18 +5,18 @@ import type { InstanceSpec } from './protocol.ts'
 import type { Health } from './supervisor-messages.ts'
 import { listeningPorts } from './system/listening-ports.disk.ts'
 
-/** The processes of an instance now, and the processor time that they have used. */
+/** An instance's current processes, and their total CPU time. */
 export type Activity = { readonly pids: readonly number[]; readonly cpuMs: number }
 
-/** The health checks of one process, from its start on. */
+/** Runs the health checks for one process, and diagnoses a port that stays closed at startup. */
 export class HealthCheck {
   readonly #spec: InstanceSpec
   readonly #ports: Ports
   readonly #diagnosis: PortDiagnosis
   readonly #startMs = performance.now()
   #diagnosedMs = this.#startMs
-  #finding: Health | undefined
-  #hasAnswered = false
+  #diagnosedHealth: Health | undefined
+  #wasEverHealthy = false
 
   constructor(spec: InstanceSpec, ports: Ports) {
     this.#spec = spec
@@ -26,23 +26,26 @@ export class HealthCheck {
 
   async run(activity: () => Activity): Promise<Health> {
     const { health, portName } = await this.#probe()
-    this.#hasAnswered ||= health.isHealthy
-    if (health.isHealthy || !health.isClosed || this.#hasAnswered) return health
+    this.#wasEverHealthy ||= health.isHealthy
+    if (health.isHealthy || !health.isClosed || this.#wasEverHealthy) return health
     const nowMs = performance.now()
-    if (nowMs - this.#diagnosedMs >= DIAGNOSIS_MS && !this.#finding?.isHealthy) {
+    if (nowMs - this.#diagnosedMs >= DIAGNOSIS_INTERVAL_MS && !this.#diagnosedHealth?.isHealthy) {
       const { pids, cpuMs } = activity()
       const listening = await listeningPorts(pids)
       const ageMs = nowMs - this.#startMs
       this.#diagnosedMs = nowMs
       // The program may have opened the port since the probe.
-      const again = await this.#probe()
-      if (again.health.isHealthy || !again.health.isClosed) return again.health
-      this.#finding = this.#diagnosis.judge({ ageMs, cpuMs, listening }, portName)
+      const retry = await this.#probe()
+      if (retry.health.isHealthy || !retry.health.isClosed) return retry.health
+      this.#diagnosedHealth = this.#diagnosis.judge({ ageMs, cpuMs, listening }, portName)
     }
-    return this.#finding ?? health
+    return this.#diagnosedHealth ?? health
   }
 
-  /** Requests go to its own port, which therefore has to be open whichever one `health` uses. */
+  /**
+   * Probes the main port, and then the health port if there is one. The main port receives the
+   * requests, so it must be open in either case.
+   */
   async #probe(): Promise<{ readonly health: Health; readonly portName?: string }> {
     const { health: path, healthPort: portName, isWorker } = this.#spec
     const { port, named } = this.#ports
@@ -55,6 +58,7 @@ export class HealthCheck {
 }
 
 /**
- * Reading the sockets of a machine takes milliseconds, and a start is probed many times a second.
+ * Minimum interval between diagnoses. Reading a machine's socket table takes milliseconds, and a
+ * starting instance is probed many times a second.
  */
-const DIAGNOSIS_MS = 1_000
+const DIAGNOSIS_INTERVAL_MS = 1_000

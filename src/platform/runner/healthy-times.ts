@@ -1,11 +1,17 @@
 import type { InstanceStatus } from './protocol.ts'
 
-/** Adds `healthyMs` to the reports of an older runner, counted from when this node saw them. */
+/**
+ * Adds `healthyMs` to an older runner's reports, counted from when this node first saw an instance
+ * healthy.
+ */
 export class HealthyTimes {
   #sinceMs: ReadonlyMap<string, number> = new Map()
   #isRunnerOutdated = false
 
-  /** Whether the last report was that of an older runner. One without instances ends by itself. */
+  /**
+   * Whether the last report came from an older runner. An empty report counts as current, since a
+   * runner without instances exits anyway.
+   */
   get isRunnerOutdated(): boolean {
     return this.#isRunnerOutdated
   }
@@ -23,7 +29,7 @@ export class HealthyTimes {
   }
 }
 
-/** Changes with each restart, also one that falls between two reports. */
+/** Returns a key that changes with each restart, including a restart between two reports. */
 function processKey({ id, startedMs }: InstanceStatus): string {
   return `${id} ${startedMs}`
 }

@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process'
 import { type Ports, withPorts } from './placeholders.ts'
 import type { InstanceSpec } from './protocol.ts'
 
-/** Writes the instance's files into its working directory, readable for its user alone. */
+/** Writes the instance's files to its working directory, readable only by its user. */
 export function writeFiles(spec: InstanceSpec, ports: Ports): Promise<void> {
   const files = (spec.files ?? []).map((file) => {
     if ('base64' in file) return file
@@ -12,24 +12,24 @@ export function writeFiles(spec: InstanceSpec, ports: Ports): Promise<void> {
   return replaceFiles(spec, files)
 }
 
-/** Removes them, so that no secret outlives its process. */
+/** Removes the instance's files, so that no secret outlives its process. */
 export function removeFiles(spec: InstanceSpec): Promise<void> {
   const files = (spec.files ?? []).map(({ path }) => ({ path }))
   return replaceFiles(spec, files)
 }
 
 /**
- * Done by a process of the instance's user. The directory is the program's, which could leave a
- * link there to a file that only the runner may write.
+ * Writes or deletes files in a child process that runs as the instance's user. The program owns the
+ * directory, and could plant a link to a file that only the runner may write.
  */
 function replaceFiles({ cwd, user }: InstanceSpec, files: readonly object[]): Promise<void> {
   if (files.length === 0) return Promise.resolve()
   return new Promise((resolve, reject) => {
     const options = { cwd, env: {}, timeout: TIMEOUT_MS, killSignal: 'SIGKILL', ...user } as const
     const args = ['--input-type=commonjs', '--eval', SCRIPT]
-    const child = execFile(process.execPath, args, options, (error, _, reason) => {
+    const child = execFile(process.execPath, args, options, (error, _, stderr) => {
       if (error === null) resolve()
-      else reject(new Error(`its files cannot be written: ${reason || error.signal || error.code}`))
+      else reject(new Error(`its files cannot be written: ${stderr || error.signal || error.code}`))
     })
     child.stdin?.on('error', () => {}).end(JSON.stringify(files))
   })
@@ -49,5 +49,5 @@ try {
   process.exitCode = 1
 }`
 
-/** Writing the files takes some 50 ms; this is for a disk that hangs. */
+/** Timeout in case the disk hangs. Writing the files normally takes about 50 ms. */
 const TIMEOUT_MS = 30_000

@@ -4,8 +4,8 @@ import type { InstanceSpec, InstanceState, InstanceStatus } from './protocol.ts'
 import type { Health, InstanceInput, RunnerEffect, Usage } from './supervisor-messages.ts'
 
 /**
- * One input to the supervisor: its time, the last time a node has confirmed the list, and the
- * resulting effects.
+ * Context of one supervisor step: the current time, the time of the node's last `alive` message,
+ * and the list that collects the step's effects.
  */
 export type Turn = {
   readonly nowMs: number
@@ -17,7 +17,7 @@ export type Turn = {
 export class Instance {
   #spec: InstanceSpec
   #phase: Phase = { kind: 'away' }
-  /** The spec to start once the current process has ended. */
+  /** The spec to start when the current process has exited. */
   #next: InstanceSpec | undefined
   #port = 0
   #ports: InstanceStatus['ports']
@@ -25,12 +25,12 @@ export class Instance {
   #pid: number | undefined
   #startedMs = 0
   #restarts = 0
-  /** In a row, without a calm time between them. */
+  /** Consecutive crashes. The count restarts after `STABLE_MS` of uptime. */
   #crashes = 0
   #reason: string | undefined
   #lastCrash: InstanceStatus['lastCrash']
   #usage: Usage = NO_USAGE
-  /** When the others have heard its node last, if that has said so. */
+  /** When a majority last heard from the node, according to its `late` messages. */
   #heardMs = Number.NEGATIVE_INFINITY
 
   constructor(spec: InstanceSpec, turn: Turn) {
@@ -42,7 +42,7 @@ export class Instance {
     return this.#phase.kind === 'gone'
   }
 
-  /** Whether it is stopped until a node sends another list. */
+  /** Whether the lease has expired, so that the instance is stopped until the node sends a list. */
   get isAway(): boolean {
     return this.#phase.kind === 'away'
   }
@@ -80,7 +80,7 @@ export class Instance {
     return Math.round(phase.passed.lastMs - phase.passed.firstMs)
   }
 
-  /** When the next `tick` is needed, if a node was there at `aliveMs` last. */
+  /** Returns when the next `tick` is due, given the time of the node's last `alive` message. */
   dueMs(aliveMs: number): number {
     const leaseMs = this.#hasLease ? this.#leaseEndMs(aliveMs) : NEVER
     const phase = this.#phase
@@ -98,7 +98,7 @@ export class Instance {
     }
   }
 
-  /** Extends its deadlines by the time in which the runner itself did not run. */
+  /** Extends the health deadlines by the time for which the runner itself was paused. */
   forgive(lateMs: number): void {
     const phase = this.#phase
     if (phase.kind === 'starting') this.#phase = { ...phase, untilMs: phase.untilMs + lateMs }
@@ -107,17 +107,18 @@ export class Instance {
 
   tick(turn: Turn): void {
     const phase = this.#phase
-    if (this.#hasLease && this.#isAlone(turn)) {
-      this.#leave(turn)
+    if (this.#hasLease && this.#isLeaseExpired(turn)) {
+      this.#stopForExpiredLease(turn)
     } else if (phase.kind === 'stopping' && turn.nowMs >= phase.killMs) {
-      this.#phase = { ...phase, killMs: turn.nowMs + KILL_AGAIN_MS }
+      this.#phase = { ...phase, killMs: turn.nowMs + KILL_RETRY_MS }
       turn.effects.push({ kind: 'kill', id: this.#spec.id })
     } else if (phase.kind === 'pausing' && turn.nowMs >= phase.untilMs) {
       this.#restarts++
       this.#start(turn)
     } else if (phase.kind === 'starting' && turn.nowMs >= phase.untilMs) {
       const { reason = 'it has not responded', advice } = phase.complaint ?? {}
-      this.#fail(withAdvice(`${reason} after ${seconds(this.#spec.startTimeoutMs)}`, advice), turn)
+      const timedOut = `${reason} after ${seconds(this.#spec.startTimeoutMs)}`
+      this.#fail(withAdvice(timedOut, advice), turn)
     } else if ((phase.kind === 'starting' || phase.kind === 'up') && turn.nowMs >= phase.probeMs) {
       this.#phase = { ...phase, probeMs: NEVER }
       turn.effects.push({ kind: 'probe', spec: this.#spec })
@@ -133,10 +134,10 @@ export class Instance {
         if (this.#phase.kind === 'starting') this.#phase = { ...this.#phase, probeMs: turn.nowMs }
         break
       case 'ended':
-        this.#ended(input.reason, turn)
+        this.#handleExit(input.reason, turn)
         break
       case 'probed':
-        if (!this.#probed(input.health, turn)) return
+        if (!this.#handleProbe(input.health, turn)) return
         break
       case 'overran':
         if (this.#phase.kind !== 'starting' && this.#phase.kind !== 'up') return
@@ -146,7 +147,7 @@ export class Instance {
     turn.effects.push({ kind: 'report' })
   }
 
-  /** Takes what a node has said with `late`. */
+  /** Renews the lease from `atMs`, the time given by a `late` message. */
   heard(atMs: number): void {
     this.#heardMs = Math.max(this.#heardMs, atMs)
   }
@@ -155,23 +156,23 @@ export class Instance {
     if (this.#pid !== undefined) this.#usage = usage
   }
 
-  /** Makes it the instance that `spec` describes. */
+  /** Applies a desired spec. A new revision replaces the running process. */
   want(spec: InstanceSpec, turn: Turn): void {
     const phase = this.#phase
-    const isSame = spec.revision === this.#spec.revision
-    // The new lease holds for the process that runs now, too.
+    const isSameRevision = spec.revision === this.#spec.revision
+    // The new lease duration also applies to the running process.
     this.#spec = { ...this.#spec, outlivesNodeMs: spec.outlivesNodeMs }
     if (phase.kind === 'stopping') {
-      // A crashed instance has to wait for its pause, unless it is replaced.
-      const isFaulty = phase.after === 'pause' && isSame
-      if (!isFaulty) {
+      // A crashed instance must still wait for its back-off, unless the revision has changed.
+      const mustBackOff = phase.after === 'pause' && isSameRevision
+      if (!mustBackOff) {
         this.#next = spec
         this.#phase = { ...phase, after: 'start' }
       }
-    } else if (phase.kind === 'away' || (!isSame && phase.kind === 'pausing')) {
+    } else if (phase.kind === 'away' || (!isSameRevision && phase.kind === 'pausing')) {
       this.#replace(spec)
       this.#start(turn)
-    } else if (!isSame) {
+    } else if (!isSameRevision) {
       this.#next = spec
       this.#stop('start', turn)
     }
@@ -195,14 +196,14 @@ export class Instance {
     return this.#spec.outlivesNodeMs ?? NEVER
   }
 
-  /** Whether something changes when its node is away for too long. */
+  /** Whether the expiry of the lease would change the current phase. */
   get #hasLease(): boolean {
     const phase = this.#phase
     if (phase.kind === 'stopping') return !phase.isHurried
     return phase.kind !== 'away' && phase.kind !== 'gone'
   }
 
-  #isAlone({ nowMs, aliveMs }: Turn): boolean {
+  #isLeaseExpired({ nowMs, aliveMs }: Turn): boolean {
     return nowMs >= this.#leaseEndMs(aliveMs)
   }
 
@@ -210,7 +211,7 @@ export class Instance {
     return Math.max(aliveMs, this.#heardMs) + this.#leaseMs
   }
 
-  #leave(turn: Turn): void {
+  #stopForExpiredLease(turn: Turn): void {
     const phase = this.#phase
     this.#reason = `the node that runs the instance has not responded for ${seconds(this.#leaseMs)}`
     turn.effects.push({ kind: 'report' })
@@ -221,19 +222,19 @@ export class Instance {
     if (phase.kind !== 'stopping') this.#stop('away', turn)
     const stopping = this.#phase
     if (stopping.kind !== 'stopping') return
-    const killMs = Math.min(stopping.killMs, turn.nowMs + AWAY_GRACE_MS)
+    const killMs = Math.min(stopping.killMs, turn.nowMs + EXPIRED_LEASE_GRACE_MS)
     const after = stopping.after === 'go' ? 'go' : 'away'
     this.#phase = { kind: 'stopping', killMs, after, isHurried: true }
   }
 
   #start(turn: Turn): void {
     turn.effects.push({ kind: 'report' })
-    if (this.#isAlone(turn)) {
+    if (this.#isLeaseExpired(turn)) {
       this.#phase = { kind: 'away' }
       return
     }
     this.#startedMs = turn.nowMs
-    // The first probe follows when there is a process.
+    // The first probe is scheduled when the process has started.
     const untilMs = turn.nowMs + this.#spec.startTimeoutMs
     this.#phase = { kind: 'starting', untilMs, probeMs: NEVER, complaint: undefined }
     turn.effects.push({ kind: 'start', spec: this.#spec, port: this.#port })
@@ -257,29 +258,29 @@ export class Instance {
   }
 
   /**
-   * Kills it for its own fault, without SIGTERM: a program that hangs or is out of memory could not
-   * react.
+   * Records a crash and kills the process. SIGTERM is skipped, since a program that hangs or is out
+   * of memory could not handle it.
    */
   #fail(reason: string, turn: Turn): void {
     this.#recordCrash(reason, turn)
     this.#phase = {
       kind: 'stopping',
-      killMs: turn.nowMs + KILL_AGAIN_MS,
+      killMs: turn.nowMs + KILL_RETRY_MS,
       after: 'pause',
       isHurried: false,
     }
     turn.effects.push({ kind: 'kill', id: this.#spec.id }, { kind: 'report' })
   }
 
-  #ended(reason: string, turn: Turn): void {
+  #handleExit(reason: string, turn: Turn): void {
     const phase = this.#phase
     this.#pid = undefined
     this.#usage = NO_USAGE
     if (phase.kind === 'starting' || phase.kind === 'up') {
       this.#recordCrash(reason, turn)
-      this.#pause(turn)
+      this.#backOff(turn)
     } else if (phase.kind === 'stopping') {
-      if (phase.after === 'pause') this.#pause(turn)
+      if (phase.after === 'pause') this.#backOff(turn)
       else if (phase.after === 'away') this.#phase = { kind: 'away' }
       else if (phase.after === 'go') this.#phase = { kind: 'gone' }
       else {
@@ -291,18 +292,18 @@ export class Instance {
 
   #recordCrash(reason: string, { nowMs }: Turn): void {
     const phase = this.#phase
-    const wasCalm = phase.kind === 'up' && nowMs - phase.sinceMs >= CALM_MS
-    this.#crashes = wasCalm ? 1 : this.#crashes + 1
+    const wasStable = phase.kind === 'up' && nowMs - phase.sinceMs >= STABLE_MS
+    this.#crashes = wasStable ? 1 : this.#crashes + 1
     this.#reason = reason
     this.#lastCrash = { atMs: Math.round(nowMs), reason }
   }
 
-  #pause({ nowMs }: Turn): void {
+  #backOff({ nowMs }: Turn): void {
     this.#phase = { kind: 'pausing', untilMs: nowMs + backOffMs(BACK_OFF, this.#crashes) }
   }
 
-  /** Handles a probe; returns whether the status has changed. */
-  #probed(health: Health, turn: Turn): boolean {
+  /** Handles a probe result, and reports whether the status has changed. */
+  #handleProbe(health: Health, turn: Turn): boolean {
     const phase = this.#phase
     if (health.isHealthy) this.#isWorker = health.isWorker
     if (phase.kind === 'starting') {
@@ -314,13 +315,13 @@ export class Instance {
           answeredMs: turn.nowMs,
           passed: { firstMs: turn.nowMs, lastMs: turn.nowMs },
           misses: 0,
-          probeMs: turn.nowMs + PROBE_AGAIN_MS,
+          probeMs: turn.nowMs + PROBE_FAST_INTERVAL_MS,
         }
         return true
       }
       const pauseMs = Math.min(
-        Math.max((turn.nowMs - this.#startedMs) / 10, PROBE_FIRST_MS),
-        PROBE_AGAIN_MS,
+        Math.max((turn.nowMs - this.#startedMs) / 10, PROBE_MIN_INTERVAL_MS),
+        PROBE_FAST_INTERVAL_MS,
       )
       this.#phase = { ...phase, complaint: health, probeMs: turn.nowMs + pauseMs }
       if (health.advice === undefined) return false
@@ -330,18 +331,19 @@ export class Instance {
     if (phase.kind !== 'up') return false
     const before = this.#state
     const answeredMs = health.isHealthy || !health.isSilent ? turn.nowMs : phase.answeredMs
-    if (turn.nowMs - answeredMs >= Math.max(this.#spec.startTimeoutMs, SILENCE_MS)) {
+    if (turn.nowMs - answeredMs >= Math.max(this.#spec.startTimeoutMs, HANG_TIMEOUT_MS)) {
       this.#fail(`has not responded for ${seconds(turn.nowMs - answeredMs)}`, turn)
       return false
     }
     const misses = health.isHealthy ? 0 : phase.misses + 1
     const firstMs = before === 'healthy' ? phase.passed.firstMs : turn.nowMs
     const passed = health.isHealthy ? { firstMs, lastMs: turn.nowMs } : phase.passed
-    const isYoung = turn.nowMs - firstMs < YOUNG_MS
-    const probeMs = turn.nowMs + (health.isHealthy && !isYoung ? PROBE_MS : PROBE_AGAIN_MS)
+    const isNewlyHealthy = turn.nowMs - firstMs < NEWLY_HEALTHY_MS
+    const isSteady = health.isHealthy && !isNewlyHealthy
+    const probeMs = turn.nowMs + (isSteady ? PROBE_INTERVAL_MS : PROBE_FAST_INTERVAL_MS)
     this.#phase = { ...phase, answeredMs, passed, misses, probeMs }
     this.#reason = health.isHealthy || misses < MISSES_MAX ? undefined : health.reason
-    return isYoung || this.#state !== before
+    return isNewlyHealthy || this.#state !== before
   }
 }
 
@@ -351,38 +353,44 @@ const NO_USAGE: Usage = { memoryBytes: 0, cpuMs: 0 }
 const BACK_OFF = { firstMs: 1_000, maxMs: 60_000 }
 
 /**
- * The first restarts take 15 s plus the time of the starts; a program that still crashes will
- * hardly recover by itself.
+ * Consecutive crashes after which an instance counts as failed. The back-offs until then add up to
+ * 15 s, and a program that still crashes is unlikely to recover.
  */
 const CRASHES_MAX = 5
 
-/** After this time the next crash counts as the first one. */
-const CALM_MS = 5 * 60_000
+/** Uptime after which the crash count is reset. */
+const STABLE_MS = 5 * 60_000
 
 /**
- * A small module listens after 60 ms; finding a closed port costs nothing. Later probes wait a
- * tenth of the time passed.
+ * Shortest probe interval at startup. A small module listens after 60 ms, and probing a closed port
+ * is cheap. The interval grows to a tenth of the time since the start.
  */
-const PROBE_FIRST_MS = 5
-const PROBE_AGAIN_MS = 1_000
-const PROBE_MS = 5_000
+const PROBE_MIN_INTERVAL_MS = 5
+const PROBE_FAST_INTERVAL_MS = 1_000
+const PROBE_INTERVAL_MS = 5_000
 
-/** An instance is probed every second for this long: a rollout waits for its `healthyMs`. */
-const YOUNG_MS = 10_000
+/**
+ * A newly healthy instance is probed every second for this long, since rollouts wait for its
+ * `healthyMs`.
+ */
+const NEWLY_HEALTHY_MS = 10_000
 
-/** A single slow answer, for instance during a garbage collection, is harmless. */
+/**
+ * Consecutive failed probes that make an instance unhealthy. One slow response, as during a garbage
+ * collection, is harmless.
+ */
 const MISSES_MAX = 3
 
-/** A program counts as hanging only after this long. */
-const SILENCE_MS = 30_000
+/** Minimum time without a response before a program counts as hung. */
+const HANG_TIMEOUT_MS = 30_000
 
 /**
- * Without its node, an instance has so long to end: another node may start it 2 s after the time is
- * up, and killing takes a moment too.
+ * Grace period after the lease expires. Another node may start the instance 2 s after the expiry,
+ * and killing it takes a moment too.
  */
-const AWAY_GRACE_MS = 1_500
+const EXPIRED_LEASE_GRACE_MS = 1_500
 
-const KILL_AGAIN_MS = 1_000
+const KILL_RETRY_MS = 1_000
 
 function withAdvice(reason: string, advice: string | undefined): string {
   return advice === undefined ? reason : `${reason}; ${advice}`
@@ -392,7 +400,9 @@ function seconds(ms: number): string {
   return `${Math.round(ms / 1_000)} s`
 }
 
-/** In the unit that gives the round number its owner has written. */
+/**
+ * Formats a size in binary or decimal megabytes, whichever gives the number that was configured.
+ */
 function megabytes(bytes: number): string {
   const isBinary = bytes % 2 ** 20 === 0
   return `${Math.round(bytes / (isBinary ? 2 ** 20 : 1_000_000))} MB`

@@ -2,24 +2,24 @@ import type { Unhealthy } from './supervisor-messages.ts'
 
 /** The states of an `Instance`, each with its deadlines. */
 export type Phase =
-  /** From the start of a process until it is healthy. `complaint`: what the last probe found. */
+  /** The process is started but not yet healthy. `lastFailure` is the last failed probe. */
   | {
       readonly kind: 'starting'
       readonly untilMs: number
       readonly probeMs: number
       readonly complaint: Unhealthy | undefined
     }
-  /** `misses`: probes in a row that found it unwell. */
+  /** The process has passed its first health check. `misses` counts consecutive failed probes. */
   | {
       readonly kind: 'up'
       readonly sinceMs: number
       readonly answeredMs: number
-      /** The first and the last passed health check since it was last unhealthy. */
+      /** Times of the first and last passed health check since the instance was last unhealthy. */
       readonly passed: { readonly firstMs: number; readonly lastMs: number }
       readonly misses: number
       readonly probeMs: number
     }
-  /** `isHurried`: its node is away, and its grace was cut short for that. */
+  /** The process was signalled. `isHurried` means that an expired lease cut its grace period. */
   | {
       readonly kind: 'stopping'
       readonly killMs: number
@@ -27,9 +27,11 @@ export type Phase =
       readonly isHurried: boolean
     }
   | { readonly kind: 'pausing'; readonly untilMs: number }
-  /** Not running until a node says that it should. */
+  /** The lease has expired. The instance is stopped until the node sends a list. */
   | { readonly kind: 'away' }
   | { readonly kind: 'gone' }
 
-/** What follows when the process has ended. */
+/**
+ * What to do when a stopping process has exited: restart, back off, await the node, or remove it.
+ */
 export type After = 'start' | 'pause' | 'away' | 'go'

@@ -18,20 +18,20 @@ import { putLast, weighSession } from './system/priority.process.ts'
 import { listProcesses, memoryOf } from './system/process-table.process.ts'
 import { setprivPrefix } from './system/setpriv.process.ts'
 
-/** One process of an instance with its child processes, in a session of its own. */
+/** One run of an instance: its process and all descendants, in their own session. */
 export class InstanceProcess {
   readonly spec: InstanceSpec
   readonly #log: LogWriter
-  /** Unique on this machine, whichever nodes it has. */
+  /** Name that is unique on this machine, even if the machine has several nodes. */
   readonly #name: string
   readonly #listeners: Listeners
   readonly #cgroups: CgroupTree | undefined
   #cgroup: Cgroup | undefined
   #child: ChildProcess | undefined
   #healthCheck: HealthCheck | undefined
-  /** As it was seen last. */
+  /** The instance's processes at the last scan. */
   #family: readonly ProcessEntry[] = []
-  #isUnwanted = false
+  #isStopRequested = false
   #isKilled = false
   #isYielding = false
 
@@ -50,50 +50,53 @@ export class InstanceProcess {
   }
 
   /**
-   * Starts it on `before` if that is free, else on another port that is not in `taken`. Calls
-   * `started`, and resolves with the reason when it has ended and nothing is left of it.
+   * Runs the program on `previousPort` if that is free, otherwise on a port that is not in `taken`.
+   * Calls `started` when the process exists. Resolves with the exit reason when all its processes
+   * have exited.
    */
   async run(
-    before: number,
+    previousPort: number,
     taken: ReadonlySet<number>,
     started: (pid: number, ports: Ports) => void,
   ): Promise<string> {
     const { listen } = this.spec
-    if (listen === undefined) return this.#run(before, taken, started)
+    if (listen === undefined) return this.#run(previousPort, taken, started)
     const sockets = await this.#listeners.join(listen)
-    return this.#run(before, taken, started, sockets).finally(() => this.#listeners.leave(listen))
+    return this.#run(previousPort, taken, started, sockets).finally(() =>
+      this.#listeners.leave(listen),
+    )
   }
 
   async #run(
-    before: number,
+    previousPort: number,
     taken: ReadonlySet<number>,
     started: (pid: number, ports: Ports) => void,
     sockets: readonly number[] = [],
   ): Promise<string> {
     const { spec } = this
-    const ports = await this.#choosePorts(before, taken)
+    const ports = await this.#choosePorts(previousPort, taken)
     if (ports === undefined) return 'cannot start: all ports are in use'
     const reason = reasonNotToStart(spec)
     if (reason !== undefined) return reason
     try {
       await writeFiles(spec, ports)
-      if (this.#isUnwanted) return 'was stopped before it started'
+      if (this.#isStopRequested) return 'was stopped before it started'
       return await this.#supervise(launch(spec, ports, sockets), ports, started)
     } finally {
-      // What is left goes with the working directory.
+      // If this fails, the files are removed later together with the working directory.
       await removeFiles(spec).catch(() => undefined)
     }
   }
 
-  async #choosePorts(before: number, taken: ReadonlySet<number>): Promise<Ports | undefined> {
-    const port = await freePort(portsFor(this.#name, before, taken))
+  async #choosePorts(previousPort: number, taken: ReadonlySet<number>): Promise<Ports | undefined> {
+    const port = await freePort(portsFor(this.#name, previousPort, taken))
     if (port === undefined) return undefined
     const named: Record<string, number> = {}
     for (const name of this.spec.ports ?? []) {
       const used = new Set([...taken, port, ...Object.values(named)])
-      const further = await freePort(portsFor(`${name}:${this.#name}`, 0, used))
-      if (further === undefined) return undefined
-      named[name] = further
+      const namedPort = await freePort(portsFor(`${name}:${this.#name}`, 0, used))
+      if (namedPort === undefined) return undefined
+      named[name] = namedPort
     }
     return { port, named }
   }
@@ -105,10 +108,10 @@ export class InstanceProcess {
   ): Promise<string> {
     this.#healthCheck = new HealthCheck(this.spec, ports)
     this.#child = child
-    const ended = endOf(child)
+    const exited = exitReasonOf(child)
     const output = new LastOutput()
     if (child.pid !== undefined) {
-      this.#enclose(child.pid)
+      this.#applyLimits(child.pid)
       started(child.pid, ports)
       for (const name of ['stdout', 'stderr'] as const) {
         child[name]?.on('data', (chunk: Buffer) => {
@@ -117,12 +120,12 @@ export class InstanceProcess {
         })
       }
     }
-    const reason = await ended
-    await this.#endRest()
+    const reason = await exited
+    await this.#waitForDescendants()
     return output.outOfMemory(child) ?? reason
   }
 
-  /** Undefined before its process has started. */
+  /** Runs a health check. Returns undefined if the process has not started yet. */
   async checkHealth(): Promise<Health | undefined> {
     return this.#healthCheck?.run(() => {
       return { pids: this.#family.map(({ pid }) => pid), cpuMs: this.usage.cpuMs }
@@ -130,18 +133,18 @@ export class InstanceProcess {
   }
 
   terminate(): void {
-    this.#isUnwanted = true
+    this.#isStopRequested = true
     void this.#signal('SIGTERM')
   }
 
   kill(): void {
-    this.#isUnwanted = true
+    this.#isStopRequested = true
     this.#isKilled = true
     this.#cgroup?.kill()
     void this.#signal('SIGKILL')
   }
 
-  /** Finds what belongs to it in the table of all processes. Called once a second. */
+  /** Finds and remembers the instance's processes in the process table. Called once a second. */
   see(table: readonly ProcessEntry[]): readonly ProcessEntry[] {
     this.#cgroup?.restoreLimits()
     const pid = this.#pid
@@ -157,21 +160,21 @@ export class InstanceProcess {
     }
   }
 
-  /** Whether it has taken more memory than it may. */
+  /** Whether the instance has exceeded its memory limit. */
   get hasOverrun(): boolean {
     if (this.#cgroup?.hasOverrun) return true
     return !this.#cgroup?.countsAllMemory && memoryOf(this.#family) > this.spec.memoryBytes
   }
 
   /**
-   * Gives the node priority for processor time, or ends that. To be repeated, since the system may
-   * put a change off.
+   * Lowers or restores the instance's CPU priority relative to the node. Call it repeatedly, since
+   * the kernel may reject a change temporarily.
    */
   yield(isYielding: boolean): void {
     const pid = this.#pid
-    // The number of a process that has ended may be another one's.
-    const hasEnded = this.#child?.exitCode !== null || this.#child.signalCode !== null
-    if (pid === undefined || hasEnded || isYielding === this.#isYielding) return
+    // The pid of an exited process may have been reused.
+    const hasExited = this.#child?.exitCode !== null || this.#child.signalCode !== null
+    if (pid === undefined || hasExited || isYielding === this.#isYielding) return
     if (this.#cgroup?.yield(isYielding) || weighSession(pid, isYielding)) {
       this.#isYielding = isYielding
     }
@@ -181,7 +184,7 @@ export class InstanceProcess {
     return this.#child?.pid
   }
 
-  #enclose(pid: number): void {
+  #applyLimits(pid: number): void {
     const cgroup = this.#cgroups && Cgroup.make(this.#cgroups, this.#name, this.spec.memoryBytes)
     if (cgroup?.take(pid)) this.#cgroup = cgroup
     else cgroup?.remove()
@@ -190,8 +193,8 @@ export class InstanceProcess {
   }
 
   /**
-   * Signals all its current processes: after the program has ended, children in other sessions
-   * could not be found.
+   * Signals all processes of the instance. They are listed first, since children in other sessions
+   * cannot be found after their parent has exited.
    */
   async #signal(name: NodeJS.Signals): Promise<void> {
     const pid = this.#pid
@@ -206,28 +209,28 @@ export class InstanceProcess {
   }
 
   /**
-   * Waits for processes that the program has left. After a request to stop they may finish until
-   * `kill`.
+   * Waits for the processes that outlive the program. After a stop request they may run until
+   * `kill` is called. Otherwise they are killed immediately.
    */
-  async #endRest(): Promise<void> {
+  async #waitForDescendants(): Promise<void> {
     const pid = this.#pid
     if (pid === undefined) return
-    if (!this.#isUnwanted) this.kill()
+    if (!this.#isStopRequested) this.kill()
     while ((await this.#listProcesses()).length > 0 || this.#cgroup?.isPopulated) {
       if (this.#isKilled) this.kill()
-      await sleep(REST_MS)
+      await sleep(EXIT_POLL_INTERVAL_MS)
     }
     this.#cgroup?.remove()
   }
 }
 
-/** Kills the processes in `known` and their descendants; resolves when they are gone. */
+/** Kills the processes in `known` and their descendants, and waits until they have exited. */
 export async function endFamily(known: readonly Identity[]): Promise<void> {
   while (known.length > 0) {
     const family = familyOf(known, await listProcesses())
     if (family.length === 0) return
     for (const { pid } of family) signal(pid, 'SIGKILL')
-    await sleep(REST_MS)
+    await sleep(EXIT_POLL_INTERVAL_MS)
   }
 }
 
@@ -242,12 +245,15 @@ function launch(spec: InstanceSpec, ports: Ports, sockets: readonly number[]): C
     env: Object.fromEntries(env),
     detached: true,
     stdio: ['ignore', 'pipe', 'pipe', ...sockets],
-    // The system calls behind these also clear the groups, and with root's id its capabilities go.
+    // Setting uid and gid also clears the supplementary groups, and drops root's capabilities.
     ...spec.user,
   })
 }
 
-/** Checked here, since the system's error would name the wrong file or come from `setpriv`. */
+/**
+ * Checks that the command and the working directory exist. The error from `spawn` would name the
+ * wrong file, or come from `setpriv`.
+ */
 function reasonNotToStart({ command, cwd }: InstanceSpec): string | undefined {
   if (!existsSync(command)) return `cannot start: ${command} was not found`
   if (!statSync(cwd, { throwIfNoEntry: false })?.isDirectory()) {
@@ -256,7 +262,7 @@ function reasonNotToStart({ command, cwd }: InstanceSpec): string | undefined {
   return undefined
 }
 
-function endOf(child: ChildProcess): Promise<string> {
+function exitReasonOf(child: ChildProcess): Promise<string> {
   return new Promise((resolve) => {
     child.on('error', ({ message }) => {
       if (child.pid === undefined) resolve(`cannot start: ${message}`)
@@ -268,7 +274,7 @@ function endOf(child: ChildProcess): Promise<string> {
   })
 }
 
-/** Whether there was anybody to get it. */
+/** Sends a signal, and reports whether any process received it. */
 function signal(pid: number, name: NodeJS.Signals | 0): boolean {
   try {
     return process.kill(pid, name)
@@ -277,7 +283,7 @@ function signal(pid: number, name: NodeJS.Signals | 0): boolean {
   }
 }
 
-/** Found when the first instance starts. */
+/** The `setpriv` command prefix. Detected when the first instance starts. */
 let setpriv: readonly string[] | undefined
 
-const REST_MS = 20
+const EXIT_POLL_INTERVAL_MS = 20

@@ -1,24 +1,24 @@
 import { concat } from '../../base/bytes.ts'
 
-/** How a process has ended, as Node reports it. */
-type End = { readonly exitCode: number | null; readonly signalCode: string | null }
+/** Exit status of a child process. */
+type ExitStatus = { readonly exitCode: number | null; readonly signalCode: string | null }
 
-/** Node follows its message with a native stack trace of some kilobytes. */
+/** Bytes kept per stream. Node prints a native stack trace of a few KB after its error message. */
 const KEPT_BYTES = 16 * 1_024
 
-/** What Java prints for `-XX:+ExitOnOutOfMemoryError`, before it ends with this code. */
-const JAVA = /Terminating due to java\.lang\.OutOfMemoryError: ([^\n]{1,100})/
-const JAVA_CODE = 3
+/** Message and exit code of a JVM that exits because of `-XX:+ExitOnOutOfMemoryError`. */
+const JAVA_OOM = /Terminating due to java\.lang\.OutOfMemoryError: ([^\n]{1,100})/
+const JAVA_OOM_EXIT_CODE = 3
 
-/** What V8 prints before it aborts. */
-const JAVASCRIPT = /JavaScript heap out of memory/
+/** Message that V8 prints before it aborts. */
+const V8_OOM = /JavaScript heap out of memory/
 
-/** The end of a program's output, in which a runtime says why it has given up. */
+/** Keeps the tail of a program's output, to detect out-of-memory errors after it exits. */
 export class LastOutput {
   readonly #chunks = { stdout: [] as Uint8Array[], stderr: [] as Uint8Array[] }
   readonly #sizes = { stdout: 0, stderr: 0 }
 
-  /** The chunk must not change afterwards. */
+  /** Appends a chunk without copying it. The caller must not modify the chunk afterwards. */
   add(stream: 'stdout' | 'stderr', chunk: Uint8Array): void {
     const chunks = this.#chunks[stream]
     chunks.push(chunk)
@@ -28,13 +28,13 @@ export class LastOutput {
     }
   }
 
-  /** The reason of an end for lack of heap; undefined for any other end. */
-  outOfMemory({ exitCode, signalCode }: End): string | undefined {
+  /** Returns the exit reason if the program ran out of memory, and undefined otherwise. */
+  outOfMemory({ exitCode, signalCode }: ExitStatus): string | undefined {
     const { stdout, stderr } = this.#chunks
     const text = new TextDecoder('utf-8').decode(concat([...stdout, ...stderr]))
-    const java = exitCode === JAVA_CODE ? JAVA.exec(text)?.[1] : undefined
-    const isAborted = signalCode === 'SIGABRT' && JAVASCRIPT.test(text)
-    const what = isAborted ? 'JavaScript heap' : java?.trim()
-    return what && `ran out of memory (${what}): increase its memory setting`
+    const java = exitCode === JAVA_OOM_EXIT_CODE ? JAVA_OOM.exec(text)?.[1] : undefined
+    const isAborted = signalCode === 'SIGABRT' && V8_OOM.test(text)
+    const area = isAborted ? 'JavaScript heap' : java?.trim()
+    return area && `ran out of memory (${area}): increase its memory setting`
   }
 }

@@ -3,21 +3,22 @@ import { ALIVE_MS, type InstanceSpec, type NodeMessage } from './protocol.ts'
 
 export type NodeLease = {
   /**
-   * Whether the last list is still valid, which needs contact with a majority. Called twice a
-   * second; while it is false, instances with `outlivesNodeMs` end. Those that may overlap have
-   * that time from when a majority has heard this node.
+   * Reports whether the node's lease is valid, which requires contact with a majority. Called twice
+   * a second. While it returns false, no `alive` is sent, so instances stop after their
+   * `outlivesNodeMs`. For instances that may overlap, that time counts from when a majority last
+   * heard from this node.
    */
   readonly isCurrent: () => boolean
-  /** How long ago a majority has heard this node, as far as it knows; infinite if never. */
+  /** Returns the time since a majority is known to have heard from this node, or infinity. */
   readonly heardAgoMs: () => number
-  /** Whether two of the instance may run for a moment. */
+  /** Reports whether two copies of the instance may run concurrently for a short time. */
   readonly mayOverlap: (instance: InstanceSpec) => boolean
 }
 
 /**
- * What a node sends to its runner: the list of instances, and the heartbeats that renew their
- * leases. A list is held back while the node's own lease is not current, since its instances may
- * run elsewhere by then.
+ * Sends the runner its list of instances, and the heartbeats that renew their leases. The list is
+ * withheld while the node's own lease is expired, since its instances may have moved to other
+ * nodes.
  */
 export class LeaseRenewal {
   readonly #lease: NodeLease
@@ -35,13 +36,13 @@ export class LeaseRenewal {
     return this.#instances !== undefined && this.#instances.length > 0
   }
 
-  /** Sets the complete list of instances; undefined while the node has none of its own. */
+  /** Sets the complete list of instances. Undefined means that the node has no list. */
   setInstances(instances: readonly InstanceSpec[] | undefined): void {
     this.#instances = instances
     this.sendList()
   }
 
-  /** Messages go to `send` from now on, beginning with the list. */
+  /** Starts sending messages through `send`, beginning with the list. */
   connected(send: (message: NodeMessage) => void): void {
     this.#send = send
     this.sendList()
@@ -51,7 +52,7 @@ export class LeaseRenewal {
     this.#send = undefined
   }
 
-  /** Sends the list now, or with the first heartbeat at which the node's lease is current. */
+  /** Sends the list now, or with the first heartbeat at which the node's lease is valid. */
   sendList(): void {
     this.#isListSent = false
     if (this.#send === undefined || this.#instances === undefined) return
@@ -66,14 +67,17 @@ export class LeaseRenewal {
   }
 
   #sendHeartbeat(): void {
-    // A node that has just started has no list yet, and renews that of its previous process.
+    // A node that has just started has no list yet, and renews the list of its previous process.
     const isUpToDate = this.#isListSent || this.#instances === undefined
     if (!this.#lease.isCurrent()) this.#sendLate()
     else if (isUpToDate) this.#send?.({ kind: 'alive' })
     else this.sendList()
   }
 
-  /** Renews only the instances of the latest list, which itself cannot be sent now. */
+  /**
+   * Renews the instances that may overlap, while the node's own lease is expired. Only instances in
+   * the latest list are renewed, since the list itself cannot be sent.
+   */
   #sendLate(): void {
     const agoMs = this.#lease.heardAgoMs()
     if (this.#instances === undefined || !Number.isFinite(agoMs)) return

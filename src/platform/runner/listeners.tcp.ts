@@ -7,33 +7,33 @@ import type { ListenSpec } from './protocol.ts'
 type Listener = { readonly socket: BoundSocket; users: number }
 
 /**
- * The sockets on which programs take connections from outside. Programs that ask for the same
- * address get the same socket, so that one can replace the other: there is no moment in which
- * nobody listens, and connections wait until somebody takes them.
+ * Owns the sockets on which programs accept external connections. Programs that request the same
+ * address share one socket, so that one can replace the other without downtime: connections wait in
+ * the backlog until a program accepts them.
  */
 export class Listeners {
   readonly #open = new Map<string, Promise<Listener>>()
 
   /**
-   * Opens the sockets, or gives those that are open; rejects when one has no free port. Call
-   * `leave` once for each success.
+   * Opens or reuses the sockets for `spec`, and returns their file descriptors. Rejects if an
+   * address has no free port. Call `leave` once for each successful call.
    */
   async join(spec: ListenSpec): Promise<readonly number[]> {
     const joined: ListenAddress[] = []
-    const files: number[] = []
+    const descriptors: number[] = []
     try {
       for (const address of addressesIn(spec)) {
-        files.push(await this.#join(address))
+        descriptors.push(await this.#join(address))
         joined.push(address)
       }
-      return files
+      return descriptors
     } catch (cause) {
       for (const address of joined) await this.#leave(address)
       throw cause
     }
   }
 
-  /** Closes the sockets that nobody else uses. */
+  /** Releases the sockets for `spec`, and closes each socket that has no other user. */
   async leave(spec: ListenSpec): Promise<void> {
     for (const address of addressesIn(spec)) await this.#leave(address)
   }
@@ -55,7 +55,9 @@ export class Listeners {
   async #leave(address: ListenAddress): Promise<void> {
     const key = JSON.stringify(address)
     const listener = await this.#open.get(key)
-    if (listener === undefined || --listener.users > 0) return
+    if (listener === undefined) return
+    listener.users--
+    if (listener.users > 0) return
     this.#open.delete(key)
     listener.socket.close()
   }
@@ -67,13 +69,13 @@ function addressesIn({ host, ports, tlsPorts }: ListenSpec): readonly ListenAddr
   return [{ host, ports }, ...(tlsPorts === undefined ? [] : [{ host, ports: tlsPorts }])]
 }
 
-/** On the first port that is free. */
+/** Opens a listening socket on the first free port. */
 async function open({ host, ports }: ListenAddress): Promise<Listener> {
   const { address } = await lookup(host)
   for (const port of ports) {
     const socket = bind(address, port)
     if (socket === undefined) continue
-    if (await listens(socket)) return { socket, users: 0 }
+    if (await startListening(socket)) return { socket, users: 0 }
     socket.close()
   }
   const range =
@@ -96,17 +98,18 @@ const NEEDS_ROOT =
   'is a privileged port: start the node as root, or give it the capability CAP_NET_BIND_SERVICE'
 
 /**
- * Several processes may bind a port until one listens, and a process that listens also takes
- * connections. So another one begins to, and ends before any can come.
+ * Puts a bound socket into the listening state, and reports whether that succeeded. Until then,
+ * other processes can bind the same port. A Node process that listens also accepts connections, so
+ * a child process calls listen and exits immediately.
  */
-async function listens(socket: BoundSocket): Promise<boolean> {
-  const helper = spawn(process.execPath, ['--eval', LISTEN], {
+async function startListening(socket: BoundSocket): Promise<boolean> {
+  const child = spawn(process.execPath, ['--eval', LISTEN_SCRIPT], {
     stdio: ['ignore', 'ignore', 'ignore', socket.fd()],
     env: {},
   })
-  const [code] = await once(helper, 'exit')
+  const [code] = await once(child, 'exit')
   return code === 0
 }
 
-const LISTEN = `require('node:net').createServer().on('error', () => process.exit(1))
+const LISTEN_SCRIPT = `require('node:net').createServer().on('error', () => process.exit(1))
   .listen({ fd: 3 }, () => process.exit(0))`

@@ -1,6 +1,6 @@
 /**
- * The runner's process: `main.driver.ts <data directory> [home]`. It is started by a node and
- * continues without it. Only one runner at a time uses a home; another one exits immediately.
+ * Entry point of the runner: `main.driver.ts <data directory> [home]`. A node starts this process,
+ * which then outlives the node. Only one runner can use a home; a second runner exits immediately.
  */
 import {
   chmodSync,
@@ -27,10 +27,10 @@ import { CgroupTree } from './system/cgroup-tree.process.ts'
 import type { ProcessEntry } from './system/family.ts'
 import { listProcesses } from './system/process-table.process.ts'
 
-/** So often a node hears of its runner, even if nothing changes. */
-const PRESENCE_MS = 5_000
+/** Interval at which the runner reports to its node, even if nothing has changed. */
+const REPORT_INTERVAL_MS = 5_000
 
-/** O_CLOEXEC of Linux, on all machines that Node runs on. */
+/** Value of O_CLOEXEC on Linux, on all architectures that Node supports. */
 const CLOSE_ON_EXEC = 0o2000000
 
 const [data = '.', home = data] = process.argv.slice(2)
@@ -40,11 +40,11 @@ closeInheritedFiles()
 releaseMemoryWhenIdle()
 makeDirectory(runnerDirectory(home))
 const lockPath = join(runnerDirectory(home), 'lock')
-const lock = claim(lockPath)
+const lock = tryLock(lockPath)
 if (lock === undefined) process.exit(0)
-// Without a use for it, the lock would go with the next collection of garbage.
+// Keep a reference to the lock, or garbage collection would release it.
 process.on('exit', () => lock.close())
-const lockNumber = statSync(lockPath).ino
+const lockInode = statSync(lockPath).ino
 const cgroups = CgroupTree.find()
 if (cgroups !== undefined) Cgroup.removeAll(cgroups, cgroupPrefix(home))
 await endFamily(readRecord(home).instances)
@@ -54,7 +54,7 @@ writeRecord(home, { runner, instances: [] })
 let recorded = ''
 const nodes = new Set<Socket>()
 const host = new InstanceHost({ data, home }, cgroups, {
-  found: record,
+  found: saveProcesses,
   changed: report,
   ended: () => process.exit(0),
 })
@@ -69,7 +69,7 @@ const server = createServer((node) => {
   })
   node.on('error', () => node.destroy())
   node.on('drain', () => sendState(node))
-  receiveMessages(node, (message) => take(message as NodeMessage))
+  receiveMessages(node, (message) => handleMessage(message as NodeMessage))
   sendState(node)
 })
 const path = socketPath(home)
@@ -77,15 +77,15 @@ rmSync(path, { force: true })
 server.listen(path, () => chmodSync(path, 0o600))
 setInterval(() => {
   report()
-  // Another node of the same unit may have disabled them.
+  // Another node in the same systemd unit may have disabled the controllers.
   if (nodes.size > 0) cgroups?.enableControllers()
   if (!isReachable()) host.step({ kind: 'quit' })
-}, PRESENCE_MS)
+}, REPORT_INTERVAL_MS)
 for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP'] as const) {
   process.on(signal, () => host.step({ kind: 'quit' }))
 }
 
-function take(message: NodeMessage): void {
+function handleMessage(message: NodeMessage): void {
   if (message.kind === 'run') {
     const instances = message.instances.filter(({ id }) => isInstanceId(id))
     host.step({ kind: 'run', instances })
@@ -97,19 +97,19 @@ function take(message: NodeMessage): void {
 }
 
 /**
- * Once its data directory was removed, no node will find this runner again, and nobody could end
- * what it runs.
+ * Reports whether nodes can still find this runner. If its data directory was removed, nothing
+ * could stop its instances.
  */
 function isReachable(): boolean {
   try {
-    return statSync(lockPath, { throwIfNoEntry: false })?.ino === lockNumber
+    return statSync(lockPath, { throwIfNoEntry: false })?.ino === lockInode
   } catch {
     return true
   }
 }
 
-/** Written when it changes, and again while the disk is full. */
-function record(instances: readonly ProcessEntry[]): void {
+/** Saves the list of processes if it has changed. After a failed write, the next call retries. */
+function saveProcesses(instances: readonly ProcessEntry[]): void {
   const members = instances.map(({ pid, start }) => `${pid} ${start}`).join()
   if (members !== recorded && writeRecord(home, { runner, instances })) recorded = members
 }
@@ -118,16 +118,16 @@ function report(): void {
   for (const node of nodes) sendState(node)
 }
 
-/** A node that does not read gets the newest state when it does. */
+/** Sends the state, unless the socket is backed up. The 'drain' handler then sends the latest. */
 function sendState(node: Socket): void {
   if (node.writableNeedDrain) return
   sendMessage(node, { kind: 'state', instances: host.statuses })
 }
 
 /**
- * Child processes inherit files that the node inherited or that its native code opened, such as
- * LevelDB's files and the pipe of a build. If the runner kept them open, deleted files would still
- * take disk space, and the pipe would never end.
+ * Closes the files inherited from the node: those that it inherited itself or opened in native
+ * code, such as a build's pipe and LevelDB's files. If the runner kept them open, deleted files
+ * would still take disk space, and the pipe would never close.
  */
 function closeInheritedFiles(): void {
   for (const name of readdirSync(process.platform === 'linux' ? '/proc/self/fd' : '/dev/fd')) {
@@ -135,14 +135,15 @@ function closeInheritedFiles(): void {
     try {
       if (file > 2 && isInherited(file)) closeSync(file)
     } catch {
-      // This descriptor was opened to list the directory.
+      // The descriptor that listed the directory is already closed.
     }
   }
 }
 
 /**
- * All that Node opens itself is closed when a program starts (O_CLOEXEC); only Linux shows that
- * flag. Elsewhere it has no regular file open.
+ * Reports whether a descriptor was inherited. Node opens its own files with O_CLOEXEC, but only
+ * Linux exposes that flag. Elsewhere any regular file counts as inherited, since Node has none
+ * open.
  */
 function isInherited(file: number): boolean {
   if (process.platform !== 'linux') return fstatSync(file).isFile()
@@ -151,10 +152,10 @@ function isInherited(file: number): boolean {
 }
 
 /**
- * SQLite's lock on a file of its own: the system frees it when this process is gone, however that
- * came about.
+ * Locks `file` exclusively, or returns undefined if it is locked. This uses a SQLite lock, which
+ * the OS releases however the process exits.
  */
-function claim(file: string): DatabaseSync | undefined {
+function tryLock(file: string): DatabaseSync | undefined {
   const database = new DatabaseSync(file)
   try {
     database.exec('PRAGMA locking_mode = EXCLUSIVE; BEGIN EXCLUSIVE')

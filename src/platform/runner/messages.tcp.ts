@@ -3,10 +3,10 @@ import { parseJsonObject } from '../../base/json.ts'
 import { MESSAGE_BYTES_MAX } from './protocol.ts'
 
 /**
- * Calls `take` with each message that comes in. Disconnects a peer that sends invalid JSON or a
- * message without an end.
+ * Calls `onMessage` for each line of JSON. Disconnects a peer that sends invalid JSON or an
+ * oversized message.
  */
-export function receiveMessages(socket: Socket, take: (message: unknown) => void): void {
+export function receiveMessages(socket: Socket, onMessage: (message: unknown) => void): void {
   let parts: string[] = []
   let length = 0
   socket.setEncoding('utf8')
@@ -21,7 +21,7 @@ export function receiveMessages(socket: Socket, take: (message: unknown) => void
       parts = []
       length = 0
       if (message === undefined) return void socket.destroy()
-      take(message)
+      onMessage(message)
     }
   })
 }

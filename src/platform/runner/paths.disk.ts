@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { makeDirectory } from '../../base/directory.disk.ts'
 import { AetherError } from '../../base/fault.ts'
 
-/** Where a runner keeps what is its own, below the data directory of its node. */
+/** Returns the directory for the runner's own files, inside the node's data directory. */
 export function runnerDirectory(data: string): string {
   return join(data, 'runner')
 }
@@ -16,21 +16,21 @@ export function runnerHome(data: string, index: number): string {
   return index === 0 ? data : join(runnerDirectory(data), `${index}`)
 }
 
-/** Lists the homes that runners have used. They are taken in order, and never removed. */
+/** Lists the homes that runners have used. Homes are numbered consecutively, and never removed. */
 export function usedRunnerHomes(data: string): string[] {
   const homes = [data]
   while (existsSync(runnerHome(data, homes.length))) homes.push(runnerHome(data, homes.length))
   return homes
 }
 
-/** Where the output of an instance is, for `readLog`; also for a while after it is gone. */
+/** Returns an instance's log directory, for `readLog`. It is kept for a while after a deletion. */
 export function logDirectory(data: string, id: string): string {
   return join(data, 'instances', id, 'log')
 }
 
 /**
- * The address of the runner's socket. The system takes 107 bytes at most; where a path is longer,
- * Linux finds the directory by a descriptor, which stays open as long as this process.
+ * Returns the path of the runner's socket. Socket paths are limited to about 100 bytes. On Linux a
+ * longer path is shortened through a directory descriptor, which this process keeps open.
  */
 export function socketPath(data: string): string {
   const directory = runnerDirectory(data)
@@ -38,15 +38,15 @@ export function socketPath(data: string): string {
   if (Buffer.byteLength(path) <= PATH_BYTES_MAX) return path
   if (process.platform !== 'linux') {
     const excessBytes = Buffer.byteLength(path) - PATH_BYTES_MAX
-    // A warning in the log has the message alone, so that names the remedy too.
+    // A logged warning shows only the message, so the message includes the fix.
     throw new AetherError(
       'listen-refused',
       `the socket path ${path} is too long: the data directory needs a shorter path`,
       `the path is ${excessBytes} bytes too long; choose a data directory with a shorter path`,
     )
   }
-  const known = descriptors.get(directory)
-  if (known !== undefined) return `/proc/self/fd/${known}/${SOCKET}`
+  const descriptor = descriptors.get(directory)
+  if (descriptor !== undefined) return `/proc/self/fd/${descriptor}/${SOCKET}`
   makeDirectory(directory)
   descriptors.set(directory, openSync(directory, 'r'))
   return socketPath(data)
@@ -54,7 +54,7 @@ export function socketPath(data: string): string {
 
 const SOCKET = 'socket'
 
-/** The length of `sun_path`, without its last zero: macOS has 104 bytes, Linux 108. */
+/** Size of `sun_path` (108 bytes on Linux, 104 on macOS), minus the terminating zero. */
 const PATH_BYTES_MAX = process.platform === 'linux' ? 107 : 103
 
 const descriptors = new Map<string, number>()

@@ -1,9 +1,11 @@
 import type { InstanceSpec } from './protocol.ts'
 
-/** The ports of one process: its own, and the further ones by their names. */
+/** The ports of one process: its main port, and its additional ports by name. */
 export type Ports = { readonly port: number; readonly named: Readonly<Record<string, number>> }
 
-/** Replaces `{port}` and `{port:admin}`. `${port}` and `{{port}}` are the program's own syntax. */
+/**
+ * Replaces `{port}` and `{port:admin}`. Leaves `${port}` and `{{port}}` for the program to expand.
+ */
 export function withPorts(text: string, { port, named }: Ports): string {
   return text.replace(PLACEHOLDER, (placeholder, name: string | undefined) => {
     if (name === undefined) return String(port)
@@ -13,7 +15,7 @@ export function withPorts(text: string, { port, named }: Ports): string {
 
 const PLACEHOLDER = /(?<![${])\{port(?::([a-z0-9]+))?\}/g
 
-/** The variables of the process. */
+/** Returns the process's environment variables, with port placeholders replaced. */
 export function environmentOf(
   { env, verbatimEnv = [] }: Pick<InstanceSpec, 'env' | 'verbatimEnv'>,
   ports: Ports,

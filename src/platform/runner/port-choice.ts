@@ -1,14 +1,16 @@
 /**
- * The ports that an instance may get, the best first. The order depends on its name, so that it has
- * the same one again after its runner was replaced. With a name that is unique on the machine, two
- * runners rarely want the same. `before` is the one it had, or 0; `taken` are those of others.
+ * Yields candidate ports for an instance, in order of preference. `previousPort` comes first unless
+ * it is 0, and the ports in `taken` are skipped.
+ *
+ * The order is derived from `name`, so an instance gets the same port after its runner is replaced.
+ * Names are unique on a machine, so two runners rarely try the same port.
  */
 export function* portsFor(
   name: string,
-  before: number,
+  previousPort: number,
   taken: ReadonlySet<number>,
 ): Generator<number> {
-  if (before !== 0) yield before
+  if (previousPort !== 0) yield previousPort
   let hash = 0
   for (let index = 0; index < name.length; index++) {
     hash = (hash * 31 + name.charCodeAt(index)) % PORT_COUNT
@@ -20,8 +22,8 @@ export function* portsFor(
 }
 
 /**
- * Below those that systems give to outgoing connections, of which one could take the port while its
- * instance restarts.
+ * Start of the port range. It lies below the ephemeral ports, so that an outgoing connection cannot
+ * take an instance's port during a restart.
  */
 const PORT_MIN = 20_000
 const PORT_COUNT = 10_000

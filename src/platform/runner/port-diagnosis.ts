@@ -2,19 +2,19 @@ import type { Ports } from './placeholders.ts'
 import type { InstanceSpec } from './protocol.ts'
 import type { Health } from './supervisor-messages.ts'
 
-/** What a process does that has not opened the port on which it is expected. */
+/** Snapshot of a process that has not opened its expected port. */
 export type Observation = {
-  /** Since the process was started. */
+  /** Time since the process started. */
   readonly ageMs: number
   readonly cpuMs: number
   readonly listening: readonly number[]
 }
 
-/** Explains why a starting program does not answer on its port. */
+/** Explains why a starting program does not respond on its port. */
 export class PortDiagnosis {
   readonly #spec: InstanceSpec
   readonly #ports: Ports
-  /** When it was last found working. */
+  /** Age and CPU time of the process when it was last seen busy. */
   #busy = { ageMs: 0, cpuMs: 0 }
 
   constructor(spec: InstanceSpec, ports: Ports) {
@@ -23,13 +23,15 @@ export class PortDiagnosis {
   }
 
   /**
-   * `name` is that of the closed port, if it is a further one. Undefined: it may just be starting.
+   * Diagnoses a closed port. `name` is the port's name, unless it is the main port. Returns
+   * undefined if the program may still be starting.
    */
   judge({ ageMs, cpuMs, listening }: Observation, name?: string): Health | undefined {
     const { startTimeoutMs, mayBeWorker } = this.#spec
     const { port, named } = this.#ports
     if (cpuMs - this.#busy.cpuMs > IDLE_CPU_MS) this.#busy = { ageMs, cpuMs }
-    const isIdle = ageMs - this.#busy.ageMs >= Math.max(IDLE_MS, startTimeoutMs / IDLE_PARTS)
+    const idleMs = ageMs - this.#busy.ageMs
+    const isIdle = idleMs >= Math.max(IDLE_MS, startTimeoutMs / IDLE_DIVISOR)
     const expected = name === undefined ? port : (named[name] ?? 0)
     const closed = { isHealthy: false, isSilent: true } as const
     if (listening.includes(expected)) {
@@ -40,37 +42,44 @@ export class PortDiagnosis {
         advice: 'make it listen on the address in the HOST environment variable',
       }
     }
-    const others = listening.filter((it) => it !== port && !Object.values(named).includes(it))
+    const unexpected = listening.filter((it) => it !== port && !Object.values(named).includes(it))
     const hasAgent = hasJavaAgent(this.#spec)
-    if (mayBeWorker && (others.length === 0 || hasAgent) && ageMs >= startTimeoutMs / 2) {
+    const looksLikeWorker = unexpected.length === 0 || hasAgent
+    if (mayBeWorker && looksLikeWorker && ageMs >= startTimeoutMs / 2) {
       return { isHealthy: true, isWorker: true }
     }
-    if (others.length > 0) {
+    if (unexpected.length > 0) {
       const variable = name === undefined ? 'PORT' : `PORT_${name.toUpperCase()}`
       const placeholder = name === undefined ? '{port}' : `{port:${name}}`
       return {
         ...closed,
-        reason: `it listens on port ${others.join(', ')} instead of its assigned port ${expected}`,
+        reason: `it listens on port ${unexpected.join(', ')} instead of its assigned port ${expected}`,
         advice: `make the program read its port from ${variable}, or pass the port as ${placeholder} in the "args", "env" or "files" setting`,
         isHopeless: isIdle && !hasAgent,
       }
     }
-    if (name !== undefined || ageMs - this.#busy.ageMs < IDLE_MS) return undefined
+    if (name !== undefined || idleMs < IDLE_MS) return undefined
     const advice = 'if it never opens a port, set port = false (aether run --no-port)'
     return { ...closed, reason: `nothing is listening on its port ${port}`, advice }
   }
 }
 
-/** Debuggers, JMX and exporters open ports of their own before the program starts. */
+/**
+ * Reports whether the JVM has an agent. Debuggers, JMX and exporters open their own ports before
+ * the program starts.
+ */
 function hasJavaAgent({ env }: InstanceSpec): boolean {
   return Object.values(env).some((value) =>
     /-javaagent|-agent(lib|path)|jdwp|jmxremote/.test(value),
   )
 }
 
-/** An idle JVM takes a few milliseconds a second; one that starts takes all that it gets. */
+/**
+ * CPU time above which a process counts as busy. An idle JVM uses a few milliseconds per second,
+ * and a starting JVM uses all that it can get.
+ */
 const IDLE_CPU_MS = 250
 const IDLE_MS = 10_000
 
-/** A program may wait for something between opening two ports: this part of `start_timeout`. */
-const IDLE_PARTS = 8
+/** A program may idle for `start_timeout` divided by this value between opening two ports. */
+const IDLE_DIVISOR = 8

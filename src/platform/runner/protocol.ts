@@ -1,79 +1,82 @@
 /**
- * What a node and its runner say to each other: JSON, one message a line, over a Unix socket. The
- * two may be of different releases, since a runner goes on while its node is updated. So a message
- * carries all that it needs, unknown fields and kinds are ignored, and a field that is added later
- * has a meaning when it is missing.
+ * The protocol between a node and its runner: one JSON message per line, over a Unix socket.
+ *
+ * A runner keeps running while its node is upgraded, so the two may be from different releases.
+ * Therefore each message is self-contained, unknown fields and kinds are ignored, and every new
+ * field must be optional.
  */
 
-/** One program to keep running. Equal specs are the same instance. */
+/** A program to keep running. Equal specs describe the same instance. */
 export type InstanceSpec = {
-  /**
-   * Parts of `[a-z0-9-]{1,63}` joined by dots, such as `shop.web.3`. Never given to anything else
-   * later.
-   */
+  /** Dot-separated segments of `[a-z0-9-]{1,63}`, such as `shop.web.3`. Ids are never reused. */
   readonly id: string
   /**
-   * A digest of all that matters to the program. Another one under the same id replaces the
-   * instance: the old one ends first.
+   * Digest of everything that affects the program. A new revision with the same id replaces the
+   * instance, after the old process has exited.
    */
   readonly revision: string
-  /** An absolute path. */
+  /** Absolute path of the executable. */
   readonly command: string
-  /** `{port}` becomes the number of its port, here and in `env`; `{port:admin}` one of `ports`. */
+  /**
+   * Arguments. Here and in `env`, `{port}` expands to the main port, and `{port:admin}` to one of
+   * `ports`.
+   */
   readonly args: readonly string[]
   /** The complete environment: nothing is inherited. */
   readonly env: Readonly<Record<string, string>>
-  /** The variables in which nothing is replaced. */
+  /** Names of the variables in which placeholders are not expanded. */
   readonly verbatimEnv?: readonly string[] | undefined
   readonly cwd: string
   /**
-   * These files exist while the process runs. Older runners ignore these, `ports` and `isWorker`.
+   * Files that exist while the process runs. Older runners ignore `files`, `ports` and `isWorker`.
    */
   readonly files?: readonly InstanceFile[] | undefined
-  /** The names of further ports. */
+  /** Names of additional ports. */
   readonly ports?: readonly string[] | undefined
-  /** The program does not listen on its port, and is healthy while it runs. */
+  /** Whether the program is a worker, which opens no port and is healthy while it runs. */
   readonly isWorker?: boolean | undefined
-  /** The same, if it has opened no port after half of `startTimeoutMs`. */
+  /** Whether the program becomes a worker if it opens no port within half of `startTimeoutMs`. */
   readonly mayBeWorker?: boolean | undefined
-  /** The user to run as, only for a runner that is root; the runner's own user if absent. */
+  /** User to run as, which requires a runner that is root. Defaults to the runner's user. */
   readonly user?: { readonly uid: number; readonly gid: number } | undefined
   /**
-   * Where it takes connections from outside, if it does: on sockets that it finds as its files from
-   * 3 on; `LISTEN_FDS` is their number.
+   * Address for external connections. The program inherits the sockets as file descriptors from 3
+   * up, and `LISTEN_FDS` gives their count.
    */
   readonly listen?: ListenSpec | undefined
-  /** The limit for the program and its children. Beyond it, it is killed. */
+  /**
+   * Memory limit for the program and its children. The program is killed if it exceeds the limit.
+   */
   readonly memoryBytes: number
   /**
-   * A path for which it answers GET with 2xx or 3xx while it is well. Without one it is enough that
+   * Health check path, for which GET must return 2xx or 3xx. Without it, the program is healthy if
    * its port accepts connections.
    */
   readonly health?: string | undefined
-  /** The one of `ports` on which `health` is asked. */
+  /** Name of the port in `ports` that serves `health`. */
   readonly healthPort?: string | undefined
-  /** An instance that is not healthy by then is killed, which counts as a crash. */
+  /** Time limit for becoming healthy. After it the instance is killed, which counts as a crash. */
   readonly startTimeoutMs: number
-  /** From SIGTERM to SIGKILL. */
+  /** Time between SIGTERM and SIGKILL. */
   readonly graceMs: number
   /**
-   * Ends when no node has said `alive` for so long, or `late` for it, 2 s later at the latest;
-   * without this it never does. The last list counts, whatever the revision; for older runners, the
-   * one with which the program was started.
+   * Lease duration. If no `alive` or `late` message renews the instance for this long, it exits
+   * within 2 s. If omitted, the lease never expires. The value in the latest list applies, whatever
+   * the revision; older runners keep the value with which the program started.
    */
   readonly outlivesNodeMs?: number | undefined
 }
 
-/** A file below `cwd`. Unless its text is verbatim, it has the placeholders of `args`. */
+/** A file under `cwd`. Text that is not verbatim supports the same placeholders as `args`. */
 type InstanceFile =
   | { readonly path: string; readonly text: string; readonly isVerbatim: boolean }
   | { readonly path: string; readonly base64: string }
 
-/** The first free one of these ports. */
+/** A listening address. The runner binds the first free port in `ports`. */
 export type ListenSpec = {
   readonly host: string
   readonly ports: readonly number[]
-  /** For a second socket, likewise. A runner of 0.2.0 opens none. */
+  /** Candidate ports for a second socket, for TLS. Runners of 0.2.0 ignore them. */
   readonly tlsPorts?: readonly number[] | undefined
 }
 
@@ -82,11 +85,11 @@ export type InstanceState =
   | 'healthy'
   | 'unhealthy'
   | 'stopping'
-  /** Not running: it has crashed and starts again after a pause, or its node is away. */
+  /** Not running: backing off after a crash, or stopped because its lease has expired. */
   | 'waiting'
   /**
-   * Crashes again and again. It is still tried every minute, and stays `failed` until it is
-   * healthy. Also one that has settled on another port than its own.
+   * Crashing repeatedly, or listening on the wrong port. The instance is still retried every
+   * minute, and stays `failed` until it is healthy.
    */
   | 'failed'
 
@@ -94,40 +97,40 @@ export type InstanceStatus = {
   readonly id: string
   readonly revision: string
   readonly state: InstanceState
-  /** 0 before it has one. It keeps it over restarts while nobody else has taken it. */
+  /** Main port, or 0 until one is assigned. It is kept across restarts if it is still free. */
   readonly port: number
-  /** The instance's further ports, by their names. */
+  /** Additional ports, by name. */
   readonly ports?: Readonly<Record<string, number>> | undefined
-  /** The instance is healthy without listening on its port. */
+  /** Whether the instance is healthy without listening on its port. */
   readonly isWorker?: boolean | undefined
   readonly pid?: number | undefined
-  /** When its process was started last, in milliseconds since 1970. */
+  /** Start time of the latest process, in milliseconds since 1970. */
   readonly startedMs: number
-  /** The restarts of this revision. */
+  /** Number of restarts of this revision. */
   readonly restarts: number
-  /** Unlike `reason`, this stays when the instance is healthy again. Older runners omit it. */
+  /** The latest crash. Unlike `reason`, it is kept after a recovery. Older runners omit it. */
   readonly lastCrash?: { readonly atMs: number; readonly reason: string } | undefined
-  /** For how long it had been healthy at its last passed health check. Older runners omit it. */
+  /** How long the instance had been healthy at its last passed check. Older runners omit it. */
   readonly healthyMs?: number | undefined
   readonly memoryBytes: number
   readonly cpuMs: number
-  /** Why it is not healthy, in words for its owner. */
+  /** Human-readable reason why the instance is not healthy. */
   readonly reason?: string | undefined
 }
 
 export type NodeMessage =
-  /** The complete list of instances; all others end. */
+  /** The complete list of instances. The runner stops all others. */
   | { readonly kind: 'run'; readonly instances: readonly InstanceSpec[] }
-  /** The node is alive, and its last `run` is still valid as far as it knows. */
+  /** Heartbeat: the node is alive, and its last `run` list is still valid. */
   | { readonly kind: 'alive' }
   | Late
-  /** End all, then yourself. */
+  /** Tells the runner to stop all instances and exit. */
   | { readonly kind: 'quit' }
 
 /**
- * Instead of `alive` while the others answer the node late or not at all. A majority has heard it
- * `agoMs` ago, which counts as an `alive` of that time for the instances `ids`. Older runners
- * ignore it.
+ * Sent instead of `alive` while other nodes respond late or not at all. A majority heard from the
+ * node `agoMs` ago, which counts as an `alive` at that time for the instances in `ids`. Older
+ * runners ignore this message.
  */
 export type Late = {
   readonly kind: 'late'
@@ -136,8 +139,8 @@ export type Late = {
 }
 
 /**
- * Sent on each connection, after each change, once a second while anything runs, and every few
- * seconds in any case.
+ * The runner's status report. It is sent on connect, after each change, once a second while
+ * instances run, and otherwise every few seconds.
  */
 export type RunnerMessage = {
   readonly kind: 'state'
@@ -145,17 +148,18 @@ export type RunnerMessage = {
 }
 
 /**
- * How often a node says that it is alive: several times within the shortest `outlivesNodeMs`, which
- * is 3 s.
+ * Interval of a node's heartbeats. Several fit into the shortest `outlivesNodeMs`, which is 3 s.
  */
 export const ALIVE_MS = 500
 
-/** More than any list of specs: a longer line is no message of ours. */
+/** Message size limit, larger than any real list of specs. */
 export const MESSAGE_BYTES_MAX = 64 * 1_024 * 1_024
 
 const ID = /^(?=.{1,200}$)[a-z0-9-]{1,63}(\.[a-z0-9-]{1,63})*$/
 
-/** Ids name directories, so nothing else may pass for one. */
+/**
+ * Reports whether `id` is a valid instance id. Ids become directory names, so they must be checked.
+ */
 export function isInstanceId(id: unknown): id is string {
   return typeof id === 'string' && ID.test(id)
 }

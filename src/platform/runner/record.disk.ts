@@ -4,8 +4,8 @@ import { runnerDirectory } from './paths.disk.ts'
 import type { Identity } from './system/family.ts'
 
 /**
- * The processes of a data directory: its runner, and all that its instances have started. The
- * record outlives them, so that none is orphaned.
+ * The processes of a runner and its instances. The record is stored on disk, so that orphaned
+ * processes can be found and killed later.
  */
 export type ProcessRecord = {
   readonly runner: Identity | undefined
@@ -20,7 +20,7 @@ export function readRecord(data: string): ProcessRecord {
   }
 }
 
-/** Whether it could be written: on a full disk it cannot. */
+/** Writes the record atomically. Returns false if that fails, as on a full disk. */
 export function writeRecord(data: string, { runner, instances }: ProcessRecord): boolean {
   const path = recordPath(data)
   const identify = ({ pid, start }: Identity) => ({ pid, start })

@@ -1,13 +1,13 @@
-/** Finds the runners of a data directory, and the one that may start instances. */
+/** Finds the runners of a data directory, and chooses the runner that may start instances. */
 import { runnerHome, usedRunnerHomes } from './paths.disk.ts'
 import { readRecord } from './record.disk.ts'
 import { inheritanceOf } from './system/inheritance.disk.ts'
 import { listProcesses } from './system/process-table.process.ts'
 
 export type RunnerHomes = {
-  /** Its runner starts instances as this process would. It may have none yet. */
+  /** Home whose runner has the same user and limits as this process. It may have no runner yet. */
   readonly current: string
-  /** The other homes. A runner there was started under other settings of the unit, or has exited. */
+  /** All other homes. Their runners were started with other unit settings, or have exited. */
   readonly retired: readonly string[]
 }
 
@@ -15,11 +15,10 @@ export async function chooseHomes(data: string): Promise<RunnerHomes> {
   const homes = usedRunnerHomes(data)
   const pids = await runningPids(homes)
   const own = inheritanceOf(process.pid)
-  const isAlike = (pid: number) => (inheritanceOf(pid) ?? own) === own
-  const current =
-    [...pids].find(([, pid]) => isAlike(pid))?.[0] ??
-    homes.find((home) => !pids.has(home)) ??
-    runnerHome(data, homes.length)
+  const isCompatible = (pid: number) => (inheritanceOf(pid) ?? own) === own
+  const compatible = [...pids].find(([, pid]) => isCompatible(pid))?.[0]
+  const vacant = homes.find((home) => !pids.has(home))
+  const current = compatible ?? vacant ?? runnerHome(data, homes.length)
   return { current, retired: homes.filter((home) => home !== current) }
 }
 
@@ -28,7 +27,7 @@ export async function isOnlyRunner(data: string, home: string): Promise<boolean>
   return others.length === 0 || (await runningPids(others)).size === 0
 }
 
-/** Returns the process ids of the runners that are running, by their homes. */
+/** Returns the pid of each running runner, by home. */
 async function runningPids(homes: readonly string[]): Promise<Map<string, number>> {
   const table = await listProcesses().catch(() => [])
   const pids = homes.flatMap((home) => {

@@ -13,7 +13,7 @@ import type { CgroupTree } from './system/cgroup-tree.process.ts'
 import type { ProcessEntry } from './system/family.ts'
 import { Watch } from './watch.driver.ts'
 
-/** Carries out what the `Supervisor` decides: processes, their logs and ports, time. */
+/** Performs the `Supervisor`'s effects, and owns the processes, logs, ports and timers. */
 export class InstanceHost {
   readonly #data: string
   readonly #home: string
@@ -53,8 +53,8 @@ export class InstanceHost {
   #schedule(): void {
     clearTimeout(this.#timer)
     const waitMs = Math.min(Math.max(this.#supervisor.dueMs - nowMs(), 0), WAIT_MAX_MS)
-    // After what has come in meanwhile: a runner that was stopped for a while must not take its
-    // node for silent.
+    // Tick after pending I/O, so that a runner that was paused reads its node's heartbeats before
+    // it checks the leases.
     this.#timer = setTimeout(() => setImmediate(() => this.step({ kind: 'tick' })), waitMs)
   }
 
@@ -75,11 +75,11 @@ export class InstanceHost {
       case 'report':
         break
       case 'end':
-        void this.#end()
+        void this.#shutDown()
     }
   }
 
-  async #start(spec: InstanceSpec, before: number): Promise<void> {
+  async #start(spec: InstanceSpec, previousPort: number): Promise<void> {
     const { id } = spec
     const log = this.#logs.get(id) ?? new LogWriter(logDirectory(this.#data, id))
     this.#logs.set(id, log)
@@ -93,9 +93,9 @@ export class InstanceHost {
       this.step({ kind: 'started', id, pid, port, ports: spec.ports && named })
       this.#watch.changed()
     }
-    // Whatever is wrong with one instance may not end the others.
+    // An error in one instance must not crash the runner and the other instances.
     const reason = await instance
-      .run(before, taken, started)
+      .run(previousPort, taken, started)
       .catch((error: Error) => `cannot start: ${error.message}`)
     if (instance.hasOverrun) this.step({ kind: 'overran', id })
     log.flush()
@@ -109,17 +109,17 @@ export class InstanceHost {
     this.#logs.delete(id)
     await log.close()
     const hasLog = (id: string) => this.#logs.has(id)
-    // Another runner's instances would look deleted.
+    // With several runners, the instances of the others would look deleted.
     if (await isOnlyRunner(this.#data, this.#home)) await removeOldLogs(this.#data, hasLog)
   }
 
   async #probe(id: string): Promise<void> {
-    const asked = this.#running.get(id)
-    const health = await asked?.checkHealth()
-    if (health && asked === this.#running.get(id)) this.step({ kind: 'probed', id, health })
+    const probed = this.#running.get(id)
+    const health = await probed?.checkHealth()
+    if (health && probed === this.#running.get(id)) this.step({ kind: 'probed', id, health })
   }
 
-  async #end(): Promise<void> {
+  async #shutDown(): Promise<void> {
     clearTimeout(this.#timer)
     this.#watch.close()
     await Promise.all([...this.#logs.values()].map((log) => log.close()))
@@ -130,23 +130,23 @@ export class InstanceHost {
 type Directories = { readonly data: string; readonly home: string }
 
 export type HostEvents = {
-  /** All processes of all instances, once a second. */
+  /** Called once a second with the processes of all instances. */
   readonly found: (family: readonly ProcessEntry[]) => void
-  /** The status of an instance has changed. */
+  /** Called when an instance's status has changed. */
   readonly changed: () => void
-  /** Nothing runs any more, and nothing is to. */
+  /** Called when nothing is left to run, so that the runner can exit. */
   readonly ended: () => void
 }
 
-/** The control groups of a runner's instances begin with it. */
+/** Returns the name prefix for the cgroups of a runner's instances. */
 export function cgroupPrefix(home: string): string {
   return `aether-${hash('sha256', home).slice(0, 8)}-`
 }
 
-/** Like the wall clock when the runner was started, but it never jumps. */
+/** Returns a monotonic time in milliseconds since 1970, anchored at the runner's start. */
 function nowMs(): number {
   return performance.timeOrigin + performance.now()
 }
 
-/** Timers take no more than 2^31 ms. */
+/** Cap on timer delays, since `setTimeout` accepts less than 2^31 ms. */
 const WAIT_MAX_MS = 3_600_000

@@ -5,46 +5,46 @@ import { forCurrent, keptByRetired } from './handover.ts'
 import type { InstanceSpec, InstanceStatus } from './protocol.ts'
 import { chooseHomes } from './runner-homes.process.ts'
 
-type Member = {
+type RunnerSlot = {
   runner: Runner | undefined
-  /** Undefined until its first report. */
+  /** The runner's last report. Undefined until its first report. */
   statuses: readonly InstanceStatus[] | undefined
-  /** The list that it was given last. */
+  /** The list of instances last sent to the runner. */
   list: readonly InstanceSpec[] | undefined
 }
 
-/** After its grace period, an instance is killed and reported within this time. */
-const KILL_MS = 5_000
+/** Time after an instance's grace period within which it is killed and reported. */
+const KILL_MARGIN_MS = 5_000
 
 /**
- * The runners of a node, usually one. Instances inherit their user, limits and restrictions from
- * their runner, which outlives a restart of the node. So if the node has restarted with others, as
- * after a change of its systemd unit, it retires that runner and starts a new one beside it.
+ * The runners of a node, usually just one. Instances inherit their user, limits and restrictions
+ * from their runner, which outlives a node restart. If the node restarts with different settings,
+ * as after a change to its systemd unit, it retires that runner and starts a new one.
  */
 export class Runners {
   readonly #options: RunnerOptions
-  readonly #current = newMember()
-  readonly #retired: readonly Member[]
+  readonly #current = newSlot()
+  readonly #retired: readonly RunnerSlot[]
   readonly #reported = new ChangeSignal(systemClock)
   #specs: readonly InstanceSpec[] | undefined
 
-  /** Resolves when the runners that exist have reported their instances. */
+  /** Connects to all existing runners, and resolves when they have reported their instances. */
   static async connect(options: RunnerOptions): Promise<Runners> {
     const { current, retired } = await chooseHomes(options.directory)
     const runners = new Runners(options, retired.length)
     await Promise.all([
       runners.#connect(runners.#current, current),
-      ...runners.#retired.map((member, at) => runners.#connect(member, retired[at])),
+      ...runners.#retired.map((slot, index) => runners.#connect(slot, retired[index])),
     ])
     return runners
   }
 
   private constructor(options: RunnerOptions, retiredCount: number) {
     this.#options = options
-    this.#retired = Array.from({ length: retiredCount }, newMember)
+    this.#retired = Array.from({ length: retiredCount }, newSlot)
   }
 
-  /** Whether the current runner would ignore the newer fields of a spec. */
+  /** Whether the current runner would ignore newer spec fields. */
   get isOutdated(): boolean {
     return this.#current.runner?.isOutdated ?? false
   }
@@ -55,44 +55,46 @@ export class Runners {
     this.#distribute()
   }
 
-  /** Sends the lists again, which starts instances that had ended while the node was cut off. */
+  /**
+   * Resends the lists, which restarts instances that were stopped while the node was partitioned.
+   */
   repeat(): void {
-    for (const { runner } of this.#members) runner?.repeat()
+    for (const { runner } of this.#slots) runner?.repeat()
   }
 
-  /** Resolves when only `ids` have a process, or when `graceMs` is long over. */
+  /** Waits until only the instances in `ids` have a process, or `graceMs` plus a margin is over. */
   async untilOnly(ids: readonly string[], graceMs: number): Promise<void> {
     const remains = ({ id, pid }: InstanceStatus) => pid !== undefined && !ids.includes(id)
-    await this.#reported.until(() => !this.#statuses.some(remains), graceMs + KILL_MS)
+    await this.#reported.until(() => !this.#statuses.some(remains), graceMs + KILL_MARGIN_MS)
   }
 
   /** Stops all instances and runners, and resolves when they have exited. */
   async quit(): Promise<void> {
     this.#specs = undefined
-    await Promise.all(this.#members.map(({ runner }) => runner?.quit()))
+    await Promise.all(this.#slots.map(({ runner }) => runner?.quit()))
   }
 
-  /** Leaves the runners to the next process of this node. */
+  /** Disconnects, and leaves the runners running for the node's next process. */
   close(): void {
     this.#specs = undefined
-    for (const { runner } of this.#members) runner?.close()
+    for (const { runner } of this.#slots) runner?.close()
   }
 
-  get #members(): readonly Member[] {
+  get #slots(): readonly RunnerSlot[] {
     return [...this.#retired, this.#current]
   }
 
   get #statuses(): readonly InstanceStatus[] {
-    return this.#members.flatMap(({ statuses = [] }) => statuses)
+    return this.#slots.flatMap(({ statuses = [] }) => statuses)
   }
 
-  async #connect(member: Member, home = this.#options.directory): Promise<void> {
-    member.runner = await Runner.connect({
+  async #connect(slot: RunnerSlot, home = this.#options.directory): Promise<void> {
+    slot.runner = await Runner.connect({
       ...this.#options,
       home,
-      isRetired: member !== this.#current,
+      isRetired: slot !== this.#current,
       onState: (statuses) => {
-        member.statuses = statuses
+        slot.statuses = statuses
         if (this.#retired.length > 0) this.#distribute()
         this.#options.onState(this.#statuses)
         this.#reported.notify()
@@ -102,25 +104,25 @@ export class Runners {
 
   #distribute(): void {
     const specs = this.#specs
-    // A retired runner that has not reported yet may run any instance.
+    // A retired runner that has not reported yet may be running any instance.
     if (specs === undefined || this.#retired.some(({ statuses }) => statuses === undefined)) return
-    for (const member of this.#retired) {
-      // An instance that has left the list must not return to it, or it would start there again.
-      const allowed = specs.filter(({ id }) => member.list?.some((it) => it.id === id) ?? true)
-      give(member, keptByRetired(allowed, member.statuses ?? []))
+    for (const slot of this.#retired) {
+      // Never add an instance back to a retired runner's list, or it would start there again.
+      const allowed = specs.filter(({ id }) => slot.list?.some((it) => it.id === id) ?? true)
+      sendIfChanged(slot, keptByRetired(allowed, slot.statuses ?? []))
     }
     const retired = this.#retired.flatMap(({ statuses = [] }) => statuses)
-    give(this.#current, forCurrent(specs, retired))
+    sendIfChanged(this.#current, forCurrent(specs, retired))
   }
 }
 
-function newMember(): Member {
+function newSlot(): RunnerSlot {
   return { runner: undefined, statuses: undefined, list: undefined }
 }
 
-function give(member: Member, list: readonly InstanceSpec[]): void {
-  const before = member.list
-  if (before?.length === list.length && list.every((spec, at) => spec === before[at])) return
-  member.list = list
-  member.runner?.run(list)
+function sendIfChanged(slot: RunnerSlot, list: readonly InstanceSpec[]): void {
+  const before = slot.list
+  if (before?.length === list.length && list.every((spec, index) => spec === before[index])) return
+  slot.list = list
+  slot.runner?.run(list)
 }

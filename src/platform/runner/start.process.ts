@@ -8,37 +8,39 @@ import { runnerDirectory } from './paths.disk.ts'
 import { readRecord } from './record.disk.ts'
 
 /**
- * Starts a runner in a session of its own and with nothing of this process: neither its terminal
- * nor its end is the runner's. Calls `ended` when it is gone, with what it said if it failed; it
- * ends at once when there is another one. Throws when it cannot.
+ * Starts a runner in its own session, so that it survives this process and its terminal. Calls
+ * `onExit` when the runner exits, with the error if it failed. The runner exits immediately if its
+ * home already has one. Throws if it cannot be started.
  */
 export function startRunner(
   data: string,
-  ended: (failure: string | undefined) => void,
+  onExit: (failure: string | undefined) => void,
   home = data,
 ): void {
   const directory = runnerDirectory(home)
   makeDirectory(directory)
   const path = join(directory, 'stderr')
-  const complaints = openSync(path, 'w', 0o600)
+  const stderrFile = openSync(path, 'w', 0o600)
   const args = [SMALL_YOUNG_GENERATION, PROGRAM, resolve(data), resolve(home)]
   const child = spawn(process.execPath, args, {
     cwd: '/',
-    // glibc would give each thread a heap, and keep what was freed in each.
+    // By default glibc gives each thread a malloc arena, and each retains freed memory.
     env: { MALLOC_ARENA_MAX: '1' },
     detached: true,
-    stdio: ['ignore', 'ignore', complaints],
+    stdio: ['ignore', 'ignore', stderrFile],
   })
-  closeSync(complaints)
+  closeSync(stderrFile)
   child.unref()
-  child.on('error', ({ message }) => ended(message))
+  child.on('error', ({ message }) => onExit(message))
   child.on('exit', (code, signal) => {
-    if (code === 0) return ended(undefined)
-    ended(errorIn(path) ?? `exited with ${signal ?? `code ${code}`}`)
+    if (code === 0) return onExit(undefined)
+    onExit(errorIn(path) ?? `exited with ${signal ?? `code ${code}`}`)
   })
 }
 
-/** Undefined too when the file has gone with its directory. */
+/**
+ * Returns the first error in the runner's stderr file, or undefined if it or the file is missing.
+ */
 function errorIn(stderrPath: string): string | undefined {
   try {
     return readFileSync(stderrPath, 'utf8').match(/^\w*Error.*$/m)?.[0]
@@ -47,16 +49,19 @@ function errorIn(stderrPath: string): string | undefined {
   }
 }
 
-/** Kills the runner of this home with all that it runs; resolves when they are gone. */
+/** Kills the runner of `home` and all its instances, and waits until they have exited. */
 export async function killRunner(home: string): Promise<void> {
   const { runner, instances } = readRecord(home)
   await endFamily(runner === undefined ? instances : [runner, ...instances])
 }
 
-/** The runner keeps few objects for long, so it gains nothing from more room for new ones. */
+/**
+ * V8 flag that saves memory. The runner has few live objects, so a small young generation is
+ * enough.
+ */
 const SMALL_YOUNG_GENERATION = '--max-semi-space-size=1'
 
-/** Beside this file as source, and in a folder of its own when built. */
+/** The runner's entry point. The path works both in the source tree and in the build. */
 const PROGRAM = fileURLToPath(
   new URL(`../runner/main.driver${extname(import.meta.url)}`, import.meta.url),
 )

@@ -1,7 +1,7 @@
 /** The inputs and effects of the supervisor. */
 import type { InstanceSpec, InstanceStatus } from './protocol.ts'
 
-/** Inputs about one instance; they are about the process of its last `start`. */
+/** An event about an instance. It always refers to the process of the latest `start` effect. */
 export type InstanceInput =
   | {
       readonly kind: 'started'
@@ -10,7 +10,7 @@ export type InstanceInput =
       readonly port: number
       readonly ports?: InstanceStatus['ports']
     }
-  /** The instance's process has ended, or never started. */
+  /** The instance's process has exited, or failed to start. */
   | { readonly kind: 'ended'; readonly id: string; readonly reason: string }
   | { readonly kind: 'probed'; readonly id: string; readonly health: Health }
   | { readonly kind: 'overran'; readonly id: string }
@@ -20,30 +20,28 @@ export type Health = { readonly isHealthy: true; readonly isWorker?: boolean } |
 
 export type Unhealthy = {
   readonly isHealthy: false
-  /** The program does not answer at all, as opposed to reporting that it is unhealthy. */
+  /** Whether the program did not respond at all, as opposed to reporting that it is unhealthy. */
   readonly isSilent: boolean
-  /** The port refuses connections. */
+  /** Whether the connection was refused. */
   readonly isClosed?: boolean
   readonly reason: string
-  /**
-   * A remedy for the instance's owner. With this, the reason is shown while it is still starting.
-   */
+  /** Suggested fix. If set, `reason` is shown even while the instance is still starting. */
   readonly advice?: string
-  /** Waiting for `startTimeoutMs` would not help. */
+  /** Whether waiting for the rest of `startTimeoutMs` is pointless. */
   readonly isHopeless?: boolean
 }
 
 export type Usage = { readonly memoryBytes: number; readonly cpuMs: number }
 
 export type RunnerEffect =
-  /** On `port` if that is free. Answered by `started` or `ended`. */
+  /** Start a process, on `port` if that is free. Results in `started` or `ended`. */
   | { readonly kind: 'start'; readonly spec: InstanceSpec; readonly port: number }
-  /** Both are answered by `ended`, also when the process does not exist yet. */
+  /** Send SIGTERM or SIGKILL. Both result in `ended`, even if the process does not exist yet. */
   | { readonly kind: 'terminate'; readonly id: string }
   | { readonly kind: 'kill'; readonly id: string }
-  /** Answered by `probed`. */
+  /** Run a health check. Results in `probed`. */
   | { readonly kind: 'probe'; readonly spec: InstanceSpec }
   /** Report the status of all instances to the node. */
   | { readonly kind: 'report' }
-  /** Nothing is left to run: the runner ends. */
+  /** Exit the runner, since nothing is left to run. */
   | { readonly kind: 'end' }

@@ -1,16 +1,15 @@
 /**
- * Decides which instances to start and stop, and when. Sans-IO: `step(input) → effects`; time is
- * what the inputs say, in milliseconds that never go back.
+ * Decides which instances to start and stop, and when. Sans-IO: `step(input) → effects`. The caller
+ * supplies the time, in monotonic milliseconds.
  *
- * 1. The running instances follow the last list. One id never has two processes: a new revision
- *    starts when the old one has ended.
- * 2. An instance that ends by itself, uses too much memory, or does not become healthy in time has
- *    crashed, and restarts after a pause that doubles.
- * 3. An instance with `outlivesNodeMs` neither runs nor starts while no node has said `alive` for
- *    so long, or `late` for it. Then only another list starts it: by now the node may know that it
- *    runs elsewhere.
- * 4. Time in which the runner itself did not run is no silence of an instance; of the node it is,
- *    to be on the safe side.
+ * 1. The running instances follow the latest list. An id never has two processes: a new revision
+ *    starts only after the old process has exited.
+ * 2. An instance has crashed if it exits unexpectedly, exceeds its memory limit, or does not become
+ *    healthy in time. It restarts with exponential back-off.
+ * 3. An instance with `outlivesNodeMs` is stopped if no `alive` or `late` message renews it for
+ *    that long. Only a new list restarts it, since it may have moved to another node.
+ * 4. Time for which the runner itself was paused does not count against health deadlines. For
+ *    safety, it does count against leases.
  */
 
 import { Instance, type Turn } from './instance-lifecycle.ts'
@@ -20,14 +19,14 @@ import type { InstanceInput, RunnerEffect, Usage } from './supervisor-messages.t
 export class Supervisor {
   readonly #instances = new Map<string, Instance>()
   #aliveMs: number
-  /** Since when there has been nothing to run. */
-  #idleMs: number | undefined
+  /** Time since which there has been nothing to run. */
+  #idleSinceMs: number | undefined
   #isQuitting = false
   #hasNode = false
 
   constructor(nowMs: number) {
     this.#aliveMs = nowMs
-    this.#idleMs = nowMs
+    this.#idleSinceMs = nowMs
   }
 
   step(input: RunnerInput, nowMs: number): readonly RunnerEffect[] {
@@ -61,15 +60,15 @@ export class Supervisor {
         this.#instances.get(input.id)?.step(input, turn)
     }
     for (const [id, { isGone }] of this.#instances) if (isGone) this.#instances.delete(id)
-    this.#considerEnd(nowMs, effects)
+    this.#exitIfIdle(nowMs, effects)
     return effects
   }
 
-  /** When the next `tick` is needed. */
+  /** Time at which the next `tick` is due. */
   get dueMs(): number {
-    const idleMs = this.#idleMs === undefined ? Number.POSITIVE_INFINITY : this.#idleMs + IDLE_MS
-    const dues = [...this.#instances.values()].map((instance) => instance.dueMs(this.#aliveMs))
-    return Math.min(idleMs, ...dues)
+    const exitMs = (this.#idleSinceMs ?? Number.POSITIVE_INFINITY) + IDLE_TIMEOUT_MS
+    const dueTimes = [...this.#instances.values()].map((instance) => instance.dueMs(this.#aliveMs))
+    return Math.min(exitMs, ...dueTimes)
   }
 
   get statuses(): readonly InstanceStatus[] {
@@ -79,7 +78,7 @@ export class Supervisor {
   #tick(turn: Turn): void {
     const lateMs = turn.nowMs - this.dueMs
     for (const instance of this.#instances.values()) {
-      if (lateMs > LATE_MS) instance.forgive(lateMs)
+      if (lateMs > PAUSE_THRESHOLD_MS) instance.forgive(lateMs)
       instance.tick(turn)
     }
   }
@@ -96,15 +95,17 @@ export class Supervisor {
     }
   }
 
-  #considerEnd(nowMs: number, effects: RunnerEffect[]): void {
-    // A node that is there but frozen would give its old list to the next runner.
+  #exitIfIdle(nowMs: number, effects: RunnerEffect[]): void {
+    // Stay while a node is connected, even if all leases have expired. A frozen node would send its
+    // stale list to the next runner.
     const isNeeded = [...this.#instances.values()].some(({ isAway }) => this.#hasNode || !isAway)
     if (isNeeded) {
-      this.#idleMs = undefined
+      this.#idleSinceMs = undefined
       return
     }
-    this.#idleMs ??= nowMs
-    if (this.#isQuitting || nowMs - this.#idleMs >= IDLE_MS) effects.push({ kind: 'end' })
+    this.#idleSinceMs ??= nowMs
+    const hasTimedOut = nowMs - this.#idleSinceMs >= IDLE_TIMEOUT_MS
+    if (this.#isQuitting || hasTimedOut) effects.push({ kind: 'end' })
   }
 }
 
@@ -112,18 +113,18 @@ export type RunnerInput =
   | { readonly kind: 'run'; readonly instances: readonly InstanceSpec[] }
   | { readonly kind: 'alive' }
   | Late
-  /** Whether a node has a connection to this runner, if it answers or not. */
+  /** Whether a node is connected to this runner, responsive or not. */
   | { readonly kind: 'connected'; readonly hasNode: boolean }
   | { readonly kind: 'quit' }
   | { readonly kind: 'measured'; readonly usages: readonly ({ readonly id: string } & Usage)[] }
   | { readonly kind: 'tick' }
   | InstanceInput
 
-/** A user waits in a terminal, or a machine is shutting down. */
+/** Cap on grace periods after `quit`, when a user is waiting or the machine is shutting down. */
 const QUIT_GRACE_MS = 10_000
 
-/** A node that replaces an instance may take a moment between two lists. */
-const IDLE_MS = 5_000
+/** Idle time before the runner exits. It bridges the gap between two lists during a replacement. */
+const IDLE_TIMEOUT_MS = 5_000
 
-/** A tick that comes later was held up: the runner or the whole machine stood still. */
-const LATE_MS = 1_000
+/** A tick that is later than this means that the runner or the whole machine was paused. */
+const PAUSE_THRESHOLD_MS = 1_000

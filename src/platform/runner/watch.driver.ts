@@ -6,23 +6,23 @@ import { Pressure } from './system/pressure.ts'
 import { listProcesses } from './system/process-table.process.ts'
 
 export type WatchEvents = {
-  /** All processes of all instances. */
+  /** Called with the processes of all instances. */
   readonly found: (family: readonly ProcessEntry[]) => void
   readonly measured: (usages: readonly ({ readonly id: string } & Usage)[]) => void
   readonly overran: (id: string) => void
 }
 
 /**
- * Watches which processes there are in `running`, and what they take. Has them yield to the node
- * while that is much.
+ * Monitors the processes and resource usage of the running instances, and lowers their CPU priority
+ * while their usage is high.
  */
 export class Watch {
   readonly #running: ReadonlyMap<string, InstanceProcess>
   readonly #events: WatchEvents
   readonly #pressure = new Pressure(availableParallelism())
   #timer: NodeJS.Timeout | undefined
-  #rounds = 0
-  #isListing = false
+  #pollCount = 0
+  #isScanning = false
 
   constructor(running: ReadonlyMap<string, InstanceProcess>, events: WatchEvents) {
     this.#running = running
@@ -30,11 +30,11 @@ export class Watch {
   }
 
   /**
-   * To be called when a process has started or ended. The next poll is a thorough one; until then
-   * the program starts undisturbed.
+   * Notes that a process has started or exited. The next poll scans the process table. There is no
+   * immediate scan, which would slow down the starting program.
    */
   changed(): void {
-    this.#rounds = ROUNDS_A_LIST - 1
+    this.#pollCount = POLLS_PER_SCAN - 1
     this.#pressure.rise()
     if (this.#running.size > 0) this.#timer ??= setInterval(() => this.#poll(), POLL_INTERVAL_MS)
   }
@@ -46,35 +46,35 @@ export class Watch {
 
   #poll(): void {
     if (this.#running.size === 0) this.close()
-    this.#rounds++
-    if (this.#rounds % ROUNDS_A_LIST === 0) void this.#list()
-    else this.#weigh()
+    this.#pollCount++
+    if (this.#pollCount % POLLS_PER_SCAN === 0) void this.#scan()
+    else this.#enforceLimits()
   }
 
-  #weigh(): void {
+  #enforceLimits(): void {
     for (const [id, instance] of this.#running) {
       if (instance.hasOverrun) this.#events.overran(id)
       instance.yield(this.#pressure.isHigh)
     }
   }
 
-  async #list(): Promise<void> {
-    if (this.#isListing) return
-    this.#isListing = true
-    // Without a free descriptor there is no list; the next round may have one.
+  async #scan(): Promise<void> {
+    if (this.#isScanning) return
+    this.#isScanning = true
+    // The scan fails if no file descriptor is free. The next scan may succeed.
     const table = await listProcesses().catch(() => undefined)
-    this.#isListing = false
+    this.#isScanning = false
     if (table === undefined) return
     this.#events.found([...this.#running.values()].flatMap((instance) => instance.see(table)))
     const usages = [...this.#running].map(([id, { usage }]) => ({ id, ...usage }))
     this.#pressure.measured(new Map(usages.map(({ id, cpuMs }) => [id, cpuMs])), performance.now())
-    this.#weigh()
+    this.#enforceLimits()
     this.#events.measured(usages)
   }
 }
 
-/** A program that takes memory as fast as it can gets some hundred MB between two polls. */
+/** Poll interval. A program can allocate at most a few hundred MB between two polls. */
 const POLL_INTERVAL_MS = 100
 
-/** Listing all processes of a machine takes milliseconds. */
-const ROUNDS_A_LIST = 10
+/** Polls per scan of the process table, since a scan takes milliseconds. */
+const POLLS_PER_SCAN = 10

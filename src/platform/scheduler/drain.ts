@@ -5,7 +5,7 @@ import { listDirectories } from '../data/directory-list.ts'
 import { holdsRows } from '../services/placement.ts'
 import { type Records, sliceOf } from '../state/records.ts'
 
-/** What has yet to leave a draining node, in words; undefined when it can be removed. */
+/** Describes what still has to leave a draining node. Returns undefined if it can be removed. */
 export function remainingOn(node: NodeId, records: Records): string | undefined {
   const instances = [...records.assignments].flatMap(([name, { record }]) =>
     record.instances

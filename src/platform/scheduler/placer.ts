@@ -1,7 +1,7 @@
 import type { NodeId } from '../../base/ids.ts'
 import type { Host, Instance, Wanted } from '../blueprint/index.ts'
 
-/** An instance with its memory. */
+/** A placed instance and its memory reservation. */
 export type Occupant = Pick<Instance, 'slice' | 'build' | 'node'> & { readonly memoryBytes: number }
 
 /** Tracks the free memory of nodes, and places instances. */
@@ -15,9 +15,9 @@ export class Placer {
   }
 
   /**
-   * Reserves a place for one more instance: in the zone with the fewest of its slice, there on the
-   * node with the fewest, and of those on the one with the most memory left. Undefined when no node
-   * has room.
+   * Reserves room for one more instance, and returns the node, or undefined if no node has room.
+   * Prefers the zone with the fewest instances of the slice, then the node with the fewest, then
+   * the node with the most free memory.
    */
   take(wanted: Wanted): NodeId | undefined {
     const [best] = this.#hosts
@@ -31,7 +31,7 @@ export class Placer {
     return node
   }
 
-  /** Reserves a place on one node, even while that is drained or restarts. False without room. */
+  /** Reserves room on `node`, even if it is draining or restarting. Returns false if it cannot. */
   takeOn(node: NodeId, wanted: Wanted): boolean {
     if (this.obstacleOn(node, wanted) !== undefined) return false
     const { slice, build, memoryBytes } = wanted
@@ -39,7 +39,7 @@ export class Placer {
     return true
   }
 
-  /** Says why `takeOn` would fail, as the predicate of a sentence about the node. */
+  /** Explains why `reserveOn` would fail, in a phrase that follows the node's name. */
   obstacleOn(node: NodeId, wanted: Wanted): string | undefined {
     const host = this.#hosts.find(({ id }) => id === node)
     if (host === undefined) return 'is not a member'
@@ -49,36 +49,40 @@ export class Placer {
     return `has ${inMegabytes(freeBytes)} of memory left, but the instance needs ${inMegabytes(wanted.memoryBytes)}`
   }
 
-  /** Whether `take` would find a node. */
+  /** Reports whether `reserve` would find a node. */
   hasRoom(wanted: Wanted): boolean {
     return this.#hosts.some((host) => this.#fits(host, wanted))
   }
 
-  /** Why no node has room for one more, with the numbers. */
+  /** Explains why no node has room for another instance. */
   explain(wanted: Wanted): string {
-    const up = this.#hosts.filter(isOpen)
-    if (up.length === 0) return 'no node can currently run instances'
-    const able = up.filter((host) => hasJava(host, wanted))
-    if (able.length === 0) {
-      const found = [...new Set(up.flatMap(({ javas }) => javas))].sort((a, b) => a - b)
-      const there =
+    const open = this.#hosts.filter(acceptsInstances)
+    if (open.length === 0) return 'no node can currently run instances'
+    const withJava = open.filter((host) => hasJava(host, wanted))
+    if (withJava.length === 0) {
+      const found = [...new Set(open.flatMap(({ javas }) => javas))].sort((a, b) => a - b)
+      const installed =
         found.length === 0 ? 'no node has Java installed' : `nodes have Java ${found.join(', ')}`
-      return `it needs Java ${wanted.java}${wanted.isJavaExact ? '' : ' or newer'}, but ${there}`
+      return `it needs Java ${wanted.java}${wanted.isJavaExact ? '' : ' or newer'}, but ${installed}`
     }
-    const free = able.map((host) => `${host.id} ${inMegabytes(this.#freeBytesOf(host))}`)
+    const free = withJava.map((host) => `${host.id} ${inMegabytes(this.#freeBytesOf(host))}`)
     return `it needs ${inMegabytes(wanted.memoryBytes)} of memory, but the free memory per node is: ${free.join(', ')}`
   }
 
   #fits(host: Host, wanted: Wanted): boolean {
-    return isOpen(host) && hasJava(host, wanted) && this.#freeBytesOf(host) >= wanted.memoryBytes
+    return (
+      acceptsInstances(host) &&
+      hasJava(host, wanted) &&
+      this.#freeBytesOf(host) >= wanted.memoryBytes
+    )
   }
 
   #rankOf(host: Host, { slice, build }: Wanted): readonly number[] {
     const zoneOf = ({ id, zone }: Host) => zone ?? id
     const inZone = this.#hosts.filter((other) => zoneOf(other) === zoneOf(host))
-    const alike = this.#occupants.filter((it) => it.slice === slice && it.build === build)
-    // Instances of another build are about to leave.
-    const count = ({ id }: Host) => alike.filter(({ node }) => node === id).length
+    const sameBuild = this.#occupants.filter((it) => it.slice === slice && it.build === build)
+    // Only the same build is counted, since instances of other builds are about to be stopped.
+    const count = ({ id }: Host) => sameBuild.filter(({ node }) => node === id).length
     const zoneCount = inZone.reduce((sum, other) => sum + count(other), 0)
     return [zoneCount, count(host), -this.#freeBytesOf(host)]
   }
@@ -90,7 +94,7 @@ export class Placer {
   }
 }
 
-function isOpen({ downMs, isReserved, isDraining }: Host): boolean {
+function acceptsInstances({ downMs, isReserved, isDraining }: Host): boolean {
   return downMs === 0 && !isReserved && !isDraining
 }
 
@@ -100,8 +104,8 @@ function hasJava({ javas }: Host, { java, isJavaExact = false }: Wanted): boolea
 }
 
 function compareRanks(a: readonly number[], b: readonly number[]): number {
-  for (const [at, rank] of a.entries()) {
-    const difference = rank - (b[at] as number)
+  for (const [index, rank] of a.entries()) {
+    const difference = rank - (b[index] as number)
     if (difference !== 0) return difference
   }
   return 0

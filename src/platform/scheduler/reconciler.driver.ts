@@ -22,7 +22,7 @@ export type ReconcilerOptions = {
   readonly statusReports: StatusReports
   readonly isActive: World['isActive']
   readonly isKnownByAll: (feature: 'data-directories') => boolean
-  /** Removes what earlier versions of blueprints have left in the control state. */
+  /** Deletes control state entries that only earlier blueprint versions needed. */
   readonly tidy: () => Promise<void>
   readonly lastLines: (instance: string, reason: string) => Promise<readonly string[]>
   readonly newRequestId: () => RequestId
@@ -32,36 +32,33 @@ export type ReconcilerOptions = {
 }
 
 /**
- * Turns blueprints into instances on nodes, step by step. Every voter would decide the same; by
- * convention the lowest one that is up writes. A write fails if the records have changed since the
- * decision.
+ * Assigns the instances of blueprints to nodes, one step at a time. All voters would decide the
+ * same, but only the leader writes. A write fails if the records have changed since the decision.
  */
 export class Reconciler {
   readonly #options: ReconcilerOptions
   readonly #clock: MonotonicClock
-  #stepped = Promise.resolve()
-  /**
-   * Since when the change of a blueprint seems to have failed; a node's report may just be late.
-   */
+  #lastStep = Promise.resolve()
+  /** Time since which each blueprint's rollout looks failed. A node's report may just be late. */
   readonly #failingSince = new Map<string, number>()
   #leaderSinceMs: number | undefined
-  #isAsking = false
-  /** By blueprint, what was reported last of what could not be carried out. */
-  readonly #faults = new Map<string, string>()
+  #isRequestingReports = false
+  /** Last logged error by blueprint, to avoid logging it repeatedly. */
+  readonly #lastErrors = new Map<string, string>()
   readonly #job: Job
 
   constructor(options: ReconcilerOptions) {
     this.#options = options
     this.#clock = options.clock ?? systemClock
     options.state.onChange(() => this.reconcile())
-    // Instances also move without an event, when a node stays down.
+    // Poll too, since no event fires when a node has been down long enough for a takeover.
     this.#job = options.jobs.start({
       name: 'reconciler',
       intervalMs: POLL_INTERVAL_MS,
       run: async () => {
         if (!this.#mayDecide()) return undefined
         const step = this.#step()
-        this.#stepped = step.then(
+        this.#lastStep = step.then(
           () => {},
           () => {},
         )
@@ -72,17 +69,17 @@ export class Reconciler {
     })
   }
 
-  /** Call it when something has changed that may affect instances. */
+  /** Schedules a step. Call it after any change that may affect instances. */
   reconcile(): void {
     this.#job.wake()
   }
 
-  /** Resolves when all that was decided before is written. */
+  /** Resolves when the current step, if any, has finished writing its decisions. */
   settled(): Promise<void> {
-    return this.#stepped
+    return this.#lastStep
   }
 
-  /** Why no node can take an instance that the blueprint lacks; undefined if that is not so. */
+  /** Explains why a missing instance of the blueprint cannot be placed, if that is the case. */
   unplacedReason(name: string): string | undefined {
     const { progress } = decide(this.#world()).find((it) => it.name === name) ?? {}
     if (progress?.kind !== 'failed' || progress.instance !== undefined) return undefined
@@ -94,8 +91,8 @@ export class Reconciler {
   }
 
   /**
-   * A fault in one blueprint holds back no other, and never ends the node: the next leader would
-   * fail too.
+   * Applies one decision per blueprint. An exception for one blueprint neither blocks the others
+   * nor crashes the node, since the next leader would crash too.
    */
   async #step(): Promise<JobResult> {
     let failure: JobResult
@@ -103,14 +100,14 @@ export class Reconciler {
     for (const decision of decide(world)) {
       const { name } = decision
       try {
-        failure = (await this.#carryOut(decision, world)) ?? failure
-        this.#faults.delete(name)
+        failure = (await this.#apply(decision, world)) ?? failure
+        this.#lastErrors.delete(name)
       } catch (cause) {
         const reason = errorMessage(cause)
-        if (this.#faults.get(name) !== reason) {
-          this.#options.report('warn', NOT_CARRIED_OUT, { blueprint: name, reason })
+        if (this.#lastErrors.get(name) !== reason) {
+          this.#options.report('warn', RECONCILE_FAILED, { blueprint: name, reason })
         }
-        this.#faults.set(name, reason)
+        this.#lastErrors.set(name, reason)
         failure = err({ reason: `${name}: ${reason}` })
       }
     }
@@ -119,8 +116,8 @@ export class Reconciler {
   }
 
   /**
-   * After a full restart it takes a while until all nodes have reported their instances; until then
-   * nothing is moved.
+   * Reports whether this node may schedule now. A new leader first waits until all nodes have
+   * reported their instances, which takes a while after a full restart.
    */
   #mayDecide(): boolean {
     const { blueprints, assignments } = this.#options.state.records
@@ -134,16 +131,16 @@ export class Reconciler {
     if (this.#clock.nowMs() - this.#leaderSinceMs >= SETTLE_MS) return true
     const known = this.#options.statusReports.nodes()
     if (status.members.every(({ id }) => known.has(id))) return true
-    this.#ask()
+    this.#requestReports()
     return false
   }
 
-  /** Nodes on which nothing changes say nothing by themselves. */
-  #ask(): void {
-    if (this.#isAsking) return
-    this.#isAsking = true
+  /** Requests a report from every node, since nodes report on their own only after a change. */
+  #requestReports(): void {
+    if (this.#isRequestingReports) return
+    this.#isRequestingReports = true
     void this.#options.statusReports.ask().finally(() => {
-      this.#isAsking = false
+      this.#isRequestingReports = false
     })
   }
 
@@ -163,10 +160,10 @@ export class Reconciler {
     }
   }
 
-  async #carryOut(decision: Decision, world: World): Promise<JobResult> {
+  async #apply(decision: Decision, world: World): Promise<JobResult> {
     const { control, state, newRequestId, lastLines, report } = this.#options
     const { name, assignment, progress } = decision
-    // The revisions at the time of the decision: if they have changed since, the write is refused.
+    // Require the revisions that the decision was based on, so that a stale write is rejected.
     const assigned = world.assignments.get(name)
     const read = world.blueprints.get(name)
     const operations: ControlOperation[] = []
@@ -184,12 +181,14 @@ export class Reconciler {
     else if (JSON.stringify(assignment) !== JSON.stringify(assigned?.record)) {
       operations.push({ kind: 'put', key, value: encodeRecord(assignment) })
     }
-    if (read !== undefined && this.#isCertain(decision)) {
+    if (read !== undefined && this.#isConfirmed(decision)) {
       const { canary, state: before } = read.record
-      const isChanging =
+      const hasRolloutFailed =
         progress.kind === 'failed' && (before === 'changing' || canary !== undefined)
       const log =
-        isChanging && progress.instance ? await lastLines(progress.instance, progress.reason) : []
+        hasRolloutFailed && progress.instance
+          ? await lastLines(progress.instance, progress.reason)
+          : []
       const record = nextRecord(read.record, decision, log)
       if (record !== undefined) {
         operations.push({
@@ -198,38 +197,49 @@ export class Reconciler {
           value: encodeBlueprintRecord(record),
         })
         const { failure, state: reached, desired } = record
-        if (isChanging)
-          report('warn', CHANGE_FAILED, { blueprint: name, ...failure, log: undefined })
-        else
-          report('info', CHANGED, { blueprint: name, revision: desired.revision, state: reached })
+        if (hasRolloutFailed) {
+          report('warn', ROLLOUT_FAILED, { blueprint: name, ...failure, log: undefined })
+        } else {
+          report('info', ROLLOUT_FINISHED, {
+            blueprint: name,
+            revision: desired.revision,
+            state: reached,
+          })
+        }
       }
     }
     if (operations.length === 0) return undefined
     const written = await control.write(operations, { preconditions, requestId: newRequestId() })
-    // The records show the outcome.
+    // Reload the records, which also shows whether a write with an unknown outcome succeeded.
     await state.read()
     return written.ok || written.error.kind === 'conflict' ? undefined : err(written.error)
   }
 
-  /** A failure counts only when it has lasted for a while. */
-  #isCertain({ name, progress: { kind } }: Decision): boolean {
+  /**
+   * Reports whether a decision's progress can be recorded. A failure must first persist for
+   * `FAILURE_CONFIRM_MS`.
+   */
+  #isConfirmed({ name, progress: { kind } }: Decision): boolean {
     if (kind !== 'failed') {
       this.#failingSince.delete(name)
       return true
     }
     const since = this.#failingSince.get(name) ?? this.#clock.nowMs()
     this.#failingSince.set(name, since)
-    return this.#clock.nowMs() - since >= FAILING_MS
+    return this.#clock.nowMs() - since >= FAILURE_CONFIRM_MS
   }
 }
 
-const CHANGED = 'a blueprint rollout finished'
-const CHANGE_FAILED = 'a blueprint rollout failed'
-const NOT_CARRIED_OUT = 'could not reconcile a blueprint'
+const ROLLOUT_FINISHED = 'a blueprint rollout finished'
+const ROLLOUT_FAILED = 'a blueprint rollout failed'
+const RECONCILE_FAILED = 'could not reconcile a blueprint'
 
 const POLL_INTERVAL_MS = 500
 
-/** For members without a report: they are down, or of a release that runs no applications. */
+/**
+ * Maximum wait of a new leader for all reports. A member may be down, or run a release without
+ * applications.
+ */
 const SETTLE_MS = 15_000
 
-const FAILING_MS = 1_500
+const FAILURE_CONFIRM_MS = 1_500

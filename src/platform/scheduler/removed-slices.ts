@@ -1,6 +1,6 @@
 /**
- * The instances of slices that the desired revision no longer has. Any new slice may be their
- * replacement under another name, so they serve until all desired slices are healthy.
+ * Schedules the instances of slices that the desired revision has removed. Any new slice may be a
+ * renamed version of them, so they keep serving until all desired slices are healthy.
  */
 import type { Instance, Wanted } from '../blueprint/index.ts'
 import {
@@ -12,7 +12,9 @@ import {
   type Situation,
 } from './rollout.ts'
 
-/** The state of the desired slices. `needs-room`: an instance can start only if another stops. */
+/**
+ * State of the desired slices. `needs-room` means that an instance can start only if another stops.
+ */
 export type Replacement = 'healthy' | 'starting' | 'needs-room'
 
 /** Returns the instances of removed slices after one more step. */
@@ -26,30 +28,30 @@ export function nextRemoved(
       !situation.hasVersion(instance) &&
       situation.healthOf(instance.id) !== undefined &&
       !isHealthy(instance, situation)
-    const isOver = replacement === 'healthy' || isUseless || situation.mustStopFirst(instance)
-    return leaving(instance, isOver)
+    const shouldStop = replacement === 'healthy' || isUseless || situation.mustStopFirst(instance)
+    return leaving(instance, shouldStop)
   })
   if (replacement !== 'needs-room' || next.some(({ isLeaving }) => isLeaving)) return next
-  // The last instance of a slice is the last to make room.
+  // Evict the last instance of a slice only if no slice has a spare.
   const spare = next.filter((it) => next.some((other) => other !== it && other.slice === it.slice))
   const evicted = leavers(spare.length > 0 ? spare : next, 1, situation)
   return next.map((instance) => leaving(instance, evicted.has(instance)))
 }
 
-/** Checks whether a slice has come as far as the free memory allows. */
+/** Reports whether a slice's rollout is blocked only by a shortage of free memory. */
 export function needsRoom(
   wanted: Wanted,
   current: readonly Instance[],
   situation: Situation,
 ): boolean {
-  const renewed = current.filter(({ build }) => build === wanted.build)
-  const placed = wanted.isSingleton || wanted.hasData ? current : renewed
+  const updated = current.filter(({ build }) => build === wanted.build)
+  const placed = wanted.isSingleton || wanted.hasData ? current : updated
   const awaited = awaitedDirectories(wanted, current, situation)
   if (awaited.some(situation.isLost)) return false
   return (
     placed.length < wanted.instances &&
     current.every(({ isLeaving }) => !isLeaving) &&
-    renewed.every((instance) => isStable(instance, wanted, situation)) &&
+    updated.every((instance) => isStable(instance, wanted, situation)) &&
     (awaited.length > 0 || !situation.placer.hasRoom(wanted))
   )
 }

@@ -1,10 +1,10 @@
-/** When a version counts as good or failed, and when it or its canary is rolled back. */
+/** Decides when a version is good or has failed, and when to roll back a version or its canary. */
 import { FAILED_MAX, withoutCanary } from '../deployments/canary.ts'
 import type { BlueprintRecord, Canary, Deployment, Failure } from '../state/records.ts'
 import { withOutgoing } from '../state/revisions.ts'
 import type { Decision } from './scheduler.ts'
 
-/** The record after a decision; undefined when it does not change. */
+/** Returns the blueprint's record after a decision, or undefined if it does not change. */
 export function nextRecord(
   record: BlueprintRecord,
   { progress }: Decision,
@@ -12,30 +12,45 @@ export function nextRecord(
 ): BlueprintRecord | undefined {
   const { desired, good, state, failure, failed = [], canary, scaled } = record
   if (progress.kind === 'under-way') return undefined
-  if (canary !== undefined) return afterTrial({ ...record, canary }, progress, log)
+  if (canary !== undefined) return nextCanaryRecord({ ...record, canary }, progress, log)
   // A version that has stayed healthy once keeps running and is never rolled back automatically.
   if (state === 'healthy') return undefined
   if (progress.kind === 'done') {
     // A failed version can become healthy later, for instance when its database is up.
-    const isOver = failure?.revision === desired.revision
-    const others = failed.filter((revision) => revision !== desired.revision)
-    const last = isOver ? undefined : failure
-    return { desired, good: desired, state: 'healthy', failure: last, failed: others, scaled }
+    const hasRecovered = failure?.revision === desired.revision
+    const stillFailed = failed.filter((revision) => revision !== desired.revision)
+    const lastFailure = hasRecovered ? undefined : failure
+    return {
+      desired,
+      good: desired,
+      state: 'healthy',
+      failure: lastFailure,
+      failed: stillFailed,
+      scaled,
+    }
   }
   if (state === 'failed') return undefined
-  const found = failureOf(desired, progress, log)
-  const known = [...failed, desired.revision].slice(-FAILED_MAX)
+  const newFailure = failureOf(desired, progress, log)
+  const failedRevisions = [...failed, desired.revision].slice(-FAILED_MAX)
   if (good === undefined || failure?.revision === desired.revision - 1) {
-    return { ...record, state: 'failed', failure: failure ?? found, failed: known }
+    return { ...record, state: 'failed', failure: failure ?? newFailure, failed: failedRevisions }
   }
   const restored = { ...good, revision: desired.revision + 1 }
-  return withOutgoing(record, { ...record, desired: restored, failure: found, failed: known })
+  return withOutgoing(record, {
+    ...record,
+    desired: restored,
+    failure: newFailure,
+    failed: failedRevisions,
+  })
 }
 
-/** A canary is taken back whenever it crashes, and for want of room only before it has started. */
-function afterTrial(
+/**
+ * Returns the record after a canary's progress, or undefined if it does not change. A crash always
+ * rolls the canary back. A placement failure does so only if the canary has not started yet.
+ */
+function nextCanaryRecord(
   record: BlueprintRecord & { readonly canary: Canary },
-  progress: Ended,
+  progress: FinalProgress,
   log: readonly string[],
 ): BlueprintRecord | undefined {
   const { canary } = record
@@ -46,11 +61,11 @@ function afterTrial(
   return canary.hasStarted ? undefined : { ...record, canary: { ...canary, hasStarted: true } }
 }
 
-type Ended = Exclude<Decision['progress'], { readonly kind: 'under-way' }>
+type FinalProgress = Exclude<Decision['progress'], { readonly kind: 'under-way' }>
 
 function failureOf(
   { revision }: Deployment,
-  { slice = '', instance, reason }: Extract<Ended, { readonly kind: 'failed' }>,
+  { slice = '', instance, reason }: Extract<FinalProgress, { readonly kind: 'failed' }>,
   log: readonly string[],
 ): Failure {
   return { revision, slice, instance, reason, log }

@@ -4,35 +4,37 @@ import { directoriesFor, isSamePlace } from '../data/directories.ts'
 import type { DataDirectory } from '../state/records.ts'
 import type { Placer } from './placer.ts'
 
-/** The state on which the next step of a slice is decided. */
+/** The cluster state that a slice's next step is based on. */
 export type Situation = {
-  /** Undefined when its node has not reported it yet. */
+  /** Returns an instance's health, or undefined if its node has not reported it yet. */
   readonly healthOf: (id: string) => InstanceHealth | undefined
-  /** Whether the node of a leaving instance has confirmed that it has stopped. */
+  /** Reports whether a leaving instance's node has confirmed that the instance has stopped. */
   readonly hasEnded: (instance: Instance) => boolean
-  /** Whether its node has been down for so long that others take over. */
+  /** Reports whether a node has been down long enough for other nodes to take over. */
   readonly isLost: (place: Pick<Instance, 'node'>) => boolean
-  /** Whether its node is about to leave the cluster. */
+  /** Reports whether an instance's node is about to leave the cluster. */
   readonly isDraining: (instance: Instance) => boolean
   readonly placer: Placer
   readonly directories: readonly DataDirectory[]
   /**
-   * Whether it could start again. Nothing is left of versions that were replaced before all their
-   * instances were.
+   * Reports whether an instance could be started again. That is impossible if its version was
+   * dropped from the record before all its instances were replaced.
    */
   readonly hasVersion: (instance: Instance) => boolean
-  /** Whether it is a singleton or has data, so that its replacement must not run beside it. */
+  /**
+   * Reports whether an instance must stop before its replacement starts, because it is a singleton
+   * or has data.
+   */
   readonly mustStopFirst: (instance: Instance) => boolean
   readonly newId: (slice: string) => string
 }
 
 /**
- * The next instances of a slice: one step towards `wanted`. Call it again after each change. Pure.
+ * Returns a slice's instances after one step towards `wanted`. Call it again after each change.
  *
- * New instances start beside the old ones, which leave when the new ones have stayed healthy, so
- * that never fewer serve than before.
- * Singletons and instances with data are replaced in place instead, one after the other.
- * An instance on a draining node is replaced like an old one, unless it has data.
+ * New instances start alongside the old instances, which stop once the new instances have stayed
+ * healthy, so capacity never drops. Singletons and instances with data are instead replaced in
+ * place, one at a time. An instance on a draining node is replaced too, unless it has data.
  */
 export function nextInstances(
   wanted: Wanted,
@@ -42,10 +44,13 @@ export function nextInstances(
   const kept = current.filter((instance) => !isGone(instance, wanted, situation))
   if (wanted.hasData) return nextWithData(wanted, kept, situation)
   if (wanted.isSingleton) return nextSingleton(wanted, kept, situation)
-  return replaceBeside(wanted, kept, situation)
+  return replaceRolling(wanted, kept, situation)
 }
 
-/** An instance with data waits for its node, since a replacement would start with empty data. */
+/**
+ * Reports whether an instance can be dropped from the assignment. An instance with data waits for
+ * its lost node, since a replacement would start empty.
+ */
 function isGone(instance: Instance, { hasData }: Wanted, situation: Situation): boolean {
   if (instance.isLeaving) return situation.hasEnded(instance) || situation.isLost(instance)
   return situation.isLost(instance) && !hasData
@@ -56,7 +61,7 @@ function nextSingleton(
   kept: readonly Instance[],
   situation: Situation,
 ): readonly Instance[] {
-  // An instance that had data leaves, so that its id stays with the directory.
+  // An instance that used to have data is stopped, so that its id stays with the directory.
   const staying = kept.filter((it) => !it.isLeaving && !hasDirectory(it, situation))
   const surplus = leavers(staying, staying.length - wanted.instances, situation)
   const remaining = kept.map((it) => leaving(it, surplus.has(it) || !staying.includes(it)))
@@ -70,7 +75,7 @@ function nextSingleton(
   return replaceInPlace(wanted, remaining, situation)
 }
 
-/** Runs an instance for each ordinal: on its existing directory, or else on a new directory. */
+/** Runs one instance per ordinal, on the ordinal's existing directory or on a new directory. */
 function nextWithData(
   wanted: Wanted,
   kept: readonly Instance[],
@@ -78,7 +83,7 @@ function nextWithData(
 ): readonly Instance[] {
   const { slice, build } = wanted
   const existing = directoriesFor(slice, wanted.instances, situation.directories)
-  // Instances of a revision without data get the new directories in their place.
+  // Instances of a revision without data are upgraded in place, and get new directories there.
   const stateless = kept.filter((it) => !it.isLeaving && !hasDirectory(it, situation))
   const missing = wanted.instances - existing.length - stateless.length
   const surplus = leavers(stateless, -missing, situation)
@@ -97,7 +102,7 @@ function nextWithData(
   return isIncomplete && wanted.isNew ? all : replaceInPlace(wanted, all, situation)
 }
 
-/** A leaving instance may still run, and there must not be two singletons. */
+/** Reports whether a singleton must wait for its predecessor, which may run even while leaving. */
 function mustWait(wanted: Wanted, kept: readonly Instance[]): boolean {
   return wanted.isSingleton && kept.length > 0
 }
@@ -116,7 +121,7 @@ export function awaitedDirectories(
   return existing.filter(({ id }) => current.every((instance) => instance.id !== id))
 }
 
-/** Gives one more instance the wanted build, once those that have it are stable. */
+/** Switches one more instance to the wanted build, once all updated instances are stable. */
 function replaceInPlace(
   wanted: Wanted,
   current: readonly Instance[],
@@ -125,45 +130,47 @@ function replaceInPlace(
   const staying = current.filter(({ isLeaving }) => !isLeaving)
   const isServing = (instance: Instance) => isHealthy(instance, situation)
   const old = staying.filter(({ build }) => build !== wanted.build)
-  const renewed = staying.filter(({ build }) => build === wanted.build)
+  const updated = staying.filter(({ build }) => build === wanted.build)
   const next = old.find((instance) => !isServing(instance)) ?? old[0]
   const isDone = (instance: Instance) => isStable(instance, wanted, situation)
-  if (next === undefined || !renewed.every(isDone)) return current
+  if (next === undefined || !updated.every(isDone)) return current
   return current.map((it) => (it === next ? { ...it, build: wanted.build } : it))
 }
 
-function replaceBeside(
+function replaceRolling(
   wanted: Wanted,
   kept: readonly Instance[],
   situation: Situation,
 ): readonly Instance[] {
   const staying = kept.filter(({ isLeaving }) => !isLeaving)
-  const renewed = staying.filter((it) => it.build === wanted.build && !situation.isDraining(it))
-  const old = staying.filter((instance) => !renewed.includes(instance))
-  // Ending an instance on a draining node makes no room for another.
+  const updated = staying.filter((it) => it.build === wanted.build && !situation.isDraining(it))
+  const old = staying.filter((instance) => !updated.includes(instance))
+  // Stopping an instance on a draining node frees no usable memory.
   const occupying = old.filter((instance) => !situation.isDraining(instance))
-  const healthy = renewed.filter((instance) => isStable(instance, wanted, situation)).length
-  const missing = wanted.instances - renewed.length
-  const atOnce = Math.ceil(wanted.instances / STEPS) - (renewed.length - healthy)
-  const started = start(wanted, old.length === 0 ? missing : Math.min(missing, atOnce), situation)
-  // Without room beside the old ones, one of several old instances leaves first, and the next one
-  // after that.
-  const isStuck = started.length === 0 && missing > 0 && atOnce > 0
-  const isMissed = old.length + healthy === 1
-  const makesRoom = isStuck && occupying.length > 0 && !isMissed && kept.length === staying.length
+  const healthy = updated.filter((instance) => isStable(instance, wanted, situation)).length
+  const missing = wanted.instances - updated.length
+  const batchSize = Math.ceil(wanted.instances / BATCHES) - (updated.length - healthy)
+  const startCount = old.length === 0 ? missing : Math.min(missing, batchSize)
+  const started = start(wanted, startCount, situation)
+  // If a new instance does not fit, stop old instances one at a time to make room, but never the
+  // only instance.
+  const isStuck = started.length === 0 && missing > 0 && batchSize > 0
+  const isOnlyInstance = old.length + healthy === 1
+  const isAnyLeaving = kept.length !== staying.length
+  const makesRoom = isStuck && occupying.length > 0 && !isOnlyInstance && !isAnyLeaving
   const needed = Math.max(0, wanted.instances - healthy)
   const oldKept = makesRoom ? Math.min(needed, old.length - 1) : needed
   const surplus = new Set([
     ...leavers(makesRoom ? occupying : old, old.length - oldKept, situation),
-    ...leavers(renewed, -missing, situation),
+    ...leavers(updated, -missing, situation),
   ])
   return [...kept.map((instance) => leaving(instance, surplus.has(instance))), ...started]
 }
 
-/** A rolling change takes this many steps, so that it needs only a part of the memory twice. */
-const STEPS = 3
+/** Number of batches in a rolling update, so that only a third of the memory is needed twice. */
+const BATCHES = 3
 
-/** Starts up to `count` instances, as far as there is room. */
+/** Places up to `count` new instances, as long as there is room. */
 function start(wanted: Wanted, count: number, { placer, newId }: Situation): Instance[] {
   const started: Instance[] = []
   while (started.length < count) {
@@ -176,28 +183,32 @@ function start(wanted: Wanted, count: number, { placer, newId }: Situation): Ins
 }
 
 /**
- * The `count` least useful instances: first those that do not serve, then those that could not
- * start again, those on draining nodes, and those that share their node with most others.
+ * Chooses the `count` least useful instances. In order of priority, these are instances that are
+ * unhealthy, cannot be started again, are on a draining node, or share their node with the most
+ * others.
  */
 export function leavers(
-  among: readonly Instance[],
+  candidates: readonly Instance[],
   count: number,
   situation: Situation,
 ): ReadonlySet<Instance> {
-  const neighbours = ({ node }: Instance) => among.filter((other) => other.node === node).length
-  const worth = (instance: Instance) =>
+  const neighbours = ({ node }: Instance) =>
+    candidates.filter((other) => other.node === node).length
+  const usefulness = (instance: Instance) =>
     (isHealthy(instance, situation) ? 10_000 : 0) +
     (situation.hasVersion(instance) ? 1_000 : 0) -
     (situation.isDraining(instance) ? 500 : 0) -
     neighbours(instance)
-  return new Set([...among].sort((a, b) => worth(a) - worth(b)).slice(0, Math.max(0, count)))
+  return new Set(
+    [...candidates].sort((a, b) => usefulness(a) - usefulness(b)).slice(0, Math.max(0, count)),
+  )
 }
 
 export function leaving(instance: Instance, isLeaving: boolean): Instance {
   return isLeaving && !instance.isLeaving ? { ...instance, isLeaving } : instance
 }
 
-/** Whether it takes requests, and as the build that it is to be. */
+/** Reports whether an instance is healthy and runs its assigned build. */
 export function isHealthy(
   { id, build }: Instance,
   { healthOf }: Pick<Situation, 'healthOf'>,
@@ -215,7 +226,10 @@ export function isStable(
   return health?.build === instance.build && hasStayedHealthy(health, minHealthyMs)
 }
 
-/** On an older node, which reports no time, being healthy is enough. */
+/**
+ * Reports whether an instance has been healthy for `minHealthyMs`. Older nodes report no duration,
+ * so for them being healthy is enough.
+ */
 export function hasStayedHealthy(
   { state, healthyMs }: Pick<InstanceHealth, 'state' | 'healthyMs'>,
   minHealthyMs: number,
@@ -223,40 +237,40 @@ export function hasStayedHealthy(
   return state === 'healthy' && (healthyMs ?? minHealthyMs) >= minHealthyMs
 }
 
-/** The progress of a change. */
+/** The progress of a rollout. */
 export type Progress =
   | { readonly kind: 'done' }
   | { readonly kind: 'under-way' }
   | { readonly kind: 'failed'; readonly instance: string | undefined; readonly reason: string }
 
 /**
- * Whether the slice has reached the `wanted` state, or why it cannot. `current` is what
- * `nextInstances` gave.
+ * Returns a slice's progress towards `wanted`, or the reason why it has failed. `current` is the
+ * result of `nextInstances`.
  */
 export function progressOf(
   wanted: Wanted,
   current: readonly Instance[],
   situation: Situation,
 ): Progress {
-  const renewed = current.filter(({ build, isLeaving }) => build === wanted.build && !isLeaving)
-  for (const { id, build } of renewed) {
+  const updated = current.filter(({ build, isLeaving }) => build === wanted.build && !isLeaving)
+  for (const { id, build } of updated) {
     const health = situation.healthOf(id)
     if (health?.build !== build || health.state === 'healthy') continue
-    // A build that was healthy before may be waiting for the very change that is under way.
+    // A previously healthy build may be unhealthy only until this rollout completes.
     const hasRelapsed = health.state === 'unhealthy' && wanted.isNew
-    const isHopeless = health.state === 'failed' || health.restarts >= CRASHES_MAX || hasRelapsed
-    if (isHopeless)
+    const hasFailed = health.state === 'failed' || health.restarts >= CRASHES_MAX || hasRelapsed
+    if (hasFailed)
       return { kind: 'failed', instance: id, reason: health.reason ?? 'it has crashed' }
   }
-  const healthy = renewed.filter((instance) => isStable(instance, wanted, situation)).length
+  const healthy = updated.filter((instance) => isStable(instance, wanted, situation)).length
   if (healthy === wanted.instances && current.length === healthy) return { kind: 'done' }
   const [awaited] = awaitedDirectories(wanted, current, situation)
   if (awaited !== undefined && current.every(({ isLeaving }) => !isLeaving)) {
     const reason = whyUnattached(awaited, wanted, situation)
     return { kind: 'failed', instance: undefined, reason }
   }
-  const isWaiting = current.length > renewed.length || healthy < renewed.length
-  if (renewed.length >= wanted.instances || isWaiting) return { kind: 'under-way' }
+  const isWaiting = current.length > updated.length || healthy < updated.length
+  if (updated.length >= wanted.instances || isWaiting) return { kind: 'under-way' }
   return { kind: 'failed', instance: undefined, reason: situation.placer.explain(wanted) }
 }
 
@@ -268,5 +282,7 @@ function whyUnattached(directory: DataDirectory, wanted: Wanted, situation: Situ
   return `the instance needs the data directory ${id} on ${node}, but ${node} ${obstacle}`
 }
 
-/** A single crash may have a passing cause, such as a database that is starting too. */
+/**
+ * Restarts that fail a rollout. A single crash may be transient, as when a database is starting.
+ */
 const CRASHES_MAX = 2

@@ -24,43 +24,43 @@ import { Placer } from './placer.ts'
 import { needsRoom, nextRemoved, type Replacement } from './removed-slices.ts'
 import { isHealthy, nextInstances, type Progress, progressOf, type Situation } from './rollout.ts'
 
-/** The instances of one node, and the assignments that it knows. */
+/** A node's latest report: its instances, and the assignments that it has seen. */
 export type NodeStatuses = {
-  /** By blueprint, the revision of the assignment that the node carries out. */
+  /** Revision of the assignment that the node has applied, by blueprint. */
   readonly seen: ReadonlyMap<string, Revision>
   readonly statuses: ReadonlyMap<string, InstanceHealth>
 }
 
-/** The state on which the instances of the cluster are decided. */
+/** The cluster state that scheduling decisions are based on. */
 export type World = {
   readonly blueprints: ReadonlyMap<string, Read<BlueprintRecord>>
   readonly assignments: ReadonlyMap<string, Read<Assignment>>
   readonly directories: Records['directories']
   readonly hosts: readonly Host[]
   readonly nodes: ReadonlyMap<NodeId, NodeStatuses>
-  /** Whether the infrastructure service runs. */
+  /** Reports whether an infrastructure service is running. */
   readonly isActive: (service: string) => boolean
 }
 
 /** The next step of one blueprint. */
 export type Decision = {
   readonly name: string
-  /** Undefined when nothing is left of it. */
+  /** The new assignment. Undefined if the blueprint is deleted and has no instances left. */
   readonly assignment: Assignment | undefined
   readonly directories: readonly DataDirectory[]
-  /** The progress of the canary if there is one. */
+  /** Progress of the canary if there is one, otherwise of the desired version. */
   readonly progress: Progress & { readonly slice?: string }
 }
 
 /**
- * When a node has been down for this long, others take over its instances. A restarting node is
- * back by then and keeps them.
+ * Downtime after which other nodes take over a node's instances. A restart is faster than this, so
+ * a restarting node keeps its instances.
  */
 export const TAKEOVER_MS = 8_000
 
 /**
- * The next step for every blueprint, including deleted ones with running instances. Pure: equal
- * worlds give equal decisions.
+ * Returns the next step for every blueprint, including deleted blueprints that still have
+ * instances. The result depends only on `world`.
  */
 export function decide(world: World): readonly Decision[] {
   const names = new Set([...world.blueprints.keys(), ...world.assignments.keys()])
@@ -68,10 +68,10 @@ export function decide(world: World): readonly Decision[] {
   return [...names].sort().map((name) => decideOn(name, world, placer))
 }
 
-/** What tells where instances are. */
+/** The part of `World` that describes where instances run. */
 type Layout = Omit<World, 'isActive' | 'directories'>
 
-/** Knows the memory that is free beside the assigned instances. */
+/** Returns a placer that accounts for the memory of all assigned instances. */
 export function placerOf(world: Layout): Placer {
   return new Placer(world.hosts, occupants(world))
 }
@@ -98,33 +98,38 @@ function decideOn(name: string, world: World, placer: Placer): Decision {
     },
     newId: (slice) => `${name}.${slice}.${nextNumber++}`,
   }
-  const tried = desiredCanarySlices(record)
-  const others = assigned.instances.filter(({ build }) => tried.every((it) => it.build !== build))
+  const canaries = desiredCanarySlices(record)
+  const regular = assigned.instances.filter(({ build }) =>
+    canaries.every((it) => it.build !== build),
+  )
   // A missing service delays the start of slices that require it, but never stops any.
   const isHeldBack = (version: Deployment | undefined) =>
     version?.requires.some(({ service }) => !world.isActive(service)) ?? false
-  const hasWork = others.length > 0 || record?.desired.slices.length !== 0
+  const hasWork = regular.length > 0 || record?.desired.slices.length !== 0
   const steps =
     hasWork && isHeldBack(record?.desired)
-      ? [waiting(others)]
-      : desiredSteps(record, others, situation)
-  const staying = steps.flatMap((one) => one.instances).filter(({ isLeaving }) => !isLeaving)
-  const trials = tried.map((it) => {
+      ? [waiting(regular)]
+      : desiredSteps(record, regular, situation)
+  const staying = steps.flatMap((step) => step.instances).filter(({ isLeaving }) => !isLeaving)
+  const canarySteps = canaries.map((it) => {
     const current = assigned.instances.filter(({ build }) => build === it.build)
     if (isHeldBack(record?.canary?.version)) return waiting(current)
-    const trial = stepOf(it, current, situation)
+    const canaryStep = stepOf(it, current, situation)
     const stable = staying.filter(({ slice }) => slice === it.slice)
-    const isStableUnhealthy = stable.length > 0 && !stable.some((one) => isHealthy(one, situation))
-    // Do not fail the canary while the stable version is unhealthy: both may lack a database.
-    return trial.progress.kind === 'failed' && isStableUnhealthy ? waiting(trial.instances) : trial
+    const isStableUnhealthy =
+      stable.length > 0 && !stable.some((instance) => isHealthy(instance, situation))
+    // Do not fail the canary while the stable version is unhealthy too: a database may be down.
+    return canaryStep.progress.kind === 'failed' && isStableUnhealthy
+      ? waiting(canaryStep.instances)
+      : canaryStep
   })
-  const instances = [...steps, ...trials].flatMap((one) => one.instances)
-  const isOver = record === undefined && instances.length === 0
+  const instances = [...steps, ...canarySteps].flatMap((step) => step.instances)
+  const isDeleted = record === undefined && instances.length === 0
   return {
     name,
-    assignment: isOver ? undefined : { next: nextNumber, instances },
+    assignment: isDeleted ? undefined : { next: nextNumber, instances },
     directories: withAttached(directories, instances.filter(hasData)),
-    progress: progressOfAll(tried.length > 0 ? trials : steps),
+    progress: progressOfAll(canaries.length > 0 ? canarySteps : steps),
   }
 }
 
@@ -153,8 +158,9 @@ function desiredSteps(
 }
 
 /**
- * Checks whether a slice may be the replacement of a removed slice. A singleton or a slice with data
- * counts as added until its desired build has started: other builds may be left from a rollout.
+ * Reports whether a slice may be the replacement of a removed slice. A singleton or a slice with
+ * data counts as added until its desired build has started, since other builds may be left from a
+ * rollout.
  */
 function isAdded(wanted: Wanted, current: readonly Instance[]): boolean {
   const staying = current.filter(({ isLeaving }) => !isLeaving)
@@ -172,7 +178,10 @@ function waiting(instances: readonly Instance[]): Step {
   return { instances, progress: { kind: 'under-way' } }
 }
 
-/** Until a version is healthy, its instances have to stay healthy for a while to count. */
+/**
+ * Returns the desired slices. During a rollout, instances count only after they have stayed healthy
+ * for a minimum time.
+ */
 function desiredSlices({ desired, good, state, scaled }: BlueprintRecord): readonly Wanted[] {
   const slices = scaledSlices(desired.slices, scaled)
   if (state === 'healthy') return slices.map(wantedOf)
@@ -211,13 +220,13 @@ export function wantedOf(slice: DeployedSlice): Wanted {
   return { slice: name, build, instances, memoryBytes, java, isJavaExact, isSingleton, hasData }
 }
 
-/** The instances that take memory now, without those that have ended. */
+/** Returns the instances that use memory, which excludes those that have already stopped. */
 function occupants(world: Layout) {
   return [...world.assignments].flatMap(([name, { record }]) => {
     const { record: blueprint } = world.blueprints.get(name) ?? {}
     const known = blueprint && versionsIn(blueprint).flatMap(({ slices }) => slices)
-    const left = record.instances.filter((it) => !it.isLeaving || !hasEnded(it, world, name))
-    return left.map(({ slice, build, node }) => {
+    const running = record.instances.filter((it) => !it.isLeaving || !hasEnded(it, world, name))
+    return running.map(({ slice, build, node }) => {
       const found =
         known?.find((it) => it.build === build) ?? known?.find((it) => it.name === slice)
       return { slice, build, node, memoryBytes: found?.memoryBytes ?? 0 }
@@ -234,14 +243,20 @@ function healthOf(
   return node === undefined ? undefined : nodes.get(node)?.statuses.get(id)
 }
 
-/** A report about an older assignment may predate the instance. */
+/**
+ * Reports whether an instance's node has confirmed that it has stopped. The node must have seen the
+ * current assignment, since an older report may predate the instance.
+ */
 function hasEnded({ id, node }: Instance, world: Layout, name: string): boolean {
   const { seen, statuses } = world.nodes.get(node) ?? {}
   const revision = world.assignments.get(name)?.revision ?? 0
   return (seen?.get(name) ?? 0) >= revision && statuses?.has(id) === false
 }
 
-/** A removed member is a host that is down, since it may still run its instances. */
+/**
+ * Reports whether other nodes may take over from `node`. A removed member is listed as a host that
+ * is down, since it may still be running its instances.
+ */
 function isLost(node: NodeId, { hosts }: World): boolean {
   const host = hosts.find(({ id }) => id === node)
   return host === undefined || host.downMs >= TAKEOVER_MS

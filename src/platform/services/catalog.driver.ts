@@ -16,21 +16,21 @@ import type { Jar, ServiceVersion } from '../state/records.ts'
 
 type Refusal = { readonly kind?: string; readonly detail: string }
 
-/** The artifacts of the repository, as the platform reads and writes them. */
+/** The platform's interface to the Maven repository. */
 export type Artifacts = {
-  /** An artifact's main jar, from any hosted repository or from the one that is named. */
+  /** Opens an artifact's main jar, from `repository` or else from any hosted repository. */
   open(artifact: string, repository?: string): Promise<Result<Opened, Refusal>>
-  /** The runtime dependencies of a thin jar, by its POM or its build's list. */
+  /** Resolves a thin jar's runtime dependencies, from its POM or its embedded dependency list. */
   classPath(query: ClassPathQuery): Promise<Result<ResolvedClassPath, Refusal>>
-  /** What is to be said of the advisories for these jars; nothing if none are loaded. */
+  /** Returns warnings about security advisories for the jars. Empty if no advisories are loaded. */
   advisoryWarnings(query: AdvisoryQuery): Promise<readonly string[]>
-  /** Stores a jar, as an administrator would. */
+  /** Stores a jar with administrator permissions. */
   store(
     repository: string,
     artifact: string,
     bytes: AsyncIterable<Uint8Array>,
   ): Promise<Result<void, Refusal>>
-  /** The versions of each artifact of a group in the repository, ascending. */
+  /** Lists the versions of each artifact in a group, ascending. */
   list(
     repository: string,
     groupId: string,
@@ -42,7 +42,7 @@ export type Opened = {
   readonly sha256: Digest
 }
 
-/** A jar that came with this distribution. */
+/** A service jar that ships with this distribution. */
 export type Bundled = {
   readonly name: string
   readonly version: string
@@ -50,20 +50,20 @@ export type Bundled = {
   read(): AsyncIterable<Uint8Array>
 }
 
-/** Where the jars of services come from, and how their versions are ordered. */
+/** The sources of service jars, and the rules for comparing their versions. */
 export type ServiceSources = {
   readonly artifacts: Artifacts
-  /** The jars beside this program, read when they are needed. */
+  /** Lists the jars that ship with this program. They are read on demand. */
   readonly bundled: () => Promise<readonly Bundled[]>
   readonly satisfies: (version: string, range: string) => boolean
-  /** Below 0 when `a` is older than `b`; two builds of one version are equal. */
+  /** Returns a negative number if `a` is older than `b`. Builds of one version compare equal. */
   readonly compare: (a: string, b: string) => number
 }
 
-/** Where infrastructure services are kept, as any artifacts. */
+/** The repository that stores infrastructure services as ordinary artifacts. */
 const REPOSITORY = 'infra'
 
-/** The jars of services: those in the repository `infra`, and those that came with this node. */
+/** Provides service jars, from the `infra` repository or bundled with this node. */
 export class ServiceCatalog {
   readonly bundled: ServiceSources['bundled']
   readonly satisfies: ServiceSources['satisfies']
@@ -81,12 +81,12 @@ export class ServiceCatalog {
     this.#jars = jars
   }
 
-  /** The versions in the repository by service, ascending. */
+  /** Returns the versions in the repository by service, ascending. */
   storedVersions(): ReturnType<Artifacts['list']> {
     return this.#artifacts.list(REPOSITORY, SERVICE_GROUP)
   }
 
-  /** With a POM, without which the repository does not list the version. */
+  /** Stores a bundled jar with a minimal POM, which the repository needs to list the version. */
   async store({ name, version, read }: Bundled): Promise<Result<void, PlatformRefusal>> {
     const jar = await this.#artifacts.store(REPOSITORY, artifactOf(name, version), read())
     if (!jar.ok) return err(unavailable(jar.error.detail))
@@ -95,7 +95,10 @@ export class ServiceCatalog {
     return pom.ok ? pom : err(unavailable(pom.error.detail))
   }
 
-  /** Keeps the jar of this version, and reads its descriptor. A bundled one is stored first. */
+  /**
+   * Takes a blob reference on a version's jar, and reads its descriptor. A bundled jar is first
+   * stored in the repository.
+   */
   async load(
     name: string,
     version: string,
@@ -112,14 +115,14 @@ export class ServiceCatalog {
     return err({ kind: path.ok ? 'invalid' : 'unavailable', detail })
   }
 
-  /** As `load`, but leaves nothing behind. */
+  /** Reads a version like `load`, but stores nothing and keeps no blob reference. */
   async inspect(name: string, version: string): Promise<Result<ServiceVersion, PlatformRefusal>> {
     const loaded = await this.load(name, version, true)
     if (loaded.ok) await this.release(loaded.value.jar)
     return loaded
   }
 
-  /** Stores the bytes under a blob reference of their own, until `release`. */
+  /** Stores the bytes as a blob with a new reference, which is held until `release`. */
   async keep(
     name: string,
     version: string,
@@ -146,7 +149,7 @@ export class ServiceCatalog {
     const bundled = (await this.bundled()).filter((it) => it.name === name)
     const found = bundled.find((it) => it.version === version)
     if (found !== undefined) {
-      // Without the repository it is stored when that is back.
+      // A failure is ignored: the jar is stored later, when the repository is available again.
       if (!isDryRun) await this.store(found)
       return ok(found.read())
     }

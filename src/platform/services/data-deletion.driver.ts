@@ -16,14 +16,14 @@ import type { PlatformState } from '../state/state.driver.ts'
 import { descriptorOf } from './descriptors.ts'
 
 export type DataDeletionOptions = {
-  /** The data directory. */
+  /** The node's data directory. */
   readonly directory: string
   readonly control: ControlStore
   readonly members: Pick<ClusterAdmin, 'status'>
   readonly state: PlatformState
   readonly maps: SliceMaps
   readonly peers: PlatformPeers
-  /** Calls an admin method of the service's process on this node, as the platform. */
+  /** Calls an admin method of the service's process on this node, with the platform's identity. */
   readonly callService: (
     service: string,
     method: string,
@@ -35,13 +35,13 @@ export type DataDeletionOptions = {
 }
 
 /**
- * Deletes the data of a blueprint that was deleted with `--data`, once its instances have ended.
+ * Deletes the data of a blueprint that was deleted with `--data`, once its instances have stopped.
  */
 export class DataDeletion {
   readonly #options: DataDeletionOptions
-  /** The blueprints that this node has deleted, and whose instances may still run. */
+  /** Blueprints deleted through this node whose instances may still be running. */
   readonly #waiting = new Set<string>()
-  /** By blueprint, the failure of a service that was logged last. */
+  /** Last logged service error by blueprint, to avoid logging it repeatedly. */
   readonly #failures = new Map<string, string>()
   readonly #job: Job
   #isClosed = false
@@ -53,13 +53,15 @@ export class DataDeletion {
     options.state.onChange(() => this.#check())
   }
 
-  /** Deletes its maps, and its directories on all nodes that are up. */
+  /**
+   * Schedules the deletion of a blueprint's maps, and of its directories on all nodes that are up.
+   */
   start(blueprint: string): void {
     this.#waiting.add(blueprint)
     this.#check()
   }
 
-  /** Removes what its instances and the services have kept for it on this node. */
+  /** Removes the files that a blueprint's instances and the services keep for it on this node. */
   async deleteDirectories(blueprint: string): Promise<void> {
     const instances = join(this.#options.directory, 'instances')
     for (const id of await readdir(instances).catch(() => [])) {
@@ -73,10 +75,13 @@ export class DataDeletion {
     return this.#job.close()
   }
 
-  /** The blueprint's part of the data directory of an instance, if it has one. */
+  /**
+   * Returns the blueprint's path within an instance's data directory, if it has one. An empty path
+   * means the whole directory.
+   */
   #directoryOf(blueprint: string, instance: string): string | undefined {
     const [owner = '', ...rest] = instance.split('.')
-    // The id of a service with data has only the node after its name.
+    // An application's id has three segments. A service with data has the id `<service>.<node>`.
     if (rest.length > 1) return owner === blueprint ? '' : undefined
     const record = this.#options.state.records.services.get(owner)?.record
     const template = record && descriptorOf(owner, record.current).onDelete.directory
@@ -87,17 +92,17 @@ export class DataDeletion {
     const { blueprints, assignments, cleanups } = this.#options.state.records
     if (this.#isClosed) return
     for (const blueprint of this.#waiting) {
-      // The blueprint has been applied anew.
+      // Cancel the deletion if the blueprint has been applied again.
       if (blueprints.has(blueprint)) this.#waiting.delete(blueprint)
       else if (!assignments.has(blueprint)) void this.#deleteEverywhere(blueprint)
     }
-    if (cleanups.size > 0) this.#job.wake(STEP_MS)
+    if (cleanups.size > 0) this.#job.wake(WAKE_DELAY_MS)
   }
 
   async #deleteEverywhere(blueprint: string): Promise<void> {
     const { maps, peers, report } = this.#options
     this.#waiting.delete(blueprint)
-    const warn = (reason: string) => report('warn', DATA_LEFT, { blueprint, reason })
+    const warn = (reason: string) => report('warn', DELETE_FAILED, { blueprint, reason })
     await this.deleteDirectories(blueprint).catch((cause: Error) => warn(cause.message))
     const cleared = await maps.clear(blueprint)
     if (!cleared.ok) warn(cleared.error.reason)
@@ -107,11 +112,16 @@ export class DataDeletion {
     }
   }
 
-  /** The leader calls the services until all have succeeded. Any node may become the leader. */
+  /**
+   * Calls the services for each pending cleanup, until all have succeeded. Only the leader calls
+   * them, but every node keeps the job scheduled, since it may become the leader.
+   */
   async #cleanUp(): Promise<Result<void, { readonly reason: string }>> {
     const { state, members } = this.#options
-    for (const [blueprint, cleanup] of isLeader(members.status()) ? state.records.cleanups : []) {
-      if (!state.records.assignments.has(blueprint)) await this.#callServices(blueprint, cleanup)
+    if (isLeader(members.status())) {
+      for (const [blueprint, cleanup] of state.records.cleanups) {
+        if (!state.records.assignments.has(blueprint)) await this.#callServices(blueprint, cleanup)
+      }
     }
     if (state.records.cleanups.size === 0) return ok(undefined)
     this.#job.wake(RETRY_MS)
@@ -121,7 +131,7 @@ export class DataDeletion {
 
   async #callServices(blueprint: string, cleanup: Read<CleanupRecord>): Promise<void> {
     const { control, state, callService, newRequestId, report } = this.#options
-    // A node that was cut off must not delete the data of a blueprint that is back by now.
+    // Reread the state: a partitioned node must not delete the data of a reapplied blueprint.
     const read = await state.read()
     if (!read.ok || read.value.cleanups.get(blueprint)?.revision !== cleanup.revision) return
     for (const service of cleanup.record.services) {
@@ -130,7 +140,9 @@ export class DataDeletion {
       const called = method ? await callService(service, method, { blueprint }) : undefined
       if (called === undefined || called.ok) continue
       const reason = `${service}: ${called.error.detail}`
-      if (this.#failures.get(blueprint) !== reason) report('warn', RETRIED, { blueprint, reason })
+      if (this.#failures.get(blueprint) !== reason) {
+        report('warn', SERVICE_CLEANUP_FAILED, { blueprint, reason })
+      }
       this.#failures.set(blueprint, reason)
       return
     }
@@ -145,11 +157,15 @@ export class DataDeletion {
 
 const RECURSIVELY = { recursive: true, force: true }
 
-/** A service that nothing else requires takes about as long to start. */
+/** Retry interval. A service that is started only for the cleanup needs about this long. */
 const RETRY_MS = 1_000
 
-/** From a change of the records to a run, which itself reads them. */
-const STEP_MS = 100
+/**
+ * Delay between a record change and the next run. Each run rereads the records, which counts as a
+ * change.
+ */
+const WAKE_DELAY_MS = 100
 
-const DATA_LEFT = 'the data of a deleted blueprint could not be removed'
-const RETRIED = 'a service has not yet deleted the data of a deleted blueprint; will retry'
+const DELETE_FAILED = 'the data of a deleted blueprint could not be removed'
+const SERVICE_CLEANUP_FAILED =
+  'a service has not yet deleted the data of a deleted blueprint; will retry'

@@ -4,7 +4,7 @@ import type { ServiceDescriptor } from '../../slice/service/index.ts'
 import type { ServiceRecord, ServiceVersion } from '../state/records.ts'
 import { versionsOn } from './service-change.ts'
 
-/** The descriptor in the jar of this version, or the one for jars that have none. */
+/** Returns a version's descriptor, or the built-in fallback if its jar has none. */
 export function descriptorOf(
   service: string,
   { descriptor }: Pick<ServiceVersion, 'descriptor'>,
@@ -12,7 +12,7 @@ export function descriptorOf(
   return descriptor ?? releasedDescriptor(service)
 }
 
-/** The descriptor of the newest version that `node` runs. */
+/** Returns the descriptor of the newest version that `node` runs. */
 export function descriptorOn(
   node: NodeId,
   service: string,

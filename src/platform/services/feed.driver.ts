@@ -27,22 +27,22 @@ export type ServiceFeedOptions = {
   readonly host: ServiceHost
   readonly links: ServiceLinks
   readonly jobs: Jobs
-  /** Of the records, the reports, the members or the tokens. */
+  /** Fires when the records, node reports, members or tokens change. */
   readonly changes: ChangeSignal
-  /** The same array while no token changes. */
+  /** Returns the tokens. The same array is returned until a token changes. */
   readonly tokens: () => readonly ServiceToken[]
-  /** Until this node has heard of the cluster's instances, processes keep the view they have. */
+  /** Reports whether this node knows the cluster's instances. Until then, no view is sent. */
   readonly isKnown: () => boolean
 }
 
 type Watcher = {
   readonly service: string
   readonly listener: (view: ServiceView) => void
-  /** What it has got last. */
+  /** The last view passed to the listener. */
   view: ServiceView | undefined
 }
 
-/** What the processes of services on this node learn of the cluster, and what they report. */
+/** Sends this node's service processes their view of the cluster, and receives their reports. */
 export class ServiceFeed {
   readonly #options: ServiceFeedOptions
   readonly #watchers = new Set<Watcher>()
@@ -67,7 +67,7 @@ export class ServiceFeed {
     return this.#job.close()
   }
 
-  /** The background jobs of the services that run on this node, as `<service>/<job>`. */
+  /** Returns the background jobs of this node's services, named `<service>/<job>`. */
   jobs(): JobStatus[] {
     const running = new Set([...this.#watchers].map(({ service }) => service))
     return [...running].flatMap((service) =>
@@ -75,14 +75,14 @@ export class ServiceFeed {
     )
   }
 
-  /** What the processes on this node have reported last, by service. */
+  /** The latest status of each service on this node. */
   get statuses(): Readonly<Record<string, ServiceStatus>> {
     return Object.fromEntries(this.#statuses)
   }
 
   /**
-   * Calls `listener` as soon as there is a view, and after each change, until the returned
-   * function is called. A part that has not changed is the same object as before.
+   * Calls `listener` as soon as a view is available, and after each change. Returns a function that
+   * unsubscribes. Unchanged parts of the view keep their object identity.
    */
   watch(service: string, listener: (view: ServiceView) => void): () => void {
     const watcher: Watcher = { service, listener, view: undefined }
@@ -95,9 +95,9 @@ export class ServiceFeed {
     }
   }
 
-  /** Takes what a process has sent. Returns false when that is no report. */
-  report(service: string, given: unknown): boolean {
-    const report = readServiceReport(given)
+  /** Handles a report from a service's process. Returns false if the report is invalid. */
+  report(service: string, input: unknown): boolean {
+    const report = readServiceReport(input)
     if (report === undefined) return false
     const { routing, jobs } = report
     if (jobs !== undefined) this.#jobs.set(service, jobs)
@@ -105,7 +105,7 @@ export class ServiceFeed {
       this.#options.routes.report(routing)
     }
     const before = this.#statuses.get(service)
-    // A process sends its links with every status, so a status alone is of one that has none.
+    // A process that has links sends them with every status, so a bare status clears the links.
     const status = report.links
       ? { ...(report.status ?? before), links: report.links }
       : report.status
@@ -117,8 +117,8 @@ export class ServiceFeed {
   }
 
   /**
-   * The descriptor of the newest version that this node runs; undefined for a service that has
-   * never run.
+   * Returns the descriptor of the newest version that this node runs, or undefined if the service
+   * has never run.
    */
   descriptorOf(service: string): ServiceDescriptor | undefined {
     const { self, state } = this.#options
@@ -126,14 +126,16 @@ export class ServiceFeed {
     return record && descriptorOn(self, service, record)
   }
 
-  /** Undefined while this node cannot give a complete one. */
+  /**
+   * Returns a service's current view, or undefined if this node cannot build a complete view yet.
+   */
   view(service: string): ServiceView | undefined {
     const { self, isAlone, state, statusReports, routes, host, tokens, isKnown } = this.#options
     const descriptor = this.descriptorOf(service)
     const settings = host.reloadedSettings(service)
     if (descriptor === undefined || settings === undefined || !isKnown()) return undefined
     const { subscribe } = descriptor
-    const known = subscribe.includes('tokens') ? tokens() : undefined
+    const allTokens = subscribe.includes('tokens') ? tokens() : undefined
     const keys = host.keysOf(service)
     const members = this.#options.members.status().members.map(({ id, state }) => ({
       node: id,
@@ -150,8 +152,8 @@ export class ServiceFeed {
       settings,
       blueprints: clientsOf(service, descriptor, state.records),
       placement: state.records.placements.get(service)?.record,
-      tokens: known?.filter(({ expiresMs }) => expiresMs === undefined),
-      expiringTokens: known?.filter(({ expiresMs }) => expiresMs !== undefined),
+      tokens: allTokens?.filter(({ expiresMs }) => expiresMs === undefined),
+      expiringTokens: allTokens?.filter(({ expiresMs }) => expiresMs !== undefined),
       routes: subscribe.includes('routes') ? routes.table() : undefined,
       tls: subscribe.includes('tls') ? host.tls() : undefined,
     }
@@ -175,8 +177,8 @@ function isEqual(a: unknown, b: unknown): boolean {
   return a === b || JSON.stringify(a) === JSON.stringify(b)
 }
 
-/** Certificates change without an event. */
+/** Poll interval, needed because certificates change without an event. */
 const INTERVAL_MS = 1_000
 
-/** While the node reads the settings of a service that has connected. */
+/** Retry delay while the node is still reading the settings of a newly connected service. */
 const INCOMPLETE_RETRY_MS = 100

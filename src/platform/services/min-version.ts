@@ -1,6 +1,6 @@
 /**
- * The oldest version that a service may run. A service sets it while it has state that older
- * versions would ignore. The key is apart from the service's record, so that backups have it.
+ * Stores the minimum version of a service. A service sets it while it has state that older versions
+ * would ignore. The key is separate from the service's record, so that backups include it.
  */
 
 import type { RequestId } from '../../base/ids.ts'
@@ -14,13 +14,13 @@ import { decodeRecord, PLATFORM, SERVICES, type ServiceRecord } from '../state/r
 type MinVersionParts = {
   readonly control: ControlStore
   readonly newRequestId: () => RequestId
-  /** Below 0 when `a` is older than `b`. */
+  /** Returns a negative number if `a` is older than `b`. */
   readonly compare: (a: string, b: string) => number
 }
 
 const MIN_VERSIONS = `${PLATFORM}min-version/`
 
-/** Undefined when the service may run in any version. */
+/** Returns a service's minimum version, or undefined if any version may run. */
 export async function readMinVersion(
   control: ControlStore,
   service: string,
@@ -29,7 +29,10 @@ export async function readMinVersion(
   return found.ok ? ok(found.value && (JSON.parse(found.value.value) as string)) : found
 }
 
-/** Refused while an older version runs or is being rolled out. Undefined lifts the limit. */
+/**
+ * Sets a service's minimum version, or clears it if `version` is undefined. Fails while an older
+ * version is running or being rolled out.
+ */
 export async function setMinVersion(
   { control, newRequestId, compare }: MinVersionParts,
   service: string,
@@ -38,11 +41,12 @@ export async function setMinVersion(
   const key = MIN_VERSIONS + service
   const contended = err(unavailable(CONTENDED.error.reason))
   return retryOnConflict(contended, async () => {
-    const known = await readMinVersion(control, service)
-    if (!known.ok) return err(unavailable(known.error.reason))
+    const stored = await readMinVersion(control, service)
+    if (!stored.ok) return err(unavailable(stored.error.reason))
     const found = await control.get(SERVICES + service)
     if (!found.ok) return err(unavailable(found.error.reason))
-    const { current, next } = (found.value && decodeRecord<ServiceRecord>(found.value.value)) ?? {}
+    const record = found.value && decodeRecord<ServiceRecord>(found.value.value)
+    const { current, next } = record ?? {}
     const older = [current, next].find((it) => it && version && compare(it.version, version) < 0)
     if (older !== undefined) {
       const why = `${service} ${older.version} runs on some nodes, and would ignore this change`
@@ -51,7 +55,7 @@ export async function setMinVersion(
         detail: `${why}. Upgrade it: aether infra upgrade ${shellWord(service)}`,
       })
     }
-    if (known.value === version) return ok(undefined)
+    if (stored.value === version) return ok(undefined)
     const value = JSON.stringify(version)
     const written = await control.write(
       [version === undefined ? { kind: 'delete', key } : { kind: 'put', key, value }],

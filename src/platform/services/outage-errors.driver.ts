@@ -3,10 +3,10 @@ import type { InstanceLogs } from '../agent/logs.driver.ts'
 import type { NodeReport } from '../state/report.ts'
 import { processesOf } from './outages.ts'
 
-/** Enough for an error with its stack. */
+/** Log lines to search. Enough for an error with its stack trace. */
 const LOG_LINES = 40
 
-/** Adds to each outage the last error that the process has printed before it ended. */
+/** Adds to each outage the last error that the service's process logged before it exited. */
 export async function withErrors(
   service: Service,
   reports: readonly NodeReport[],
@@ -15,8 +15,8 @@ export async function withErrors(
   if (service.outages === undefined) return service
   const outages = service.outages.map(async (outage) => {
     const processes = processesOf(service.name, outage.node, reports)
-    const ended = processes.find(({ reason }) => reason !== undefined)
-    const lines = ended ? await logs.excerpt(ended.id, LOG_LINES, ended.reason) : []
+    const failed = processes.find(({ reason }) => reason !== undefined)
+    const lines = failed ? await logs.excerpt(failed.id, LOG_LINES, failed.reason) : []
     return { ...outage, error: lines.findLast((line) => /(Error|Exception)\b.*: /.test(line)) }
   })
   return { ...service, outages: await Promise.all(outages) }

@@ -1,4 +1,4 @@
-/** The nodes on which a service should serve and does not. Pure. */
+/** Finds the nodes on which a service should be available but is not. */
 import type { Outage } from '../../api-types/services.ts'
 import type { NodeId } from '../../base/ids.ts'
 import type { MemberStatus } from '../../cluster/membership/index.ts'
@@ -7,16 +7,19 @@ import type { InstanceReport, NodeReport } from '../state/report.ts'
 
 type MemberHealth = Pick<MemberStatus, 'id' | 'state' | 'isConnected' | 'vitals'>
 
-/** For the service that runs inside the nodes, and so serves where they are ready. */
+/** Returns the outages of the in-process service, which is available wherever its node is ready. */
 export function outagesInside(members: readonly MemberHealth[]): readonly Outage[] {
   return members.flatMap((member) => {
     const notReady = member.vitals?.isReady ? undefined : 'the node is not ready'
-    const reason = absenceOf(member) ?? notReady
+    const reason = nodeProblem(member) ?? notReady
     return reason === undefined ? [] : { node: member.id, reason }
   })
 }
 
-/** For a service with a process on each node. Without a current report it counts as not serving. */
+/**
+ * Returns the outages of a service that runs a process on each node. A node without a current
+ * report counts as an outage.
+ */
 export function outagesOf(
   service: string,
   members: readonly MemberHealth[],
@@ -25,12 +28,14 @@ export function outagesOf(
   return members.flatMap((member) => {
     const status = reports.find(({ node }) => node === member.id)?.host.services?.[service]
     const reason =
-      absenceOf(member) ?? troubleOf(processesOf(service, member.id, reports)) ?? status?.problem
+      nodeProblem(member) ??
+      processProblem(processesOf(service, member.id, reports)) ??
+      status?.problem
     return reason === undefined ? [] : { node: member.id, reason }
   })
 }
 
-/** There are two while a new version starts beside the old one. */
+/** Returns a service's processes on a node. There are two while a new version is starting. */
 export function processesOf(
   service: string,
   node: string,
@@ -42,18 +47,18 @@ export function processesOf(
   )
 }
 
-function absenceOf({ state, isConnected }: MemberHealth): string | undefined {
+function nodeProblem({ state, isConnected }: MemberHealth): string | undefined {
   if (state === 'down') return 'the node is down'
   return isConnected ? undefined : 'not checked because the node is unreachable'
 }
 
-function troubleOf(processes: readonly InstanceReport[]): string | undefined {
+function processProblem(processes: readonly InstanceReport[]): string | undefined {
   if (processes.some(({ state }) => state === 'healthy')) return undefined
   const [process] = processes
   if (process === undefined) return 'the node has not reported a process for this service'
   const { state, reason, restarts } = process
-  const what = state === 'starting' && restarts > 0 ? PHRASES.waiting : PHRASES[state]
-  return reason === undefined ? what : `${what} (${reason})`
+  const phrase = state === 'starting' && restarts > 0 ? PHRASES.waiting : PHRASES[state]
+  return reason === undefined ? phrase : `${phrase} (${reason})`
 }
 
 const PHRASES: Readonly<Record<InstanceReport['state'], string>> = {

@@ -22,18 +22,18 @@ export type PlacementControllerOptions = {
   readonly newRequestId: () => RequestId
   readonly isAlone: boolean
   readonly jobs: Jobs
-  /** Of the records, the reports or the members. */
+  /** Fires when the records, node reports or members change. */
   readonly changes: ChangeSignal
 }
 
-type Silence = Unavailable | OutcomeUnknown
+type WriteFailure = Unavailable | OutcomeUnknown
 
-/** On the leader, keeps the placements of services in line with their live processes. */
+/** Updates the placements of services to match their live processes. Acts only on the leader. */
 export class PlacementController {
   readonly #options: PlacementControllerOptions
   readonly #job: Job
-  /** By service, since when its processes are coming back after all had ended. */
-  readonly #returningMs = new Map<string, number>()
+  /** Time at which the first process came back after a full restart, by service. */
+  readonly #recoveringSinceMs = new Map<string, number>()
 
   constructor(options: PlacementControllerOptions) {
     this.#options = options
@@ -48,7 +48,7 @@ export class PlacementController {
     return this.#job.close()
   }
 
-  async #updateAll(): Promise<Result<void, Silence>> {
+  async #updateAll(): Promise<Result<void, WriteFailure>> {
     const { state, members } = this.#options
     const placed = [...state.records.services].filter(([name, { record }]) =>
       [record.current, record.next].some(
@@ -56,18 +56,18 @@ export class PlacementController {
       ),
     )
     if (placed.length === 0 || !isLeader(members.status())) return ok(undefined)
-    let failure: Silence | undefined
+    let failure: WriteFailure | undefined
     for (const [service] of placed) failure = (await this.#update(service)) ?? failure
     return failure === undefined ? ok(undefined) : err(failure)
   }
 
-  /** Resolves with the reason if a write has failed. */
-  async #update(service: string): Promise<Silence | undefined> {
+  /** Updates one service's placement. Returns the error if the write fails. */
+  async #update(service: string): Promise<WriteFailure | undefined> {
     const { control, state, statusReports, newRequestId } = this.#options
     const read = state.records.placements.get(service)
     const current = read?.record
-    const live = this.#live(service, current)
-    if (this.#awaitsOthers(service, isReturning(current, live))) return undefined
+    const live = this.#liveProcesses(service, current)
+    if (this.#shouldWaitForOthers(service, isReturning(current, live))) return undefined
     const isSettled = live.every(({ node }) => {
       const { settled = 0 } = statusReports.serviceStatus(node as NodeId, service) ?? {}
       return settled >= (current?.epoch ?? 0)
@@ -86,23 +86,25 @@ export class PlacementController {
     return written.ok || written.error.kind === 'conflict' ? undefined : written.error
   }
 
-  #awaitsOthers(service: string, isReturning: boolean): boolean {
-    const sinceMs = this.#returningMs.get(service) ?? performance.now()
-    if (isReturning) this.#returningMs.set(service, sinceMs)
-    else this.#returningMs.delete(service)
-    return isReturning && performance.now() - sinceMs < RETURN_MS
+  #shouldWaitForOthers(service: string, isRecovering: boolean): boolean {
+    const sinceMs = this.#recoveringSinceMs.get(service) ?? performance.now()
+    if (isRecovering) this.#recoveringSinceMs.set(service, sinceMs)
+    else this.#recoveringSinceMs.delete(service)
+    return isRecovering && performance.now() - sinceMs < RESTART_WAIT_MS
   }
 
   /**
-   * The processes that run. One whose node restarts goes on while others still reach it; one whose
-   * node stays away is left out, since it learns of no new members.
+   * Returns a service's live processes. A process whose node is restarting stays live while its
+   * peers can reach it. If the node stays down the process is dropped, since it gets no membership
+   * updates.
    */
-  #live(service: string, current: Placement | undefined): readonly LiveProcess[] {
+  #liveProcesses(service: string, current: Placement | undefined): readonly LiveProcess[] {
     const { statusReports, members } = this.#options
     const healthy = new Set(
       statusReports.instances().flatMap(({ blueprint, slice, state, node, isNodeUp }) => {
-        const isOurs = blueprint === SERVICE_OWNER && slice === service && state === 'healthy'
-        return isOurs && isNodeUp ? node : []
+        const isHealthyProcess =
+          blueprint === SERVICE_OWNER && slice === service && state === 'healthy'
+        return isHealthyProcess && isNodeUp ? node : []
       }),
     )
     const reached = new Set(
@@ -113,7 +115,7 @@ export class PlacementController {
     return statusReports.hosts().flatMap(({ id, zone, downMs, isDraining }): LiveProcess[] => {
       const { boot, features } = statusReports.serviceStatus(id, service) ?? {}
       if (boot === undefined || !memberIds.has(id)) return []
-      const isRestarting = downMs > 0 && downMs < RETURN_MS
+      const isRestarting = downMs > 0 && downMs < RESTART_WAIT_MS
       const isKept = isRestarting && reached.has(id) && boots.get(id) === boot
       const process = { node: id, boot, zone, features, isDraining: isDraining || undefined }
       return healthy.has(id) || isKept ? [process] : []
@@ -121,11 +123,14 @@ export class PlacementController {
   }
 }
 
-/** After a power cut machines start at different speeds. Later ones find their rows taken over. */
-const RETURN_MS = 20_000
+/**
+ * Time to wait for nodes to come back. Machines boot at different speeds after a power cut, and the
+ * rows of later machines are taken over.
+ */
+const RESTART_WAIT_MS = 20_000
 
-/** `RETURN_MS` passes without an event. */
+/** Poll interval, needed because no event fires when `RESTART_WAIT_MS` expires. */
 const INTERVAL_MS = 1_000
 
-/** Until the write succeeds, the rows of a process that has ended have no owner. */
+/** Short back-off, since the rows of an exited process have no owner until the write succeeds. */
 const BACK_OFF = { firstMs: 100, maxMs: 500 }

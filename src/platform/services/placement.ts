@@ -1,4 +1,4 @@
-/** Which processes of a service hold which rows. Pure. */
+/** Computes which processes of a service hold which rows of its placement. */
 import type { NodeId } from '../../base/ids.ts'
 import { plan } from '../../cluster/partition/index.ts'
 import { HOLDERS_MAX, type PlacedProcess, type Placement } from '../../slice/service/index.ts'
@@ -9,9 +9,9 @@ export type LiveProcess = PlacedProcess & {
 }
 
 /**
- * The next placement for the processes that live now; undefined while the current one is right.
- * Holders keep their rows at first, since newcomers have nothing yet. When all have settled, the
- * rows go to where the planner wants them.
+ * Returns the next placement for the live processes, or undefined if the current placement is still
+ * right. Holders keep their rows at first, since new processes have no data yet. When all processes
+ * have settled, the rows move to their planned holders.
  */
 export function nextPlacement(
   current: Placement | undefined,
@@ -34,19 +34,21 @@ function nextRows(
   isSettled: boolean,
 ): Placement | undefined {
   const members = live.map(({ node, boot, isDraining }) => ({ node, boot, isDraining }))
-  const isSame = current !== undefined && summaryOf(current.members) === summaryOf(members)
+  const hasSameMembers = current !== undefined && summaryOf(current.members) === summaryOf(members)
   const epoch = (current?.epoch ?? 0) + 1
-  if (isSame) {
+  if (hasSameMembers) {
     const { target } = current
     return target !== undefined && isSettled ? { epoch, members, rows: target } : undefined
   }
   const planned = plannedRows(live)
   if (current === undefined) return { epoch, members, rows: planned }
-  const indexes = new Map(keysOf(members).map((key, at) => [key, at.toString(36)]))
+  const indexes = new Map(keysOf(members).map((key, index) => [key, index.toString(36)]))
   const letters = keysOf(current.members).map((key) => indexes.get(key) ?? '')
   const length = Math.min(live.length, HOLDERS_MAX)
-  const rows = planned.map((row, at) => {
-    const kept = [...(current.rows[at] ?? '')].map((letter) => letters[Number.parseInt(letter, 36)])
+  const rows = planned.map((row, index) => {
+    const kept = [...(current.rows[index] ?? '')].map(
+      (letter) => letters[Number.parseInt(letter, 36)],
+    )
     return [...new Set([...kept, ...row])].join('').slice(0, length)
   })
   const target = rows.join() === planned.join() ? undefined : planned
@@ -54,26 +56,29 @@ function nextRows(
 }
 
 /**
- * Whether all processes are new, and some nodes have none yet. The first to come may lack what
- * the others have in their files, and would begin without it.
+ * Reports whether all processes have restarted, and some nodes are not back yet. The first process
+ * to return would start without the data that the others have on disk.
  */
 export function isReturning(current: Placement | undefined, live: readonly LiveProcess[]): boolean {
-  const isThere = new Set(live.map(({ node }) => node))
+  const liveNodes = new Set(live.map(({ node }) => node))
   const members = current?.members ?? []
-  const goesOn = keysOf(members).some((key) => keysOf(live).includes(key))
-  return live.length > 0 && !goesOn && members.some(({ node }) => !isThere.has(node))
+  const hasSurvivor = keysOf(members).some((key) => keysOf(live).includes(key))
+  return live.length > 0 && !hasSurvivor && members.some(({ node }) => !liveNodes.has(node))
 }
 
-/** Whether the process on `node` is in any row. */
+/** Reports whether the process on `node` holds any row. */
 export function holdsRows({ members, rows }: Placement, node: string): boolean {
-  const at = members.findIndex((it) => it.node === node)
-  return at >= 0 && rows.some((row) => row.includes(at.toString(36)))
+  const index = members.findIndex((it) => it.node === node)
+  return index >= 0 && rows.some((row) => row.includes(index.toString(36)))
 }
 
-/** As the planner of the replicated map has them, with the second holder in another zone. */
+/**
+ * Plans the rows with the replicated map's planner, and puts the second holder in another zone if
+ * possible. A row has one base-36 digit per holder, which is an index into `live`.
+ */
 function plannedRows(live: readonly LiveProcess[]): readonly string[] {
   const zones = new Map(live.map(({ node, zone }) => [node, zone ?? `/${node}`]))
-  const letters = new Map(live.map(({ node }, at) => [node, at.toString(36)]))
+  const letters = new Map(live.map(({ node }, index) => [node, index.toString(36)]))
   const staying = live.filter(({ isDraining }) => !isDraining)
   const holders = staying.length > 0 ? staying : live
   const members = holders.map(({ node, zone }) => ({ id: node as NodeId, zone }))

@@ -21,12 +21,12 @@ export type ServiceChangesOptions = {
 }
 
 /**
- * On the leader, advances the upgrades of services step by step. Each node fetches the jars that
- * it runs inside, so that it can start without the others.
+ * Advances service upgrades step by step on the leader. On every node, it also prefetches the jars
+ * of the in-process service, so that the node can start without the others.
  */
 export class ServiceChanges {
   readonly #options: ServiceChangesOptions
-  /** The jars that were searched for a descriptor that their record lacks. */
+  /** Jars that are being searched for a missing descriptor, or are known to have none. */
   readonly #searched = new Set<Digest>()
   readonly #job: Job
 
@@ -35,7 +35,7 @@ export class ServiceChanges {
     const failure = 'a step of a service upgrade failed'
     this.#job = options.jobs.start({
       name: 'service-upgrade',
-      run: () => this.#work(),
+      run: () => this.#advanceAll(),
       failure,
       backOff: BACK_OFF,
     })
@@ -43,7 +43,8 @@ export class ServiceChanges {
       for (const [name, { record }] of options.state.records.services) {
         const { isInside, current, next } = record
         if (next !== undefined) this.#job.wake(STEP_MS)
-        for (const version of next === undefined ? [current] : [current, next]) {
+        const versions = next === undefined ? [current] : [current, next]
+        for (const version of versions) {
           if (isInside) void options.jars.path(version.jar.digest)
           else if (version.descriptor === undefined) void this.#addDescriptor(name, version.jar)
         }
@@ -55,7 +56,7 @@ export class ServiceChanges {
     return this.#job.close()
   }
 
-  /** An older node that has written the record has left out the descriptor of the jar. */
+  /** Copies a jar's descriptor into the record. Older nodes omit it when they write the record. */
   async #addDescriptor(name: string, { digest }: Jar): Promise<void> {
     const { store, state, jars } = this.#options
     if (this.#searched.has(digest) || !requiredBy(state.records).has(name)) return
@@ -63,23 +64,27 @@ export class ServiceChanges {
     const path = await jars.path(digest)
     const read = path.ok ? await readServiceJar(path.value) : undefined
     const descriptor = read?.ok ? read.value.descriptor : undefined
-    // The jar has none, so it need not be read again.
+    // The jar has no descriptor. It stays in `#searched`, so that it is not read again.
     if (path.ok && descriptor === undefined) return
     if (descriptor) await store.change(name, (it) => it && withDescriptor(it, digest, descriptor))
     this.#searched.delete(digest)
   }
 
-  async #work(): Promise<JobResult> {
+  async #advanceAll(): Promise<JobResult> {
     const { store, state } = this.#options
-    const open = [...state.records.services].filter(([, { record }]) => record.next !== undefined)
-    if (open.length === 0) return undefined
+    const upgrading = [...state.records.services].filter(
+      ([, { record }]) => record.next !== undefined,
+    )
+    if (upgrading.length === 0) return undefined
     let failure: JobResult
-    for (const [name] of isLeader(this.#options.members.status()) ? open : []) {
-      const changed = await store.change(name, (record) => record && this.#advance(name, record))
-      if (!changed.ok) failure = changed
+    if (isLeader(this.#options.members.status())) {
+      for (const [name] of upgrading) {
+        const changed = await store.change(name, (record) => record && this.#advance(name, record))
+        if (!changed.ok) failure = changed
+      }
     }
     await state.read()
-    // Processes become healthy, and nodes come back, without a change of the records.
+    // Poll, since processes become healthy and nodes return without any record change.
     this.#job.wake(STEP_MS)
     return failure
   }
@@ -100,5 +105,5 @@ export class ServiceChanges {
 
 const STEP_MS = 250
 
-/** An upgrade goes on soon after the cluster takes writes again. */
+/** Short back-off, so that an upgrade resumes soon after the cluster accepts writes again. */
 const BACK_OFF = { firstMs: STEP_MS, maxMs: 2_000 }

@@ -10,27 +10,29 @@ import type { InstanceSpec } from '../runner/index.ts'
 
 type Refusal = { readonly detail: string }
 
-/** What the configuration of this node means for the services that run on it. */
+/** Provides this node's configuration to the services that run on it. */
 export type ServiceHost = {
-  /** Refused when a setting is wrong, or a certificate cannot be read. */
+  /** Builds a service's setup. Fails if a setting is invalid, or a certificate cannot be read. */
   setUp(service: string, descriptor: ServiceDescriptor): Promise<Result<ServiceSetup, Refusal>>
-  /** The ports of its fixed listeners, by name. */
+  /** Returns the ports of a service's fixed listeners, by name. */
   portsOf(
     service: string,
     descriptor: ServiceDescriptor,
   ): Result<Readonly<Record<string, number>>, Refusal>
-  /** The settings for its feed, with the current certificates; undefined before `setUp`. */
+  /**
+   * Returns the settings for a service's feed, with current certificates. Undefined before `setUp`.
+   */
   reloadedSettings(service: string): SettingValues | undefined
   tls(): NodeTls
-  /** For the links between its processes; undefined on a single node. */
+  /** Returns the keys for the links between a service's processes. Undefined on a single node. */
   keysOf(service: string): LinkSettings['keys'] | undefined
 }
 
-/** What the process of a service is started with. */
+/** The startup configuration of a service's process. */
 export type ServiceSetup = {
   /** The settings that the service does not get through its feed. */
   readonly settings: SettingValues
   readonly environment: Omit<ServiceEnvironment, 'node'>
-  /** The sockets that the runner opens for it. */
+  /** The sockets that the runner opens for the service. */
   readonly listen: InstanceSpec['listen']
 }

@@ -20,18 +20,18 @@ import { ServiceLinks } from './service-links.ts'
 import { ServiceStore } from './service-store.driver.ts'
 import { Services } from './services.driver.ts'
 
-/** What services need of the node. */
+/** The node's dependencies for running services. */
 export type ServiceOptions = {
   readonly self: NodeId
-  /** The data directory. */
+  /** The node's data directory. */
   readonly directory: string
-  /** No other node ever takes over what this one runs. */
+  /** Whether this is a single-node setup, where no other node can take over. */
   readonly isAlone: boolean
   readonly control: ControlStore
   readonly blobs: BlobStore
   readonly members: Pick<ClusterAdmin, 'status'>
   readonly isKnownByAll: (feature: 'service-descriptors' | 'node-tls') => boolean
-  /** The name of the service that runs inside the node. */
+  /** Name of the service that runs inside the node's process. */
   readonly inside: string
   readonly sources: ServiceSources
   readonly host: ServiceHost
@@ -42,7 +42,7 @@ export type ServiceOptions = {
   readonly jobs: Jobs
 }
 
-/** What services share with applications. */
+/** Components that services share with applications. */
 type Shared = {
   readonly state: PlatformState
   readonly statusReports: StatusReports
@@ -61,7 +61,7 @@ export type ServiceParts = {
   close(): Promise<unknown>
 }
 
-/** Connects the parts of the platform that act on the descriptors of services. */
+/** Creates and wires the platform components that run services. */
 export function createServices(options: ServiceOptions, shared: Shared): ServiceParts {
   const { self, directory, isAlone, control, blobs, members, isKnownByAll } = options
   const { inside, sources, host, tokens, callService, newRequestId, report, jobs } = options
@@ -95,7 +95,7 @@ export function createServices(options: ServiceOptions, shared: Shared): Service
     record: (service) => state.records.services.get(service)?.record,
     members: () => members.status().members,
     reports: () => statusReports.reports,
-    // A node that encrypts with the secret also gives its services keys.
+    // A node that supports 'node-tls' also gives link keys to its services.
     haveAllKeys: () => isKnownByAll('node-tls'),
     hasCertificates: () => host.tls().cluster !== undefined,
   })

@@ -12,7 +12,7 @@ export type ServiceStoreOptions = {
   readonly newRequestId: () => RequestId
 }
 
-/** The records of infrastructure services. */
+/** Reads and writes the records of infrastructure services in the control state. */
 export class ServiceStore {
   readonly #options: ServiceStoreOptions
 
@@ -20,28 +20,28 @@ export class ServiceStore {
     this.#options = options
   }
 
-  /** The committed record; undefined when there is none. */
+  /** Returns a service's committed record, or undefined if there is none. */
   async read(name: string): Promise<Result<ServiceRecord | undefined, Unavailable>> {
     const found = await this.#options.control.get(SERVICES + name)
     if (!found.ok) return found
     return ok(found.value && decodeRecord<ServiceRecord>(found.value.value))
   }
 
-  /** The oldest version that the service allows; undefined when it allows all. */
+  /** Returns a service's minimum version, or undefined if any version may run. */
   minVersion(name: string): Promise<Result<string | undefined, Unavailable>> {
     return readMinVersion(this.#options.control, name)
   }
 
-  /** Whether a record names a version with a build digest, such as `0.3.0+1a2b3c4d`. */
+  /** Reports whether a record has a version with a build digest, such as `0.3.0+1a2b3c4d`. */
   async hasUnreleasedBuilds(): Promise<boolean> {
     const records = await this.#options.control.list(SERVICES)
     return records.ok && records.value.some(({ value }) => value.includes('+'))
   }
 
   /**
-   * Writes what `change` makes of the record, and resolves with it; nothing where that is undefined
-   * or the same object. Asked again when the record has changed meanwhile. Jars that are in no
-   * record any more are released.
+   * Updates a record with `change`, and returns the result. Nothing is written if `change` returns
+   * undefined or the same object. `change` is called again after a conflict. Jars that the update
+   * removes from the record are released.
    */
   async change(
     name: string,
@@ -53,7 +53,7 @@ export class ServiceStore {
       const read = await control.get(key)
       if (!read.ok) return read
       const found = read.value && decodeRecord<ServiceRecord>(read.value.value)
-      // A newer Aether has written it in a form that this one would spoil.
+      // A newer Aether wrote the record in a format that this version would corrupt.
       if (read.value !== undefined && found === undefined) return ok(undefined)
       const changed = change(found)
       if (changed === undefined || changed === found) return ok(found)
@@ -63,7 +63,8 @@ export class ServiceStore {
       })
       if (written.ok) {
         const kept = new Set(jarsIn(changed).map(({ reference }) => reference))
-        for (const { digest, reference } of found === undefined ? [] : jarsIn(found)) {
+        const previousJars = found === undefined ? [] : jarsIn(found)
+        for (const { digest, reference } of previousJars) {
           if (!kept.has(reference)) void blobs.release(digest, reference)
         }
         return ok(changed)

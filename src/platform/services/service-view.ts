@@ -1,4 +1,4 @@
-/** The parts of a service's feed that follow from the records. */
+/** Derives the parts of a service's feed that come from the control state. */
 import { bytesOfHex } from '../../base/bytes.ts'
 import { sha256Hex } from '../../base/hash.ts'
 import {
@@ -19,7 +19,9 @@ import {
 } from '../state/records.ts'
 import { revisionsInUse, stableRevisionOf } from '../state/revisions.ts'
 
-/** The blueprints with a revision that requires the service, with credentials and settings. */
+/**
+ * Returns the credentials and settings of each blueprint with a revision that requires the service.
+ */
 export function clientsOf(
   service: string,
   { blueprintSettings }: ServiceDescriptor,
@@ -69,7 +71,7 @@ function settingsOf(
 
 /**
  * Returns the revision whose cache options and limits apply, and the revision that is on trial. A
- * change without a new build takes effect at once, since it may be what makes instances healthy.
+ * change without a new build applies immediately, since instances may need it to become healthy.
  */
 function revisionsOf(record: BlueprintRecord, isClient: (version: Deployment) => boolean) {
   const previous = stableRevisionOf(record)
@@ -85,7 +87,7 @@ function summaryOf({ caches = {}, slices }: Deployment) {
   return { caches, digests: slices.map(({ jar }) => jar.digest) }
 }
 
-/** The variables that a service gives to the instances of a blueprint on this node. */
+/** Returns the environment variables that a service provides to a blueprint's instances. */
 export function variablesFor(
   blueprint: string,
   service: string,
@@ -109,13 +111,14 @@ export function variablesFor(
   return Object.fromEntries(filled)
 }
 
-/** The secret by which the processes of a service recognise each other. */
+/** Returns the secret with which a service's processes authenticate each other. */
 export function peerSecretOf(service: string, key = ''): string {
   return makeInstanceToken(bytesOfHex(key), serviceOwner(`${service}.peers`))
 }
 
 /**
- * The secret with which a blueprint signs in to a service. `key` is the value of `INSTANCE_KEY`.
+ * Returns the secret with which a blueprint signs in to a service. `key` is the value of
+ * `INSTANCE_KEY`.
  */
 export function serviceSecretOf(
   key: string,
@@ -126,7 +129,7 @@ export function serviceSecretOf(
   return deriveSecret(bytesOfHex(key), `${service} for ${blueprint}${salt && ` ${salt}`}`)
 }
 
-/** The first secret of a blueprint has an empty salt. */
+/** Returns a blueprint's key record for a service. Until the first rotation, the salt is empty. */
 export function clientKeyOf(
   clientKeys: Records['clientKeys'],
   service: string,

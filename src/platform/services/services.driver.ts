@@ -29,7 +29,7 @@ import type { ServiceStore } from './service-store.driver.ts'
 
 export type ServicesOptions = {
   readonly self: NodeId
-  /** The service that runs inside each node, always. */
+  /** Name of the service that always runs inside each node's process. */
   readonly inside: string
   readonly store: ServiceStore
   readonly catalog: ServiceCatalog
@@ -40,7 +40,7 @@ export type ServicesOptions = {
   readonly isKnownByAll: (feature: 'service-descriptors') => boolean
 }
 
-/** A service that is to run, with the members on which it serves, and the others. */
+/** Availability of a required service: the nodes that serve it, its outages and its links. */
 export type ServiceServing = {
   readonly service: string
   readonly serving: readonly NodeId[]
@@ -48,7 +48,7 @@ export type ServiceServing = {
   readonly links: readonly Link[]
 }
 
-/** The infrastructure services: which there are, and which version of each runs. */
+/** Lists and installs infrastructure services, and selects the version that each one runs. */
 export class Services {
   readonly store: ServiceStore
   readonly #options: ServicesOptions
@@ -59,8 +59,8 @@ export class Services {
   }
 
   /**
-   * The state of the service; undefined when it does not run. It runs on every node, and is there
-   * as soon as one of them has it.
+   * Returns a service's state, or undefined if it is not running. A service runs on every node, and
+   * counts as active as soon as it is active on one.
    */
   lifecycleOf(name: string): SliceState | undefined {
     if (name === this.#options.inside) return 'ACTIVE'
@@ -71,7 +71,10 @@ export class Services {
     return (['ACTIVE', 'FAILED'] as const).find((it) => found.includes(it)) ?? found[0]
   }
 
-  /** The required services that run in processes of their own, ascending by name. Asks nobody. */
+  /**
+   * Returns the availability of the required out-of-process services, sorted by name. Uses only
+   * cached reports.
+   */
   serving(): readonly ServiceServing[] {
     const { state, statusReports, inside, links } = this.#options
     const required = [...requiredBy(state.records)].filter((name) => name !== inside)
@@ -85,9 +88,9 @@ export class Services {
   }
 
   /**
-   * All services that a blueprint can require, ascending by name: those in the repository `infra`,
-   * and the bundled ones. Without the repository it has only what runs and what is bundled, so that
-   * the repository itself can be replaced.
+   * Lists all services that a blueprint can require, sorted by name: those in the `infra`
+   * repository, and the preinstalled services. If the repository is unavailable, its versions are
+   * omitted, so that the repository itself can still be replaced.
    */
   async list(): Promise<Result<readonly Service[], PlatformRefusal>> {
     const { catalog, state } = this.#options
@@ -96,9 +99,9 @@ export class Services {
     const found = await catalog.storedVersions()
     const versions = found.ok ? found.value : new Map<string, readonly string[]>()
     const bundled = await catalog.bundled()
-    const core = bundled.flatMap((it) => (this.#isPreinstalled(it) ? it.name : []))
+    const preinstalled = bundled.flatMap((it) => (this.#isPreinstalled(it) ? it.name : []))
     const stored = [...versions].flatMap(([name, { length }]) => (length > 0 ? name : []))
-    const names = new Set([...core, ...stored, ...state.records.services.keys()])
+    const names = new Set([...preinstalled, ...stored, ...state.records.services.keys()])
     return ok(
       [...names].sort().map((name) => {
         const own = bundled.filter((it) => it.name === name)
@@ -107,16 +110,16 @@ export class Services {
     )
   }
 
-  /** Names of services that came with this node and have to be installed first. */
+  /** Returns the names of the bundled services that are not installed yet. */
   async installable(known: readonly Service[]): Promise<readonly string[]> {
     const bundled = await this.#options.catalog.bundled()
     return bundled.map(({ name }) => name).filter((name) => known.every((it) => it.name !== name))
   }
 
   /**
-   * Has each required service run before what needs it: one that runs already is left as it is;
-   * others are loaded from the repository `infra`, or from what came with this node. Resolves with
-   * their descriptors. Refused when there is none of that name.
+   * Selects a version for each required service, and returns their descriptors. A service that
+   * already has a version keeps it. Others are loaded from the `infra` repository or the bundled
+   * jars. Fails if a service is unknown, or its version is outside the required range.
    */
   async ensure(
     requires: readonly Requirement[],
@@ -128,7 +131,7 @@ export class Services {
     const descriptors = new Map<string, ServiceDescriptor>()
     for (const { service, range } of requires) {
       const found = available.value.find(({ name }) => name === service)
-      if (found === undefined) return err(await this.#missing(service, available.value))
+      if (found === undefined) return err(await this.#missingServiceError(service, available.value))
       if (range !== undefined && !catalog.satisfies(found.version, range)) {
         const detail = `'${service}' has version ${found.version}, but ${range} is required`
         return err({ kind: 'invalid', detail, next: `aether infra upgrade ${shellWord(service)}` })
@@ -136,7 +139,9 @@ export class Services {
       if (service === inside) continue
       const current = state.records.services.get(service)?.record.current
       const load = () =>
-        isDryRun ? catalog.inspect(service, found.version) : this.#choose(service, found.version)
+        isDryRun
+          ? catalog.inspect(service, found.version)
+          : this.#selectVersion(service, found.version)
       const version = current === undefined ? await load() : ok(current)
       if (!version.ok) return version
       descriptors.set(service, descriptorOf(service, version.value))
@@ -144,18 +149,18 @@ export class Services {
     return ok(descriptors)
   }
 
-  /** Whether it is to run. */
+  /** Reports whether the service is required, and therefore should be running. */
   isRequired(name: string): boolean {
     return requiredBy(this.#options.state.records).has(name)
   }
 
-  /** The newest version that this node runs; undefined for a service that has never run. */
+  /** Returns the newest version that this node runs, or undefined if the service has never run. */
   versionHere(name: string): ServiceVersion | undefined {
     const record = this.#options.state.records.services.get(name)?.record
     return record && versionsOn(this.#options.self, record).at(-1)
   }
 
-  /** The services that have to be called when the blueprint's data is deleted, if there are any. */
+  /** Returns the services that must be called to delete a blueprint's data, if there are any. */
   cleanupFor(blueprint: string, history: readonly Deployment[]): CleanupRecord | undefined {
     const { blueprints, retained, services: records } = this.#options.state.records
     const record = blueprints.get(blueprint)?.record
@@ -168,10 +173,7 @@ export class Services {
     return services.length === 0 ? undefined : { services }
   }
 
-  /**
-   * Stores a service that came with this distribution in the repository `infra`, from where
-   * blueprints get it.
-   */
+  /** Stores a bundled service in the `infra` repository, so that blueprints can require it. */
   async install(name: string): Promise<Result<Service, PlatformRefusal>> {
     const bundled = await this.#options.catalog.bundled()
     const jar = bundled.find((it) => it.name === name)
@@ -186,20 +188,17 @@ export class Services {
     return stored.ok ? this.#find(name) : stored
   }
 
-  /**
-   * Has all nodes run this version from now on, one after the other; resolves when that is
-   * committed.
-   */
+  /** Starts a rolling change of a service to `version`. Resolves when the request is committed. */
   async change(name: string, version: string): Promise<Result<Service, PlatformRefusal>> {
     const found = await this.#find(name)
     if (!found.ok) return found
-    const chosen = await this.#choose(name, version)
+    const chosen = await this.#selectVersion(name, version)
     return chosen.ok ? this.#find(name) : chosen
   }
 
   /**
-   * Writes down what runs, if nobody has so far: the service inside this node. Then stores the
-   * services for the cold start in the repository `infra`, from where they are loaded from then on.
+   * Records the running version of the in-process service, unless it has a record. Then stores the
+   * preinstalled services in the `infra` repository, from which they are loaded in the future.
    */
   async settle(version: string, bytes: AsyncIterable<Uint8Array>): Promise<Result<void, string>> {
     const { catalog, inside } = this.#options
@@ -215,7 +214,9 @@ export class Services {
     const stored = await catalog.storedVersions()
     if (!stored.ok) return err(stored.error.detail)
     for (const jar of await catalog.bundled()) {
-      if (!this.#isPreinstalled(jar) || (stored.value.get(jar.name)?.length ?? 0) > 0) continue
+      if (!this.#isPreinstalled(jar)) continue
+      const storedVersions = stored.value.get(jar.name) ?? []
+      if (storedVersions.length > 0) continue
       const done = await catalog.store(jar)
       if (!done.ok) return err(done.error.detail)
     }
@@ -223,16 +224,16 @@ export class Services {
   }
 
   /**
-   * For a node that is alone: other builds of the versions that run, which nobody has released, are
-   * replaced by those of its program. So whoever changes a service sees the change with the next
-   * start.
+   * Replaces unreleased builds of the running versions with this program's bundled builds, so that
+   * a developer's change to a service takes effect at the next start. Only for a single node.
    */
   async takeBuilds(): Promise<void> {
     const { catalog } = this.#options
     if (!(await this.store.hasUnreleasedBuilds())) return
     for (const { name, version, descriptor, read } of await catalog.bundled()) {
       const found = await this.store.read(name)
-      if (!found.ok || (found.value?.current.version ?? version) === version) continue
+      if (!found.ok || found.value === undefined) continue
+      if (found.value.current.version === version) continue
       const jar = await catalog.keep(name, version, read())
       if (!jar.ok) continue
       const build = { version, jar: jar.value, descriptor }
@@ -240,7 +241,7 @@ export class Services {
     }
   }
 
-  /** Whether it is there without having been installed. */
+  /** Reports whether a service is available without being installed. */
   #isPreinstalled({ name, descriptor }: Bundled): boolean {
     return name === this.#options.inside || descriptor?.preinstalled === true
   }
@@ -253,7 +254,7 @@ export class Services {
     const outages = this.#outagesOf(name)
     const { compare } = this.#options.catalog
     const newest = stored.at(-1) ?? bundled.at(-1) ?? ''
-    // Of several builds of one version that of this program.
+    // If the newest version has several builds, prefer the build bundled with this program.
     const build = bundled.find((it) => compare(it, newest) === 0)
     const version = record?.current.version ?? build ?? newest
     return {
@@ -261,11 +262,11 @@ export class Services {
       description: (record?.current.descriptor ?? own[0]?.descriptor)?.description,
       version,
       lifecycle,
-      state: lifecycle === undefined ? 'AVAILABLE' : isFinal(lifecycle) ? lifecycle : 'STARTING',
+      state: serviceStateOf(lifecycle),
       outages: outages.length > 0 ? [...outages] : undefined,
       isInside: name === this.#options.inside,
-      newer: record && this.#newest(record, [...stored, ...bundled], true),
-      deployed: record && this.#newest(record, stored, false),
+      newer: record && this.#upgradeCandidate(record, [...stored, ...bundled], true),
+      deployed: record && this.#upgradeCandidate(record, stored, false),
       next: next && { version: next.version, nodes: next.nodes },
       failure,
     }
@@ -278,27 +279,28 @@ export class Services {
   }
 
   /**
-   * The version that may follow the current one; `isAgain`: also one that was tried before, if it
-   * is really newer.
+   * Returns the newest of `versions` that can follow the current version. An abandoned version
+   * qualifies only if `includeAbandoned` is set and it is strictly newer.
    */
-  #newest(
+  #upgradeCandidate(
     { current, next, left = [] }: ServiceRecord,
     versions: readonly string[],
-    isAgain: boolean,
+    includeAbandoned: boolean,
   ): string | undefined {
     const { compare } = this.#options.catalog
     const found = versions
       .filter((version) => {
         const order = compare(version, current.version)
-        return left.includes(version) ? isAgain && order > 0 : order >= 0
+        if (left.includes(version)) return includeAbandoned && order > 0
+        return order >= 0
       })
       .filter((version) => version !== current.version)
-    // A change that is half-way goes on, unless there is something newer by now.
-    const begun = next === undefined ? [] : [next.version]
-    return [...found, ...begun].sort(compare).at(-1)
+    // An upgrade in progress continues, unless there is a newer version.
+    const inProgress = next === undefined ? [] : [next.version]
+    return [...found, ...inProgress].sort(compare).at(-1)
   }
 
-  async #missing(name: string, known: readonly Service[]): Promise<PlatformRefusal> {
+  async #missingServiceError(name: string, known: readonly Service[]): Promise<PlatformRefusal> {
     const found = await this.#options.catalog.storedVersions()
     return found.ok ? notFound(name, known) : unavailable(found.error.detail)
   }
@@ -312,8 +314,11 @@ export class Services {
     return err({ kind: 'not-found', detail: `there is no service '${name}'; available: ${names}` })
   }
 
-  /** Writes down that this version is to run, and keeps its jar for as long as it may. */
-  async #choose(name: string, version: string): Promise<Result<ServiceVersion, PlatformRefusal>> {
+  /** Records `version` as the version to run, and keeps a blob reference on its jar. */
+  async #selectVersion(
+    name: string,
+    version: string,
+  ): Promise<Result<ServiceVersion, PlatformRefusal>> {
     const { catalog, state, inside, isKnownByAll } = this.#options
     const min = await this.#options.store.minVersion(name)
     if (!min.ok) return err(unavailable(min.error.reason))
@@ -339,7 +344,7 @@ export class Services {
     return written.ok ? ok(chosen) : written
   }
 
-  /** Changes the record, and releases the jar of `version` unless the record has taken it. */
+  /** Updates the record, and releases the version's jar unless the record references it. */
   async #write(
     name: string,
     { jar }: ServiceVersion,
@@ -353,8 +358,9 @@ export class Services {
   }
 }
 
-function isFinal(state: SliceState): state is 'ACTIVE' | 'FAILED' {
-  return state === 'ACTIVE' || state === 'FAILED'
+function serviceStateOf(lifecycle: SliceState | undefined): Service['state'] {
+  if (lifecycle === undefined) return 'AVAILABLE'
+  return lifecycle === 'ACTIVE' || lifecycle === 'FAILED' ? lifecycle : 'STARTING'
 }
 
 function notFound(name: string, available: readonly Service[]): PlatformRefusal {

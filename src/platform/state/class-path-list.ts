@@ -1,4 +1,7 @@
-/** The blob that lists the jars of a class path: they are too many for the control state. */
+/**
+ * Encodes the jar list of a class path. It is stored as a blob, being too large for the control
+ * state.
+ */
 import { concat, utf8 } from '../../base/bytes.ts'
 import type { Digest } from '../../base/ids.ts'
 import type { BlobStore } from '../../base/port.ts'
@@ -9,7 +12,7 @@ export function encodeClassPathList(jars: readonly Jar[]): Uint8Array {
   return utf8(encodeRecord({ jars }))
 }
 
-/** The jars in their order; undefined for what a newer Aether wrote in another form. */
+/** Returns the jars in class path order, or undefined if the list has a newer format. */
 export function decodeClassPathList(bytes: Uint8Array): readonly Jar[] | undefined {
   return decodeRecord<{ jars: readonly Jar[] }>(new TextDecoder('utf-8').decode(bytes))?.jars
 }
@@ -18,14 +21,14 @@ export async function readClassPathList(
   blobs: BlobStore,
   digest: Digest,
 ): Promise<Result<readonly Jar[], string>> {
-  const refuse = (why: string) => err(`its dependency list is ${why}`)
+  const fail = (why: string) => err(`its dependency list is ${why}`)
   const opened = await blobs.get(digest)
-  if (!opened.ok) return refuse(opened.error.kind)
+  if (!opened.ok) return fail(opened.error.kind)
   const pieces: Uint8Array[] = []
   try {
     for (;;) {
       const piece = await opened.value.next()
-      if (!piece.ok) return refuse(piece.error.kind)
+      if (!piece.ok) return fail(piece.error.kind)
       if (piece.value === undefined) break
       pieces.push(Uint8Array.from(piece.value))
     }
@@ -33,5 +36,5 @@ export async function readClassPathList(
     opened.value.close()
   }
   const jars = decodeClassPathList(concat(pieces))
-  return jars === undefined ? refuse('from a newer version of Aether') : ok(jars)
+  return jars === undefined ? fail('from a newer version of Aether') : ok(jars)
 }

@@ -6,25 +6,22 @@ import { INSTANCE_CHANNEL, type PeerNetwork } from '../../cluster/wire/index.ts'
 import type { ArtifactLocations } from '../../slice/index.ts'
 import type { NodeReport } from './report.ts'
 
-/**
- * What the platform's part of a node asks of that of another. A node that does not know a request
- * gives no answer.
- */
+/** A request from one node's platform to another's. Nodes do not respond to unknown requests. */
 export type PeerRequest =
-  /** The status of the sender's instances. */
+  /** Delivers the status of the sender's instances. */
   | { readonly kind: 'report'; readonly report: NodeReport }
-  /** A heartbeat for the sender's lease; `isBack`: its first after an interruption. */
+  /** Heartbeat for the sender's lease. `isBack` marks the first heartbeat after an interruption. */
   | { readonly kind: 'greeting'; readonly isBack: boolean }
-  /** Asks for the receiver's report. */
+  /** Requests the receiver's `NodeReport`. */
   | { readonly kind: 'tell' }
   | { readonly kind: NodeTopic }
-  /** Tells the receiver's repository where an artifact is. */
+  /** Notifies the receiver's repository of an artifact's locations. */
   | { readonly kind: 'locations'; readonly locations: ArtifactLocations }
-  /** Asks for the load of the receiver's instances. */
+  /** Requests the load of the receiver's instances. */
   | { readonly kind: 'load' }
-  /** The blueprint was deleted with its data: the receiver removes its directories. */
+  /** Tells the receiver to remove the directories of a blueprint that was deleted with its data. */
   | { readonly kind: 'delete-data'; readonly blueprint: string }
-  /** Asks for the output of the receiver's instances. */
+  /** Requests the log lines of the receiver's instances. */
   | {
       readonly kind: 'log'
       readonly owner: string
@@ -33,9 +30,9 @@ export type PeerRequest =
     }
 
 /**
- * What each node knows only of itself: how upstream repositories answer it, its last hour of
- * requests, its scheduled backups, its object store, whether it has indexed its deploys, its
- * background jobs, its settings and log, and whether it would come back from a restart.
+ * Node-local information that other nodes can query: the health of upstream repositories, the last
+ * hour of requests, scheduled backups, the object store, the indexing of deploys, background jobs,
+ * settings and log, and whether a restart would succeed. `start-backup` triggers a backup.
  */
 export type NodeTopic =
   | 'remotes'
@@ -48,13 +45,13 @@ export type NodeTopic =
   | 'diagnostics'
   | 'restart-check'
 
-/** Requests between the nodes about instances: JSON over a channel of their own. */
+/** Sends and serves platform requests between nodes, as JSON over a dedicated channel. */
 export class PlatformPeers {
   readonly #calls: Calls
 
   /**
-   * Answers what others ask with `serve`: a JSON value, or undefined for a request that it does
-   * not know.
+   * `serve` handles incoming requests. It resolves with a JSON value, or returns undefined for an
+   * unknown request.
    */
   constructor(
     network: PeerNetwork,
@@ -69,8 +66,12 @@ export class PlatformPeers {
     })
   }
 
-  ask<T>(to: NodeId, request: PeerRequest, timeoutMs = ANSWER_MS): Promise<Result<T, CallFailure>> {
-    const decode = (answer: Uint8Array) => fromJson(answer) as T
+  ask<T>(
+    to: NodeId,
+    request: PeerRequest,
+    timeoutMs = REQUEST_TIMEOUT_MS,
+  ): Promise<Result<T, CallFailure>> {
+    const decode = (response: Uint8Array) => fromJson(response) as T
     return this.#calls.call(to, toJson(request), { timeoutMs, decode })
   }
 
@@ -80,15 +81,16 @@ export class PlatformPeers {
 }
 
 /**
- * An answer takes milliseconds; a node that does not give one by then is about to be found down.
+ * Default request timeout. Responses take milliseconds, and a node that needs longer than this is
+ * about to be marked down.
  */
-const ANSWER_MS = 2_000
+const REQUEST_TIMEOUT_MS = 2_000
 
 function toJson(value: unknown): Uint8Array {
   return Buffer.from(JSON.stringify(value ?? null))
 }
 
-/** Only nodes of the cluster reach this channel, so what comes is JSON. */
+/** Parses a message without validation, since only cluster nodes can reach this channel. */
 function fromJson(bytes: Uint8Array): unknown {
   return JSON.parse(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString())
 }

@@ -1,19 +1,20 @@
 /**
- * The records of blueprints in the control state: small JSON texts with a format number. A node
- * ignores formats that it does not know.
+ * The platform's records in the control state. Each is a small JSON document with a format number.
+ * A node ignores formats that it does not know. The keys under `platform/` are:
  *
- *     platform/blueprint/<name>     the applied blueprint, with resolved artifacts
- *     platform/assignment/<name>    its instances and their nodes
- *     platform/directories/<name>   its data directories, attached or not
- *     platform/retained/<name>      the services that keep data of a blueprint deleted without --data
- *     platform/service/<name>       an infrastructure service: which version runs, and which is to run
- *     platform/secret/<name>        a value for the variables or files of instances
- *     platform/old-secret/<name>/<version>   an earlier value that a revision still uses
- *     platform/client-key/<service>/<blueprint>   the blueprint's secret there, once it was changed
- *     platform/placement/<name>     which processes of a service hold which of its rows
- *     platform/cleanup/<name>       the services that have yet to delete a deleted blueprint's data
- *     platform/route/<blueprint>/<slice>/<build>   the routes that its instances have registered
- *     platform/routes               written with every change of who has which route or slice name, so that two at a time are noticed
+ *     blueprint/<name>                   the applied blueprint, with resolved artifacts
+ *     assignment/<name>                  a blueprint's instances and their nodes
+ *     directories/<name>                 a blueprint's data directories, attached or not
+ *     retained/<name>                    services with data of a blueprint deleted without --data
+ *     service/<name>                     a service's current and next version
+ *     secret/<name>                      a secret for the variables or files of instances
+ *     old-secret/<name>/<version>        an earlier secret value that a revision still uses
+ *     client-key/<service>/<blueprint>   a blueprint's key for a service, after a rotation
+ *     placement/<name>                   which processes of a service hold which rows
+ *     cleanup/<name>                     services that have yet to delete a blueprint's data
+ *     route/<blueprint>/<slice>/<build>  the routes that a build's instances have registered
+ *     routes                             rewritten whenever a route or slice name changes owner,
+ *                                        so that concurrent changes conflict
  */
 
 import type { BlobReference, Digest, NodeId } from '../../base/ids.ts'
@@ -23,109 +24,108 @@ import type { Placement, ServiceDescriptor } from '../../slice/service/index.ts'
 import type { Blueprint, Instance, RegisteredRoute, SliceSpec } from '../blueprint/index.ts'
 
 /**
- * A jar that is kept for as long as it may run, with its own reference, even if the artifact is
- * deleted.
+ * A jar that may still run. It has its own blob reference, so it survives the artifact's deletion.
  */
 export type Jar = {
-  /** `groupId:artifactId:version`; of a SNAPSHOT, the build. */
+  /** `groupId:artifactId:version`. For a SNAPSHOT, the version identifies the exact build. */
   readonly artifact: string
   readonly digest: Digest
   readonly reference: BlobReference
   readonly sizeBytes: number
 }
 
-/** The dependencies of a thin jar. Each is kept like the jar, under a reference of its own. */
+/** The dependencies of a thin jar. Each has its own blob reference, like the jar itself. */
 export type KeptClassPath = {
-  /** The blob that lists them; see `class-path-list.ts`. */
+  /** The blob that lists the dependencies. See `class-path-list.ts`. */
   readonly list: Pick<Jar, 'digest' | 'reference'>
-  /** A hash of their names and bytes in their order, so equal for equal class paths. */
+  /** Hash of the dependencies' names and contents, in class path order. */
   readonly fingerprint: string
 }
 
-/** A slice as it runs. Instances of equal `build` are interchangeable. */
+/** A slice with its resolved jar. Instances with the same `build` are interchangeable. */
 export type DeployedSlice = SliceSpec & {
   readonly jar: Jar
   readonly dependencies?: KeptClassPath | undefined
-  /** A digest of everything that an instance can notice. */
+  /** Digest of everything that affects an instance. */
   readonly build: string
-  /** The values that the blueprint's file gives, if `restart` or `scale` has changed them. */
+  /** The original values from the blueprint file, if `restart` or `scale` has changed them. */
   readonly applied?: { readonly build: string; readonly instances: number } | undefined
-  /** The version of each secret that it uses. Absent if it was applied before 0.6.0. */
+  /** Version of each secret that the slice uses. Absent if it was applied before 0.6.0. */
   readonly secretVersions?: Readonly<Record<string, number>> | undefined
-  /** The least version of Java for its classes; undefined when it needs none. */
+  /** Minimum Java version for the slice's classes. Undefined if it does not need Java. */
   readonly javaLeast?: number | undefined
-  /** Nothing is known to need its port, so it counts as a worker if it opens none. */
+  /** Set if nothing is known to need the slice's port. It is a worker if it opens none. */
   readonly mayBeWorker?: true | undefined
 }
 
-/** One version of a blueprint that was applied. */
+/** One applied version of a blueprint. */
 export type Deployment = Omit<Blueprint, 'slices'> & {
-  /** Grows with each change, a rollback included. */
+  /** Revision number. It increases with every change, including a rollback. */
   readonly revision: number
   readonly slices: readonly DeployedSlice[]
-  /** The rank of each slice name that another blueprint had first; see `calls/name-ranks.ts`. */
+  /** Rank of each slice name that another blueprint used first. See `calls/name-ranks.ts`. */
   readonly nameRanks?: readonly { readonly name: string; readonly rank: number }[] | undefined
   readonly appliedMs: number
   readonly by: string
 }
 
-/** A version that runs beside the desired one and gets a share of its requests. */
+/** A version that runs alongside the desired version, and gets a share of its requests. */
 export type Canary = {
   readonly version: Deployment
-  /** A whole number from 1 to 100. */
+  /** Share of the requests, an integer from 1 to 100. */
   readonly percent: number
-  /** Whether all its instances were healthy at one time. */
+  /** Whether all canary instances have been healthy at the same time. */
   readonly hasStarted: boolean
 }
 
-/** What the running instances of a revision need. It is not enough to start an instance. */
+/** The parts of a revision that its running instances need. Not enough to start an instance. */
 export type RevisionOutline = Pick<Deployment, 'requires' | 'routes'> & {
   readonly slices: readonly Pick<DeployedSlice, 'name' | 'build' | 'isSingleton' | 'hasData'>[]
 }
 
 export type BlueprintRecord = {
   readonly desired: Deployment
-  /** Only while the desired version is healthy. */
+  /** The canary, which can exist only while the desired version is healthy. */
   readonly canary?: Canary | undefined
-  /** The last healthy version, which is restored when the desired one does not become healthy. */
+  /** The last healthy version. It is restored if the desired version does not become healthy. */
   readonly good?: Deployment | undefined
   /** Revisions that failed or were replaced during their rollout, newest first. */
   readonly outgoing?: readonly RevisionOutline[] | undefined
   readonly state: 'changing' | 'healthy' | 'failed'
-  /** Why the latest change has failed. */
+  /** Reason why the latest change failed. */
   readonly failure?: Failure | undefined
   /**
-   * The revisions that did not become healthy, and canaries that were ended, of those that may
-   * still be kept: nobody wants to go back to one.
+   * Recent revisions that never became healthy, or were aborted as canaries. They are not suitable
+   * rollback targets.
    */
   readonly failed?: readonly number[] | undefined
   readonly scaled?: Scaled | undefined
 }
 
-/** The autoscaler's part of the desired state. It outlasts versions. */
+/** The autoscaler's part of the desired state. It is kept across versions. */
 export type Scaled = {
   readonly slices: readonly { readonly name: string; readonly instances: number }[]
-  /** The latest ones, oldest first. */
+  /** The most recent decisions, oldest first. */
   readonly decisions: readonly ScalingDecision[]
 }
 
 export type ScalingDecision = {
-  /** In milliseconds since 1970. */
+  /** Time of the decision, in milliseconds since 1970. */
   readonly atMs: number
   readonly slice: string
   readonly from: number
-  /** The same as `from` when no further instance had room, or a figure is not reported. */
+  /** New instance count. Equal to `from` if there was no room, or a load figure is missing. */
   readonly to: number
-  /** In words, with the figures. */
+  /** Human-readable reason, including the load figures. */
   readonly reason: string
 }
 
-/** All versions that may have instances. */
+/** Returns all versions that may have instances. */
 export function versionsIn({ desired, canary, good }: BlueprintRecord): readonly Deployment[] {
   return [desired, canary?.version, good].filter((version) => version !== undefined)
 }
 
-/** The slice that instances of `build` run; undefined when no version has it any more. */
+/** Returns the slice with this build, or undefined if no version in the record has it. */
 export function sliceOf(
   record: BlueprintRecord | undefined,
   build: string,
@@ -139,61 +139,66 @@ export type Failure = {
   readonly slice: string
   readonly instance?: string | undefined
   readonly reason: string
-  /** The last lines of its log. */
+  /** The last lines of the instance's log. */
   readonly log: readonly string[]
 }
 
 export type Assignment = {
-  /** The number of the next instance. */
+  /** Number for the next instance id. */
   readonly next: number
   readonly instances: readonly Instance[]
 }
 
-/** The directory `instances/<id>/data` on a node. An instance with the same id and node uses it. */
+/**
+ * The directory `instances/<id>/data` on a node, used by the instance with the same id and node.
+ */
 export type DataDirectory = {
   readonly id: string
   readonly slice: string
   readonly node: NodeId
-  /** A slice with n instances uses 0 to n - 1. A directory found on a disk gets it with its use. */
+  /**
+   * Position from 0 to n - 1 in a slice with n instances. A directory that was discovered on disk
+   * has none until it is used.
+   */
   readonly ordinal?: number | undefined
-  /** Its node has yet to remove it. It is never attached again. */
+  /** Set while the node has yet to remove the directory. It is never attached again. */
   readonly isDeleted?: true | undefined
-  /** What its node found at the last scan. Absent until the directory is created, which is once. */
+  /** Result of the node's last scan. Absent until the directory is created, which happens once. */
   readonly onDisk?: 'present' | 'missing' | undefined
 }
 
-/** It outlasts instances, revisions and the blueprint. */
+/** A blueprint's data directories. The record outlives instances, revisions and the blueprint. */
 export type DirectoriesRecord = { readonly directories: readonly DataDirectory[] }
 
 /** One version of an infrastructure service. */
 export type ServiceVersion = {
   readonly version: string
   readonly jar: Jar
-  /** From the jar, if that has one. */
+  /** The descriptor from the jar, if the jar has one. */
   readonly descriptor?: ServiceDescriptor | undefined
 }
 
-/** An infrastructure service: the version that runs, and the one that is to run. */
+/** An infrastructure service, with its current version and any upgrade in progress. */
 export type ServiceRecord = {
   /**
-   * The service runs inside each node and changes when that restarts. All others are processes, on
-   * each node while a blueprint requires them.
+   * Whether the service runs inside each node's process, and is upgraded by a node restart. Other
+   * services run as separate processes on each node, while a blueprint requires them.
    */
   readonly isInside: boolean
-  /** What nodes run, and where they return to when the next version does not start. */
+  /** The version that nodes run, and fall back to if the next version does not start. */
   readonly current: ServiceVersion
   readonly next?: ServiceChange | undefined
-  /** Why the last change has stopped. */
+  /** Reason why the last upgrade stopped. */
   readonly failure?: ServiceFailure | undefined
-  /** Versions that were replaced, or did not start: nobody goes back to one unasked. */
+  /** Abandoned versions, which were replaced or failed to start. Used again only on request. */
   readonly left?: readonly string[] | undefined
 }
 
-/** A version that replaces the current one, node by node. */
+/** A version that is replacing the current version, node by node. */
 export type ServiceChange = ServiceVersion & {
   /** The nodes that run this version. */
   readonly nodes: readonly NodeId[]
-  /** The one that starts it now, beside the current version. */
+  /** The node that is starting this version, alongside the current version. */
   readonly trying?: NodeId | undefined
 }
 
@@ -203,34 +208,40 @@ export type ServiceFailure = {
   readonly reason: string
 }
 
-/** The routes of the instances of one build. */
+/** The routes registered by the instances of one build. */
 export type RoutesRecord = { readonly routes: readonly RegisteredRoute[] }
 
 export type SecretRecord = {
   readonly value: string
-  /** The exact bytes, if they are no text that a variable can hold; then it can only be a file. */
+  /**
+   * The exact bytes, if they are not valid in an environment variable. Such a secret can only be
+   * used as a file.
+   */
   readonly base64?: string | undefined
-  /** Also the version of the value: unlike a key's revision, it survives a restore. */
+  /**
+   * Time of the last change, which is also the version. Unlike a key's revision, it survives a
+   * restore.
+   */
   readonly changedMs: number
 }
 
 /**
- * What makes a blueprint's secret for a service differ from its first one. It outlasts the
- * blueprint, so that a retired secret never becomes valid again.
+ * The salt for a blueprint's rotated service secret. The record outlives the blueprint, so that a
+ * retired secret never becomes valid again.
  */
 export type ClientKeyRecord = {
   readonly salt: string
-  /** The secret that is still accepted, and the builds whose instances may have it. */
+  /** The previous salt, which is still accepted, and the builds whose instances may be using it. */
   readonly previous?: { readonly salt: string; readonly builds: readonly string[] } | undefined
 }
 
-/** Written together with the deletion of its blueprint. */
+/** The services that hold a deleted blueprint's data. Written together with the deletion. */
 export type CleanupRecord = { readonly services: readonly string[] }
 
-/** A record of the control state as it was read. */
+/** A record read from the control state, with its key's revision. */
 export type Read<T> = { readonly record: T; readonly revision: Revision }
 
-/** All records of the platform at one moment, each kind by its names. */
+/** A snapshot of all platform records. Maps are keyed by name unless noted otherwise. */
 export type Records = {
   readonly blueprints: ReadonlyMap<string, Read<BlueprintRecord>>
   readonly assignments: ReadonlyMap<string, Read<Assignment>>
@@ -240,19 +251,19 @@ export type Records = {
   readonly placements: ReadonlyMap<string, Read<Placement>>
   readonly cleanups: ReadonlyMap<string, Read<CleanupRecord>>
   readonly secrets: ReadonlyMap<string, Read<SecretRecord>>
-  /** By `<name>/<version>`. */
+  /** Keyed by `<name>/<version>`. */
   readonly oldSecrets: ReadonlyMap<string, Read<SecretRecord>>
-  /** By `<service>/<blueprint>`. */
+  /** Keyed by `<service>/<blueprint>`. */
   readonly clientKeys: ReadonlyMap<string, Read<ClientKeyRecord>>
-  /** By `<blueprint>/<slice>/<build>`. */
+  /** Keyed by `<blueprint>/<slice>/<build>`. */
   readonly routes: ReadonlyMap<string, Read<RoutesRecord>>
-  /** When somebody last got or gave up a route; undefined until then. */
+  /** Revision of the last change of route ownership. Undefined if there has been none. */
   readonly routeOwners: Revision | undefined
-  /** From which the tokens of instances are made, in hex. The first blueprint brings it. */
+  /** Hex key from which instance tokens are derived. It is created with the first blueprint. */
   readonly key: string | undefined
 }
 
-/** What all keys of the platform begin with. */
+/** Prefix of all platform keys. */
 export const PLATFORM = 'platform/'
 export const BLUEPRINTS = `${PLATFORM}blueprint/`
 export const ASSIGNMENTS = `${PLATFORM}assignment/`
@@ -272,8 +283,8 @@ export function placementKey(service: string): string {
 }
 
 /**
- * Raised when a newer Aether writes something that this one would misread; then this one leaves it
- * alone.
+ * Record format version. Increase it for a change that older releases would misread; they then
+ * ignore the record.
  */
 const FORMAT = 1
 
@@ -281,7 +292,7 @@ export function encodeRecord(record: object): string {
   return JSON.stringify({ format: FORMAT, ...record })
 }
 
-/** The desired state is stored under the name `wish`, which released nodes read. */
+/** Encodes a blueprint record. `desired` is stored as `wish`, the name that released nodes read. */
 export function encodeBlueprintRecord({ desired, ...rest }: BlueprintRecord): string {
   return encodeRecord({ wish: desired, ...rest })
 }
@@ -294,8 +305,8 @@ export function decodeBlueprintRecord(value: string): BlueprintRecord | undefine
 }
 
 /**
- * What `encodeRecord` wrote: nobody else writes below these keys. Undefined for what a newer Aether
- * wrote in another form.
+ * Decodes the output of `encodeRecord`, without validation, since only the platform writes these
+ * keys. Returns undefined for a newer format.
  */
 export function decodeRecord<T extends object>(value: string): T | undefined {
   const { format, ...record } = JSON.parse(value) as { readonly format: number }

@@ -6,27 +6,27 @@ import type { ServiceStatus } from '../../slice/service/index.ts'
 import type { InstanceStatus } from '../runner/index.ts'
 
 /**
- * A node's report about its instances, sent directly to the others, best effort, and never stored.
+ * A node's report about its instances. It is sent directly to the other nodes on a best-effort
+ * basis, and never stored.
  */
 export type NodeReport = {
   readonly node: NodeId
-  /** By blueprint, the revision of the assignment that it carries out. */
+  /** Revision of the assignment that the node has applied, by blueprint. */
   readonly seen: Readonly<Record<string, Revision>>
   readonly instances: readonly InstanceReport[]
   readonly host: HostReport
 }
 
 /**
- * As the runner reports it; or `starting` while the node prepares it, with what it waits for as the
- * reason.
+ * An instance's status from the runner. While the node prepares the instance, the state is
+ * `starting`, and the reason says what it is waiting for.
  */
 export type InstanceReport = Omit<InstanceStatus, 'revision'> & {
   readonly blueprint: string
   readonly slice: string
   readonly build: string
   /**
-   * The requests that the instance has got through routes since its node's router started, and how
-   * many failed.
+   * Requests routed to the instance since its node's router started, and how many of them failed.
    */
   readonly requests?: number
   readonly failures?: number
@@ -35,27 +35,27 @@ export type InstanceReport = Omit<InstanceStatus, 'revision'> & {
 /** The resources of a node. */
 export type HostReport = ReleasedHostFields & {
   readonly zone?: string | undefined
-  /** What all instances may take together. */
+  /** Total memory available to instances. */
   readonly memoryBytes: number
   readonly javas: readonly number[]
   /**
-   * Why slices have no users of their own there, so that each can read the data of the node and of
-   * the others.
+   * Reason why slices cannot run as separate users on this node. If set, each slice can read the
+   * data of the node and of other slices.
    */
   readonly withoutUsers?: string | undefined
-  /** Where other nodes reach its HTTP router, when it runs one. */
+  /** URL at which other nodes reach this node's HTTP router, if it runs one. */
   readonly router?: string | undefined
-  /** What the processes of services there have reported, by service. */
+  /** Status reported by each service on this node. */
   readonly services?: Readonly<Record<string, ServiceStatus>> | undefined
 }
 
-/** A node's answer to the autoscaler. It has only figures that are fresh. */
+/** A node's response to the autoscaler. It contains only fresh values. */
 export type NodeLoad = {
-  /** Undefined when they are stale. */
+  /** Load of each instance. Undefined if the measurements are stale. */
   readonly instances?: readonly InstanceLoad[] | undefined
-  /** What the processes of services there have reported. A stale one has no value. */
+  /** Load figures reported by the node's services. A stale figure has no value. */
   readonly figures: readonly (Omit<LoadFigure, 'value'> & { readonly value?: number | undefined })[]
 }
 
-/** Averages over the last few seconds. */
+/** An instance's load, averaged over the last few seconds. */
 type InstanceLoad = { readonly id: string; readonly cpuCores: number; readonly requests: number }

@@ -1,4 +1,7 @@
-/** Which revisions of a blueprint are in use. Each keeps its routes and services while it is. */
+/**
+ * Tracks which revisions of a blueprint are in use. A revision in use keeps its routes and
+ * services.
+ */
 import { utf8 } from '../../base/bytes.ts'
 import { type Instance, routeKey } from '../blueprint/index.ts'
 import {
@@ -10,7 +13,10 @@ import {
   versionsIn,
 } from './records.ts'
 
-/** The room in a blueprint's record beside two full revisions. An outline has about 300 bytes. */
+/**
+ * Size limit for the outlines, which share a record with two full revisions. An outline has about
+ * 300 bytes.
+ */
 const OUTGOING_BYTES_MAX = 6 * 1_024
 
 /** Returns the revision that remains if the current rollout or canary fails. */
@@ -29,7 +35,10 @@ export function revisionsInUse(
   return [...versionsIn(record), ...outgoingInUse(record, instances)]
 }
 
-/** Returns the outgoing revisions, each with the slices that only it has and that still run. */
+/**
+ * Returns the outgoing revisions that still have instances, reduced to the running slices that no
+ * current version has.
+ */
 export function outgoingInUse(
   record: BlueprintRecord,
   instances: readonly Instance[],
@@ -42,7 +51,7 @@ export function outgoingInUse(
   })
 }
 
-/** Adds to `after` the outlines of the revisions whose builds it no longer describes. */
+/** Adds outlines to `after` for the revisions in `before` that have builds missing from `after`. */
 export function withOutgoing(
   before: BlueprintRecord | undefined,
   after: BlueprintRecord,

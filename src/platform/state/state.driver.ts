@@ -27,7 +27,7 @@ import {
   type ServiceRecord,
 } from './records.ts'
 
-const NONE: Records = {
+const EMPTY_RECORDS: Records = {
   blueprints: new Map(),
   assignments: new Map(),
   directories: new Map(),
@@ -43,16 +43,16 @@ const NONE: Records = {
   key: undefined,
 }
 
-/** The platform's part of the control state on this node: read once, then updated by a watch. */
+/** This node's copy of the platform's control state. It is read once, then updated by a watch. */
 export class PlatformState {
   readonly #control: ControlStore
   readonly #clock: MonotonicClock
   #follower: ControlFollower | undefined
   readonly #listeners: (() => void)[] = []
-  #records = NONE
-  #reads = 0
-  /** The latest read of which the records are. */
-  #latest = 0
+  #records = EMPTY_RECORDS
+  #readCount = 0
+  /** Number of the read that produced `#records`. */
+  #appliedReadNumber = 0
 
   constructor(control: ControlStore, clock = systemClock) {
     this.#clock = clock
@@ -63,12 +63,12 @@ export class PlatformState {
     return this.#records
   }
 
-  /** `listener` is called whenever the records have changed. */
+  /** Registers a listener that is called whenever the records are reloaded. */
   onChange(listener: () => void): void {
     this.#listeners.push(listener)
   }
 
-  /** Resolves when the records are known. */
+  /** Starts watching the control state, and resolves when the records are loaded. */
   open(waitUntilAvailable: () => Promise<void>): Promise<void> {
     const follower = new ControlFollower({
       control: this.#control,
@@ -83,12 +83,12 @@ export class PlatformState {
 
   /** Reads the current records. */
   async read(): Promise<Result<Records, Unavailable>> {
-    const read = ++this.#reads
+    const readNumber = ++this.#readCount
     const listed = await this.#control.list(PLATFORM)
     if (!listed.ok) return listed
-    // A read that began later has a newer state.
-    if (read < this.#latest) return ok(this.#records)
-    this.#latest = read
+    // Discard this result if a later read, which has newer state, has already finished.
+    if (readNumber < this.#appliedReadNumber) return ok(this.#records)
+    this.#appliedReadNumber = readNumber
     const pick = <T extends object>(
       prefix: string,
       decode: (value: string) => T | undefined = decodeRecord,

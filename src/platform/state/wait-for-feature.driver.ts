@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 
 /**
- * Whether all members support a feature. Right after a start they have yet to exchange their
- * levels.
+ * Waits briefly until all members support a feature, and reports whether they do. Right after a
+ * start, members have not exchanged their feature levels yet.
  */
 export async function waitForFeature(isKnownByAll: () => boolean): Promise<boolean> {
   const deadline = performance.now() + REPORT_WAIT_MS
@@ -13,9 +13,6 @@ export async function waitForFeature(isKnownByAll: () => boolean): Promise<boole
   return true
 }
 
-/**
- * Nodes that have just started exchange their levels within a second; a client waits five for an
- * answer.
- */
+/** Maximum wait. New nodes exchange feature levels within 1 s, and clients time out after 5 s. */
 const REPORT_WAIT_MS = 3_000
 const POLL_INTERVAL_MS = 50

@@ -1,43 +1,43 @@
-/**
- * Cuts the output of a program into lines. What is longer than `LINE_BYTES_MAX` comes as several.
- */
+/** Splits a program's output into lines. Lines longer than `LINE_BYTES_MAX` are split further. */
 export class LineSplitter {
-  #rest: Uint8Array[] = []
-  #restBytes = 0
+  #pending: Uint8Array[] = []
+  #pendingBytes = 0
 
-  /** The lines that end in `chunk`, without their ends. They may share its memory. */
+  /**
+   * Returns the lines that end in `chunk`, without line endings. They may share `chunk`'s memory.
+   */
   push(chunk: Uint8Array): readonly Uint8Array[] {
     const lines: Uint8Array[] = []
     let start = 0
     while (start < chunk.length) {
-      const end = chunk.indexOf(NEWLINE, start)
-      const most = start + LINE_BYTES_MAX - this.#restBytes
-      const isWhole = end !== -1 && end <= most
-      const stop = isWhole ? end : Math.min(chunk.length, most)
-      this.#rest.push(chunk.subarray(start, stop))
-      this.#restBytes += stop - start
-      if (!isWhole && stop === chunk.length) break
-      lines.push(this.#take())
-      start = isWhole ? stop + 1 : stop
+      const newline = chunk.indexOf(NEWLINE, start)
+      const limit = start + LINE_BYTES_MAX - this.#pendingBytes
+      const hasLineEnd = newline !== -1 && newline <= limit
+      const stop = hasLineEnd ? newline : Math.min(chunk.length, limit)
+      this.#pending.push(chunk.subarray(start, stop))
+      this.#pendingBytes += stop - start
+      if (!hasLineEnd && stop === chunk.length) break
+      lines.push(this.#takeLine())
+      start = hasLineEnd ? stop + 1 : stop
     }
     return lines
   }
 
-  /** What has come without an end. */
+  /** Returns the buffered partial line, if any. */
   flush(): readonly Uint8Array[] {
-    return this.#restBytes === 0 ? [] : [this.#take()]
+    return this.#pendingBytes === 0 ? [] : [this.#takeLine()]
   }
 
-  #take(): Uint8Array {
-    const [first, ...others] = this.#rest
-    const line = others.length === 0 && first !== undefined ? first : joined(this.#rest)
-    this.#rest = []
-    this.#restBytes = 0
+  #takeLine(): Uint8Array {
+    const [first, ...others] = this.#pending
+    const line = others.length === 0 && first !== undefined ? first : joined(this.#pending)
+    this.#pending = []
+    this.#pendingBytes = 0
     return line.at(-1) === RETURN ? line.subarray(0, -1) : line
   }
 }
 
-/** Longer than a stack trace that a logger has put into one line of JSON. */
+/** Line length limit. Enough for a JSON log line that contains a stack trace. */
 export const LINE_BYTES_MAX = 64 * 1_024
 
 const NEWLINE = 10

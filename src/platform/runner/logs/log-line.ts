@@ -1,4 +1,4 @@
-/** A line of output, or what the runner says of its instance. */
+/** A line of an instance's output, or a message from the runner about the instance. */
 export type LogLine = {
   readonly timeMs: number
   readonly stream: LogStream
@@ -7,12 +7,12 @@ export type LogLine = {
 
 export type LogStream = 'stdout' | 'stderr' | 'aether'
 
-/** What stands before the text in the file: `2026-01-31T12:00:00.000Z stdout `. */
+/** Formats the prefix of a line in a log file, such as `2026-01-31T12:00:00.000Z stdout `. */
 export function formatLogHead(timeMs: number, stream: LogStream): string {
   return `${new Date(timeMs).toISOString()} ${stream} `
 }
 
-/** Undefined for what no runner has written, such as a line that was cut by a power failure. */
+/** Parses a line of a log file. Returns undefined if it is malformed, as after a power failure. */
 export function parseLogLine(line: string): LogLine | undefined {
   const [, time = '', stream, text = ''] = LINE.exec(line) ?? []
   if (stream === undefined) return undefined

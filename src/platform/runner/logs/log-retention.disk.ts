@@ -3,25 +3,25 @@ import { join } from 'node:path'
 import { logDirectory } from '../paths.disk.ts'
 
 /**
- * Removes the logs of deleted instances, except the latest ones, which may be needed to find out
- * why they ended.
+ * Removes the logs of deleted instances. The most recent logs are kept, since they may show why an
+ * instance stopped.
  */
-export async function removeOldLogs(data: string, isThere: (id: string) => boolean): Promise<void> {
+export async function removeOldLogs(data: string, exists: (id: string) => boolean): Promise<void> {
   const ids = await readdir(join(data, 'instances')).catch((): string[] => [])
-  const gone = ids
-    .filter((id) => !isThere(id))
+  const deleted = ids
+    .filter((id) => !exists(id))
     .map(async (id) => {
       const directory = logDirectory(data, id)
-      const changed = await stat(directory).catch(() => undefined)
-      return changed === undefined ? [] : [{ id, directory, changedMs: changed.mtimeMs }]
+      const stats = await stat(directory).catch(() => undefined)
+      return stats === undefined ? [] : [{ id, directory, changedMs: stats.mtimeMs }]
     })
-  const logs = (await Promise.all(gone)).flat().sort((a, b) => b.changedMs - a.changedMs)
-  for (const { id, directory } of logs.slice(GONE_MAX)) {
+  const logs = (await Promise.all(deleted)).flat().sort((a, b) => b.changedMs - a.changedMs)
+  for (const { id, directory } of logs.slice(RETAINED_LOGS_MAX)) {
     await rm(directory, { recursive: true, force: true })
-    // The directory may have other files beside the log.
+    // This fails if the instance's directory has other files, which must stay.
     await rmdir(join(data, 'instances', id)).catch(() => undefined)
   }
 }
 
-/** The instances of some releases; at most 1 GB of logs. */
-const GONE_MAX = 50
+/** Number of deleted instances whose logs are kept. Covers a few releases, in at most 1 GB. */
+const RETAINED_LOGS_MAX = 50

@@ -6,9 +6,9 @@ import { LineSplitter } from './line-splitter.ts'
 import { formatLogHead, type LogStream } from './log-line.ts'
 
 /**
- * The output of one instance in files that are numbered upwards, each line with its time and
- * stream. It never blocks, throws or grows: output that comes too fast or cannot be written is
- * dropped, and the log says how much.
+ * Writes an instance's output to numbered, rotating files, with a timestamp and stream name on each
+ * line. It never blocks or throws, and its memory is bounded: output that arrives too fast or
+ * cannot be written is dropped, and the log records the amount.
  */
 export class LogWriter {
   readonly #directory: string
@@ -18,9 +18,9 @@ export class LogWriter {
   #writing: Promise<void> | undefined
   #file: LogFile | undefined
   #isClosing = false
-  /** Since the last line that says so, which was written at `reportedMs`. */
+  /** Output dropped since the last notice about it, which was written at `reportedMs`. */
   #dropped = { bytes: 0, reason: '', reportedMs: Number.NEGATIVE_INFINITY }
-  /** What may still come at once, and since when. */
+  /** Token bucket for the rate limit: the available bytes, and the time of the last refill. */
   #budgetBytes = BURST_BYTES
   #budgetMs = performance.now()
 
@@ -29,45 +29,47 @@ export class LogWriter {
   }
 
   write(stream: 'stdout' | 'stderr', chunk: Uint8Array): void {
-    if (!this.#afford(chunk.length)) {
-      // Or two halves of different lines would become one.
+    if (!this.#spendBudget(chunk.length)) {
+      // Flush the partial line, or it would be joined with the end of a later line.
       this.#append(stream, this.#splitters[stream].flush())
-      this.#drop(chunk.length, `more than ${RATE_BYTES / 1_000_000} MB a second`)
+      this.#drop(chunk.length, `more than ${BYTES_PER_SECOND / 1_000_000} MB a second`)
       return
     }
     this.#append(stream, this.#splitters[stream].push(chunk))
   }
 
-  /** Adds a line of the runner about the instance. */
+  /** Logs a message from the runner about the instance. */
   note(text: string): void {
     this.#append('aether', [Buffer.from(text)])
   }
 
-  /** Call it when the program has ended: an unfinished line is written too. */
+  /** Writes any unterminated lines. Call it when the program has exited. */
   flush(): void {
     for (const stream of ['stdout', 'stderr'] as const) {
       this.#append(stream, this.#splitters[stream].flush())
     }
   }
 
-  /** Resolves when all that can be written is. */
+  /** Writes the remaining output if possible, and closes the file. */
   async close(): Promise<void> {
     this.flush()
     this.#isClosing = true
     await this.#writing
-    await this.#release()
+    await this.#closeFile()
   }
 
-  /** The next write opens it again: after a failure it may be another one. */
-  async #release(): Promise<void> {
+  /**
+   * Closes the file. The next write reopens it, since it may have been replaced after a failure.
+   */
+  async #closeFile(): Promise<void> {
     await this.#file?.handle.close().catch(ignore)
     this.#file = undefined
   }
 
-  #afford(bytes: number): boolean {
+  #spendBudget(bytes: number): boolean {
     const nowMs = performance.now()
-    const earned = ((nowMs - this.#budgetMs) / 1_000) * RATE_BYTES
-    this.#budgetBytes = Math.min(this.#budgetBytes + earned, BURST_BYTES)
+    const refill = ((nowMs - this.#budgetMs) / 1_000) * BYTES_PER_SECOND
+    this.#budgetBytes = Math.min(this.#budgetBytes + refill, BURST_BYTES)
     this.#budgetMs = nowMs
     if (bytes > this.#budgetBytes) return false
     this.#budgetBytes -= bytes
@@ -100,9 +102,9 @@ export class LogWriter {
 
   async #drain(): Promise<void> {
     while (this.#queue.length > 0 || this.#dropped.bytes > 0) {
-      // What is dropped is reported in sums, not chunk by chunk.
-      if (this.#queue.length === 0) await sleep(DROPPED_MS)
-      const { dropped, notice } = this.#confess()
+      // Wait, so that one notice covers many dropped chunks.
+      if (this.#queue.length === 0) await sleep(DROP_NOTICE_INTERVAL_MS)
+      const { dropped, notice } = this.#takeDropNotice()
       const bytes = Buffer.concat([...this.#queue, ...notice])
       this.#queue = []
       this.#queuedBytes = 0
@@ -110,22 +112,23 @@ export class LogWriter {
         this.#file = await fileFor(this.#directory, this.#file)
         await append(this.#file, bytes)
       } catch (error) {
-        await this.#release()
+        await this.#closeFile()
         if (this.#isClosing) return
         this.#drop(dropped + bytes.length, describe(error))
-        await sleep(DROPPED_MS)
+        await sleep(DROP_NOTICE_INTERVAL_MS)
       }
     }
   }
 
   /**
-   * Takes what was dropped off the account, with the line that says so; nothing so soon after the
-   * last one.
+   * Returns a notice about dropped output, and resets the counter. Returns no notice if the
+   * previous one was too recent.
    */
-  #confess(): { readonly dropped: number; readonly notice: readonly Uint8Array[] } {
+  #takeDropNotice(): { readonly dropped: number; readonly notice: readonly Uint8Array[] } {
     const { bytes, reason, reportedMs } = this.#dropped
     const nowMs = performance.now()
-    if (bytes === 0 || nowMs - reportedMs < DROPPED_MS) return { dropped: 0, notice: [] }
+    const isTooSoon = nowMs - reportedMs < DROP_NOTICE_INTERVAL_MS
+    if (bytes === 0 || isTooSoon) return { dropped: 0, notice: [] }
     this.#dropped = { bytes: 0, reason, reportedMs: nowMs }
     const text = `${Math.ceil(bytes / 1_000)} KB of output were dropped: ${reason}`
     return {
@@ -135,7 +138,7 @@ export class LogWriter {
   }
 }
 
-/** The numbers of the files in `directory`, ascending; none if it is not there. */
+/** Returns the numbers of the log files in `directory`, ascending. A missing directory has none. */
 export async function logNumbers(directory: string): Promise<readonly number[]> {
   const names = await readdir(directory).catch((): string[] => [])
   const numbers = names.flatMap((name) => /^(\d+)\.log$/.exec(name)?.[1] ?? [])
@@ -148,13 +151,13 @@ export function logPath(directory: string, number: number): string {
 
 type LogFile = { readonly number: number; readonly handle: FileHandle; sizeBytes: number }
 
-/** The file that takes the next lines, when the last ones went to `last`. */
+/** Returns the file for the next write, and rotates the log if `last` is full. */
 async function fileFor(directory: string, last: LogFile | undefined): Promise<LogFile> {
   if (last === undefined) {
     makeDirectory(directory)
     return openFile(directory, (await logNumbers(directory)).at(-1) ?? 1)
   }
-  return last.sizeBytes < LOG_FILE_BYTES ? last : successor(directory, last)
+  return last.sizeBytes < LOG_FILE_BYTES ? last : rotate(directory, last)
 }
 
 async function openFile(directory: string, number: number): Promise<LogFile> {
@@ -162,7 +165,7 @@ async function openFile(directory: string, number: number): Promise<LogFile> {
   return { number, handle, sizeBytes: (await handle.stat()).size }
 }
 
-async function successor(directory: string, last: LogFile): Promise<LogFile> {
+async function rotate(directory: string, last: LogFile): Promise<LogFile> {
   const next = await openFile(directory, last.number + 1)
   await last.handle.close().catch(ignore)
   for (const number of await logNumbers(directory)) {
@@ -171,7 +174,7 @@ async function successor(directory: string, last: LogFile): Promise<LogFile> {
   return next
 }
 
-/** All of `bytes` or nothing. */
+/** Appends `bytes`. A failed write is truncated, so that no partial line remains. */
 async function append(file: LogFile, bytes: Uint8Array): Promise<void> {
   try {
     await file.handle.appendFile(bytes)
@@ -192,20 +195,23 @@ function ignore(): void {}
 const NEWLINE = Buffer.from('\n')
 
 /**
- * 20 MB an instance: some days of a service that logs each request, and bounded for a hundred of
- * them.
+ * Log retention of 20 MB per instance: a few days for a service that logs every request, yet
+ * affordable for a hundred instances.
  */
 const LOG_FILES = 5
 const LOG_FILE_BYTES = 4 * 1_024 * 1_024
 
-/** More at once would push itself out of the files. */
+/** Burst limit. A larger burst would rotate its own beginning out of the log. */
 const BURST_BYTES = LOG_FILES * LOG_FILE_BYTES
 
-/** Thousands of lines; a program that writes more for long takes the disk from the repository. */
-const RATE_BYTES = 1_000_000
+/**
+ * Sustained rate limit per second, enough for thousands of lines. A higher rate would take disk
+ * bandwidth from the repository.
+ */
+const BYTES_PER_SECOND = 1_000_000
 
-/** Some chunks of 64 KB, for a disk that syncs for a moment. */
+/** Limit on buffered output. It bridges short disk stalls, such as a sync. */
 const QUEUE_BYTES_MAX = 4 * 1_024 * 1_024
 
-/** Between two lines about what was dropped, and from a write that failed to the next. */
-const DROPPED_MS = 1_000
+/** Minimum interval between notices about dropped output, and the delay after a failed write. */
+const DROP_NOTICE_INTERVAL_MS = 1_000

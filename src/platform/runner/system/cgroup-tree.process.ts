@@ -14,9 +14,12 @@ import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'no
 import { join } from 'node:path'
 
 export class CgroupTree {
-  /** The parent of the groups of instances. */
+  /** Parent directory of the instances' cgroups. */
   readonly directory: string
-  /** The root group of a machine may have both processes and controllers, and is shared. */
+  /**
+   * Whether this is the machine's root cgroup, which is shared, and may have both processes and
+   * controllers.
+   */
   readonly #isRoot: boolean
 
   private constructor(directory: string, isRoot: boolean) {
@@ -24,11 +27,14 @@ export class CgroupTree {
     this.#isRoot = isRoot
   }
 
-  /** Undefined without cgroup v2, and in a group that somebody else manages. */
+  /**
+   * Finds the tree that this process may manage. Returns undefined without cgroup v2, or if the
+   * cgroup is not delegated.
+   */
   static find(host: CgroupHost = THIS_HOST): CgroupTree | undefined {
     const own = host.ownGroup()
     if (own === undefined || !existsSync(join(host.mount, 'cgroup.controllers'))) return undefined
-    // The group of a container looks like the root from inside, but only the root has no type.
+    // A container's cgroup looks like the root from inside, but the real root has no cgroup.type.
     if (own === '/') {
       const isContainer = existsSync(join(host.mount, 'cgroup.type'))
       return isContainer ? undefined : new CgroupTree(host.mount, true)
@@ -38,7 +44,7 @@ export class CgroupTree {
     return new CgroupTree(join(host.mount, unit.group), false)
   }
 
-  /** The tree in which a runner has made room for this process, found without asking systemd. */
+  /** Returns the tree that a runner has already set up for this unit, without querying systemd. */
   static inUse(host: CgroupHost = THIS_HOST): CgroupTree | undefined {
     const unit = unitOf(host.ownGroup() ?? '/')
     const directory = unit && join(host.mount, unit.group)
@@ -46,7 +52,7 @@ export class CgroupTree {
     return new CgroupTree(directory, false)
   }
 
-  /** Lets the groups of instances have limits, as far as the controllers are available. */
+  /** Enables the available controllers, so that the instances' cgroups can have limits. */
   enableControllers(): void {
     const enabled = readControl(this.directory, 'cgroup.subtree_control').split(/\s/)
     const available = readControl(this.directory, 'cgroup.controllers').split(/\s/)
@@ -55,7 +61,10 @@ export class CgroupTree {
     for (const name of missing) writeControl(this.directory, 'cgroup.subtree_control', `+${name}`)
   }
 
-  /** Lets systemd start the next node. The groups of instances lose their limits meanwhile. */
+  /**
+   * Disables the controllers, so that systemd can start the next node. The instances' cgroups have
+   * no limits until the controllers are enabled again.
+   */
   disableControllers(): void {
     if (this.#isRoot) return
     const change = CONTROLLERS.map((name) => `-${name}`).join(' ')
@@ -74,17 +83,17 @@ export class CgroupTree {
   }
 }
 
-/** The lowest memory limit of this process's group and those above it; infinite without one. */
+/** Returns the lowest memory limit of this process's cgroup and its ancestors, or infinity. */
 export function cgroupMemoryLimitBytes(host: CgroupHost = THIS_HOST): number {
   const names = (host.ownGroup() ?? '').split('/')
-  const limits = names.flatMap((_, at) => {
-    const directory = join(host.mount, ...names.slice(0, at + 1))
+  const limits = names.flatMap((_, index) => {
+    const directory = join(host.mount, ...names.slice(0, index + 1))
     return ['memory.max', 'memory.high'].map((file) => Number(readControl(directory, file)))
   })
   return Math.min(...limits.filter((bytes) => bytes > 0))
 }
 
-/** Empty when the group, or the controller of that file, is not there. */
+/** Reads a cgroup file. Returns '' if the cgroup or the file's controller is missing. */
 export function readControl(directory: string, file: string): string {
   try {
     return readFileSync(join(directory, file), 'utf8')
@@ -93,7 +102,7 @@ export function readControl(directory: string, file: string): string {
   }
 }
 
-/** Whether the kernel has accepted the value. */
+/** Writes a cgroup file, and reports whether the kernel accepted the value. */
 export function writeControl(directory: string, file: string, value: number | string): boolean {
   try {
     writeFileSync(join(directory, file), `${value}`)
@@ -104,9 +113,9 @@ export function writeControl(directory: string, file: string, value: number | st
 }
 
 export type CgroupHost = {
-  /** Where the hierarchy is mounted. */
+  /** Mount point of the cgroup hierarchy. */
   readonly mount: string
-  /** The path of this process's group in it. */
+  /** Returns the path of this process's cgroup, relative to `mount`. */
   ownGroup(): string | undefined
   isDelegated(unit: Unit): boolean
 }
@@ -114,27 +123,30 @@ export type CgroupHost = {
 type Unit = {
   readonly name: string
   readonly group: string
-  /** The user whose own systemd has started it; undefined for a unit of the system. */
+  /** Owner of the systemd user instance that started the unit. Undefined for a system unit. */
   readonly uid: string | undefined
 }
 
-/** The unit whose group is `own`, or its parent: `NODE_GROUP`, or a `DelegateSubgroup=`. */
+/**
+ * Returns the systemd unit that owns the cgroup `own`. That is the unit's cgroup or a direct child,
+ * such as `NODE_GROUP` or a `DelegateSubgroup=`.
+ */
 function unitOf(own: string): Unit | undefined {
   const names = own.split('/')
-  const at = names.findLastIndex((name) => /\.(service|scope)$/.test(name))
-  const name = names[at]
-  if (name === undefined || at < names.length - 2) return undefined
-  const uid = /\/user@(\d+)\.service(\/|$)/.exec(names.slice(0, at).join('/'))?.[1]
+  const index = names.findLastIndex((name) => /\.(service|scope)$/.test(name))
+  const name = names[index]
+  if (name === undefined || index < names.length - 2) return undefined
+  const uid = /\/user@(\d+)\.service(\/|$)/.exec(names.slice(0, index).join('/'))?.[1]
   // systemd puts an underscore before names that could clash with the kernel's files.
-  return { name: name.replace(/^_/, ''), group: names.slice(0, at + 1).join('/'), uid }
+  return { name: name.replace(/^_/, ''), group: names.slice(0, index + 1).join('/'), uid }
 }
 
 const THIS_HOST: CgroupHost = {
   mount: '/sys/fs/cgroup',
   ownGroup: () => /^0::(.*)$/m.exec(readControl('/proc/self', 'cgroup'))?.[1],
   isDelegated({ name, group, uid }) {
-    // systemd gives the group to the user of a unit only when it delegates it. But root owns all
-    // groups, and a user all those of their own systemd: there it has to be asked.
+    // systemd makes a unit's user the owner of its cgroup only when it delegates the cgroup.
+    // Ownership proves nothing for root, or under a user's own systemd, so query systemd there.
     const user = process.getuid?.()
     if (user !== 0 && uid === undefined) {
       return statSync(join(this.mount, group), { throwIfNoEntry: false })?.uid === user
@@ -152,5 +164,8 @@ const THIS_HOST: CgroupHost = {
 const NODE_GROUP = 'aether-node'
 const CONTROLLERS = ['memory', 'cpu']
 
-/** systemd answers in milliseconds. A node replaces a runner that stays silent for 30 s. */
+/**
+ * Timeout for systemctl, which normally responds in milliseconds. It is well below the 30 s after
+ * which a node replaces a silent runner.
+ */
 const SYSTEMCTL_TIMEOUT_MS = 10_000

@@ -1,20 +1,18 @@
-/** Limits a program and its child processes: the kernel's `admin-guide/cgroup-v2`. */
+/** Resource limits for a program and its children. See the kernel's `admin-guide/cgroup-v2`. */
 import { mkdirSync, readdirSync, rmdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { type CgroupTree, readControl, writeControl } from './cgroup-tree.process.ts'
 
-/** The control group of one instance. */
+/** The cgroup of one instance. */
 export class Cgroup {
   readonly #path: string
   readonly #memoryBytes: number
-  /**
-   * The OOM kills of an earlier process that had this group, if it could not be removed in between.
-   */
-  #oldKills: number
-  #weight = USUAL_WEIGHT
+  /** OOM kills counted before this process, if an earlier process's cgroup had to be reused. */
+  #initialOomKills: number
+  #weight = DEFAULT_WEIGHT
   #countsAllMemory: boolean
 
-  /** Undefined when the runner may not create it. */
+  /** Creates the cgroup. Returns undefined if the runner is not allowed to. */
   static make(tree: CgroupTree, name: string, memoryBytes: number): Cgroup | undefined {
     const path = join(tree.directory, name)
     try {
@@ -25,7 +23,7 @@ export class Cgroup {
     return new Cgroup(path, memoryBytes)
   }
 
-  /** Removes groups that another runner has left, and kills their processes. */
+  /** Removes the cgroups left by a previous runner, and kills their processes. */
   static removeAll({ directory }: CgroupTree, prefix: string): void {
     for (const name of readdirSync(directory).filter((name) => name.startsWith(prefix))) {
       writeControl(join(directory, name), 'cgroup.kill', 1)
@@ -36,32 +34,37 @@ export class Cgroup {
   private constructor(path: string, memoryBytes: number) {
     this.#path = path
     this.#memoryBytes = memoryBytes
-    this.#oldKills = this.#kills
+    this.#initialOomKills = this.#oomKills
     this.#countsAllMemory = this.#writeLimits()
   }
 
-  /** Whether `pid`, with all that it starts from now on, is in it. */
+  /**
+   * Moves `pid` into the cgroup, and reports whether that succeeded. Future children inherit it.
+   */
   take(pid: number): boolean {
     return this.#write('cgroup.procs', pid)
   }
 
-  /** Gives other groups priority for processor time, or ends that. False without the controller. */
+  /** Lowers or restores the cgroup's CPU weight. Returns false without the CPU controller. */
   yield(isYielding: boolean): boolean {
-    this.#weight = isYielding ? YIELDING_WEIGHT : USUAL_WEIGHT
+    this.#weight = isYielding ? YIELDING_WEIGHT : DEFAULT_WEIGHT
     return this.#write('cpu.weight', this.#weight)
   }
 
-  /** Call it regularly: the group loses its limits whenever its tree disables the controllers. */
+  /**
+   * Rewrites the limits if they were lost. Call it regularly: the cgroup loses them whenever its
+   * tree disables the controllers.
+   */
   restoreLimits(): void {
     if (/^\d/.test(this.#read('memory.max'))) return
     this.#countsAllMemory = false
-    this.#oldKills = 0
+    this.#initialOomKills = 0
     this.#writeLimits()
   }
 
   /**
-   * Without the file cache that the kernel can drop. Undefined once the group has been without the
-   * memory controller, since the kernel does not count what was allocated before.
+   * Memory usage, excluding reclaimable file cache. Undefined if the memory controller was ever
+   * disabled, since the kernel does not count earlier allocations.
    */
   get memoryBytes(): number | undefined {
     if (!this.#countsAllMemory) return undefined
@@ -77,31 +80,31 @@ export class Cgroup {
     return Math.round(numberIn(this.#read('cpu.stat'), 'usage_usec') / 1_000)
   }
 
-  /** Whether the kernel has ended a process for its memory. */
+  /** Whether the kernel has killed a process for exceeding the memory limit. */
   get hasOverrun(): boolean {
-    return this.#kills > this.#oldKills
+    return this.#oomKills > this.#initialOomKills
   }
 
-  /** Whether a process is in it that lives. */
+  /** Whether the cgroup contains a live process. */
   get isPopulated(): boolean {
     return this.#read('cgroup.events').includes('populated 1')
   }
 
-  /** Kills all in it. Before Linux 5.14 this does nothing. */
+  /** Kills all processes in the cgroup. Does nothing before Linux 5.14. */
   kill(): void {
     this.#write('cgroup.kill', 1)
   }
 
-  /** Does nothing while a process is in it. */
+  /** Removes the cgroup, unless it still contains a process. */
   remove(): void {
     removeIfEmpty(this.#path)
   }
 
-  get #kills(): number {
+  get #oomKills(): number {
     return numberIn(this.#read('memory.events'), 'oom_kill')
   }
 
-  /** Whether the kernel limits the memory. */
+  /** Writes all limits, and reports whether the kernel accepted the memory limit. */
   #writeLimits(): boolean {
     this.#write('cpu.weight', this.#weight)
     this.#write('memory.oom.group', 1)
@@ -130,8 +133,8 @@ function numberIn(text: string, name: string): number {
   return Number(new RegExp(`^${name} (\\d+)$`, 'm').exec(text)?.[1] ?? 0)
 }
 
-/** The weight of the node's control group. */
-const USUAL_WEIGHT = 100
+/** Default CPU weight, which the node's cgroup also has. */
+const DEFAULT_WEIGHT = 100
 
-/** The same share that its niceness gives an instance elsewhere. */
+/** Reduced CPU weight. It matches the share that niceness gives an instance without a cgroup. */
 const YIELDING_WEIGHT = 10

@@ -1,22 +1,20 @@
-/**
- * A process as the system lists it. `start` distinguishes it from a later one of the same number.
- */
+/** An entry of the process table. `start` distinguishes processes that reuse a pid. */
 export type ProcessEntry = {
   readonly pid: number
   readonly parent: number
   readonly group: number
   readonly start: string
-  /** With that of its children that have ended. */
+  /** CPU time, including that of exited children. */
   readonly cpuMs: number
-  /** Where the system lists it; see `memoryOf`. */
+  /** Resident memory, if the process table includes it. See `memoryOf`. */
   readonly memoryBytes?: number
 }
 
 export type Identity = Pick<ProcessEntry, 'pid' | 'start'>
 
 /**
- * The processes of `known` that still live, with all in `table` that descend from them or share a
- * group with them: an instance is the first of a group of its own.
+ * Returns the processes in `known` that are still running, plus all processes in `table` that
+ * descend from them or share their process group. Each instance leads its own process group.
  */
 export function familyOf(
   known: readonly Identity[],
@@ -26,8 +24,9 @@ export function familyOf(
   const family = new Set(table.filter(({ pid, start }) => starts.get(pid) === start))
   const pids = new Set([...family].map(({ pid }) => pid))
   const groups = new Set([...family].map(({ group }) => group))
-  for (let before = -1; before !== family.size; ) {
-    before = family.size
+  let previousSize = -1
+  while (previousSize !== family.size) {
+    previousSize = family.size
     for (const entry of table) {
       if (!pids.has(entry.parent) && !groups.has(entry.group)) continue
       family.add(entry)

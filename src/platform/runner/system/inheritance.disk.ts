@@ -1,15 +1,16 @@
-/** What a process passes on to its children, as far as a systemd unit can set it: proc(5). */
+/** Reads the process attributes that a systemd unit can set and children inherit. See proc(5). */
 import { readFileSync } from 'node:fs'
 
 const STATUS_FIELD =
   /^(Uid|Gid|Groups|Cap(Inh|Prm|Bnd|Amb)|NoNewPrivs|Seccomp(_filters)?|Cpus_allowed_list):/
 
-/** The field `nice` of /proc/<pid>/stat, counted from the one after the program's name. */
+/** Index of `nice` in /proc/<pid>/stat, counted from the field after the program name. */
 const NICE_FIELD = 16
 
 /**
- * Describes the user, capabilities, limits, priority and mounts of a process. Two processes with
- * equal descriptions start their children alike. Undefined if the process cannot be inspected.
+ * Describes the user, capabilities, limits, priority and mounts of a process. If two descriptions
+ * are equal, children inherit the same attributes. Returns undefined if the process cannot be
+ * inspected.
  */
 export function inheritanceOf(pid: number): string | undefined {
   const read = (name: string) => readFileSync(`/proc/${pid}/${name}`, 'utf8')
@@ -29,7 +30,7 @@ export function inheritanceOf(pid: number): string | undefined {
   }
 }
 
-/** Lists the mount points with their options. systemd's own, in /run, vary between starts. */
+/** Lists mount points with their options. Skips systemd's mounts in /run, which vary per start. */
 function mountsIn(mountInfo: string): string[] {
   const mounts = mountInfo
     .split('\n')

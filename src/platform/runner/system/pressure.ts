@@ -1,54 +1,54 @@
 /**
- * Decides when instances yield processor time to their node. A program that yields is woken late
- * while the node works, which costs its requests milliseconds. So they yield only while they take
- * enough to be in the node's way.
+ * Decides when instances yield CPU time to their node. Yielding adds milliseconds to an instance's
+ * requests while the node is busy, so instances yield only while their CPU usage is high enough to
+ * slow the node down.
  */
 export class Pressure {
   readonly #cores: number
   #last: Sample | undefined
-  /** Since when the instances have kept below their part. */
-  #calmMs = 0
+  /** Time since which the instances' CPU usage has been low. */
+  #lowSinceMs = 0
 
   constructor(cores: number) {
     this.#cores = cores
   }
 
   get isHigh(): boolean {
-    return this.#last === undefined || this.#last.atMs - this.#calmMs < CALM_MS
+    return this.#last === undefined || this.#last.atMs - this.#lowSinceMs < COOLDOWN_MS
   }
 
   /**
-   * Makes it high until the instances have been calm anew. A program that starts takes all that it
-   * can get.
+   * Sets the pressure to high until usage has been low for `COOLDOWN_MS`. Call it when a program
+   * starts, since startup uses all available CPU.
    */
   rise(): void {
     this.#last = undefined
   }
 
-  /** Takes the processor time that each instance has used since its start. */
+  /** Records a sample of each instance's total CPU time. */
   measured(cpuMs: ReadonlyMap<string, number>, atMs: number): void {
     const last = this.#last
     this.#last = { cpuMs, atMs }
     let usedMs = 0
     for (const [id, totalMs] of cpuMs) {
-      // Less than before when a process has ended whose parent was gone.
+      // The total can drop when an orphaned process exits.
       usedMs += Math.max(0, totalMs - (last?.cpuMs.get(id) ?? 0))
     }
-    const isCalm = last !== undefined && usedMs <= (atMs - last.atMs) * this.#cores * CALM_PART
-    if (!isCalm) this.#calmMs = atMs
+    const isLow = last !== undefined && usedMs <= (atMs - last.atMs) * this.#cores * LOW_USAGE_SHARE
+    if (!isLow) this.#lowSinceMs = atMs
   }
 }
 
 type Sample = { readonly cpuMs: ReadonlyMap<string, number>; readonly atMs: number }
 
 /**
- * Of all cores, for all instances together. On two cores that leaves the node its event loop, and
- * half a core for hashing.
+ * Share of all cores up to which the instances' combined usage counts as low. On two cores, this
+ * leaves the node one core for its event loop and half a core for hashing.
  */
-const CALM_PART = 0.25
+const LOW_USAGE_SHARE = 0.25
 
 /**
- * A busy loop that a busy node leaves little time looks calm. It is found out in a second, and then
- * yields for this long again.
+ * How long usage must stay low before instances stop yielding. A busy loop that is starved by the
+ * node also looks idle. It is detected within a second, and then yields for this long again.
  */
-const CALM_MS = 5_000
+const COOLDOWN_MS = 5_000

@@ -1,13 +1,13 @@
 /**
- * How an instance gives its node and the builds priority when memory or processor time is short.
- * See sched(7).
+ * Lowers the priority of instances, so that the node and the builds it serves come first when
+ * memory or CPU time is short. See sched(7).
  */
 import { writeFileSync } from 'node:fs'
 import { setPriority } from 'node:os'
 
 /**
- * For good, since only root could undo it. The niceness counts where the kernel weighs neither
- * sessions nor control groups, which compete as a whole.
+ * Makes a process nice, and the OOM killer's first choice. This is permanent, since only root could
+ * undo it. Niceness matters only where the kernel does not schedule by session or cgroup.
  */
 export function putLast(pid: number): void {
   attempt(() => setPriority(pid, NICENESS))
@@ -15,15 +15,18 @@ export function putLast(pid: number): void {
 }
 
 /**
- * Has the session of `pid` yield, or compete like any other. False when it has to be tried again:
- * without root, Linux takes one such change in 100 ms from all programs together.
+ * Lowers or restores the CPU priority of the session of `pid`. Returns false if the call must be
+ * retried: without root, Linux allows one such change per 100 ms system-wide.
  */
 export function weighSession(pid: number, isYielding: boolean): boolean {
   const niceness = isYielding ? NICENESS : 0
   return attempt(() => writeFileSync(`/proc/${pid}/autogroup`, `${niceness}`)) !== 'EAGAIN'
 }
 
-/** The code of the failure: the process has ended already, or this system has no such thing. */
+/**
+ * Runs `step`, and returns the error code if it throws. Errors are expected if the process has
+ * exited, or the system does not have the feature.
+ */
 function attempt(step: () => void): string | undefined {
   try {
     step()
@@ -33,5 +36,5 @@ function attempt(step: () => void): string | undefined {
   }
 }
 
-/** A tenth of the processor time that a process of ordinary niceness gets beside it. */
+/** Niceness that gives about a tenth of the CPU time of a competing process with niceness 0. */
 const NICENESS = 10

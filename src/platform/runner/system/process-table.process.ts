@@ -3,12 +3,9 @@ import { closeSync, openSync, readdirSync, readSync } from 'node:fs'
 import { promisify } from 'node:util'
 import type { ProcessEntry } from './family.ts'
 
-/**
- * All processes that this one can see, without those that have ended and wait for their parents to
- * notice.
- */
+/** Lists all visible processes, except zombies. */
 export async function listProcesses(): Promise<readonly ProcessEntry[]> {
-  if (!HAS_PROC) return listByCommand()
+  if (!HAS_PROC) return listWithPs()
   return readdirSync('/proc').flatMap((name) => {
     const stat = /^\d+$/.test(name) ? readProc(`${name}/stat`) : undefined
     return stat === undefined ? [] : parseStat(stat)
@@ -16,23 +13,28 @@ export async function listProcesses(): Promise<readonly ProcessEntry[]> {
 }
 
 /**
- * The memory of a process tree. Shared pages count once: several processes of one program have its
- * code, and a database its buffers, in common.
+ * Returns the memory usage of a process tree. Shared pages, such as program code or a database's
+ * buffers, are counted once.
  */
 export function memoryOf(family: readonly ProcessEntry[]): number {
-  let own = 0
-  let shared = 0
+  let privateBytes = 0
+  let sharedBytes = 0
   for (const { pid, memoryBytes } of family) {
     const status = HAS_PROC ? readProc(`${pid}/status`) : undefined
-    own += status === undefined ? (memoryBytes ?? 0) : kilobytes(status, 'RssAnon')
-    if (status !== undefined) {
-      shared = Math.max(shared, kilobytes(status, 'RssFile') + kilobytes(status, 'RssShmem'))
+    if (status === undefined) {
+      privateBytes += memoryBytes ?? 0
+      continue
     }
+    privateBytes += statusBytes(status, 'RssAnon')
+    const mappedBytes = statusBytes(status, 'RssFile') + statusBytes(status, 'RssShmem')
+    sharedBytes = Math.max(sharedBytes, mappedBytes)
   }
-  return own + shared
+  return privateBytes + sharedBytes
 }
 
-/** See proc(5). The name of the program is in parentheses, and may contain some itself. */
+/**
+ * Parses /proc/<pid>/stat; see proc(5). The program name is in parentheses and may contain more.
+ */
 function parseStat(stat: string): readonly ProcessEntry[] {
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
   const [state, parent, group] = fields
@@ -43,14 +45,14 @@ function parseStat(stat: string): readonly ProcessEntry[] {
       pid: Number.parseInt(stat, 10),
       parent: Number(parent),
       group: Number(group),
-      start: `${BOOT}/${fields[19]}`,
+      start: `${BOOT_ID}/${fields[19]}`,
       cpuMs: ticks * TICK_MS,
     },
   ]
 }
 
-async function listByCommand(): Promise<readonly ProcessEntry[]> {
-  // One option each: what follows an equals sign is a heading up to its end.
+async function listWithPs(): Promise<readonly ProcessEntry[]> {
+  // One -o per column, since ps treats everything after an equals sign as the heading.
   const columns = ['pid', 'ppid', 'pgid', 'stat', 'rss', 'time', 'lstart']
   const env = { LC_ALL: 'C', PATH: '/bin:/usr/bin' }
   const { stdout } = await promisify(execFile)(
@@ -74,20 +76,20 @@ async function listByCommand(): Promise<readonly ProcessEntry[]> {
   })
 }
 
-/** `1-02:03:04`, `02:03:04` or `3:04.56`. */
+/** Converts a ps time such as `1-02:03:04`, `02:03:04` or `3:04.56` to milliseconds. */
 function parseTime(time: string): number {
   const [seconds = 0, minutes = 0, hours = 0, days = 0] = time.split(/[-:]/).map(Number).reverse()
   return Math.round((((days * 24 + hours) * 60 + minutes) * 60 + seconds) * 1_000)
 }
 
-function kilobytes(status: string, field: string): number {
+function statusBytes(status: string, field: string): number {
   const start = status.indexOf(`${field}:`)
   return start === -1 ? 0 : Number.parseInt(status.slice(start + field.length + 1), 10) * 1_024
 }
 
 /**
- * Undefined when the process has gone. Reads into one buffer for all, since `readFile` takes 64 KB
- * for each file of unknown size.
+ * Reads a file under /proc, or returns undefined if the process has exited. Reuses one buffer,
+ * since `readFile` allocates 64 KB for each file of unknown size.
  */
 function readProc(path: string): string | undefined {
   let file: number | undefined
@@ -101,16 +103,16 @@ function readProc(path: string): string | undefined {
   }
 }
 
-/** The files that are read here have some hundred bytes, at most 2 KB. */
+/** Buffer for `readProc`. The files read here have at most 2 KB. */
 const page = Buffer.alloc(4_096)
 
 const HAS_PROC = process.platform === 'linux'
 
-/** Some hundred thousand processes. */
+/** Limit on the output of ps, enough for a few hundred thousand processes. */
 const TABLE_BYTES_MAX = 32 * 1_024 * 1_024
 
-/** Start times count from it. */
-const BOOT = HAS_PROC ? readProc('sys/kernel/random/boot_id')?.trim() : undefined
+/** Id of the current boot. Process start times are relative to the boot. */
+const BOOT_ID = HAS_PROC ? readProc('sys/kernel/random/boot_id')?.trim() : undefined
 
-/** Linux reports times in hundredths of a second (USER_HZ), whatever the kernel counts in. */
+/** Length of a clock tick in /proc. USER_HZ is 100, whatever the kernel's timer frequency. */
 const TICK_MS = 10

@@ -1,27 +1,27 @@
-/** Starts instances through setpriv(1), with those of its options that work on this host. */
+/** Builds the setpriv(1) command that starts instances, with the options that work on this host. */
 import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 
 /**
- * The protections, each with its alternatives in order of preference. A setpriv that rejects an
- * option starts nothing, so each one is tried first.
+ * Hardening options, each with its alternatives in order of preference. Each option is tested
+ * first, since setpriv starts nothing if it rejects one.
  */
 const PROTECTIONS: readonly (readonly string[])[] = [
-  // The kernel kills the instance when its runner dies. Not in BusyBox, nor in util-linux before
-  // 2.33; there the next runner ends what was left.
+  // Kills the instance when its runner dies. BusyBox and util-linux before 2.33 do not have this
+  // option; there the next runner kills the leftover processes.
   ['--pdeathsig=KILL'],
   ['--no-new-privs'],
-  // Before 2.37, `-all` fails on a kernel that has more capabilities than setpriv knows. The
-  // alternative drops the one that the manual gives a node.
+  // Before 2.37, `-all` fails if the kernel has capabilities that setpriv does not know. The
+  // fallback drops the only capability that the manual grants a node.
   ['--inh-caps=-all', '--inh-caps=-net_bind_service'],
 ]
 
 const PATHS = process.platform === 'linux' ? ['/usr/bin/setpriv', '/bin/setpriv'] : []
 
-/** A trial takes milliseconds; this only ends one that hangs. */
+/** Timeout for testing an option, in case setpriv hangs. A test normally takes milliseconds. */
 const TRIAL_TIMEOUT_MS = 5_000
 
-/** The words to put before a command. Empty without a setpriv that is of any use. */
+/** Returns the arguments to put before a command. Empty if there is no usable setpriv. */
 export function setprivPrefix(paths: readonly string[] = PATHS): readonly string[] {
   const setpriv = paths.find((path) => existsSync(path))
   if (setpriv === undefined) return []
