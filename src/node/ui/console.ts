@@ -5,7 +5,7 @@ import type { Exchange, HttpHandler, Problem } from '../../slice/index.ts'
 import { type PublicAddress, shownPrefix } from './shown-url.ts'
 
 export type ConsoleParts = Pick<PublicAddress, 'pathPrefix'> & {
-  /** What the build has made of `src/console`: `manifest.json`, and each asset compressed. */
+  /** Build output of `src/console`: `manifest.json` and the compressed assets. */
   readonly directory: URL
 }
 
@@ -13,7 +13,7 @@ export type ConsoleParts = Pick<PublicAddress, 'pathPrefix'> & {
 export type ConsoleManifest = {
   readonly style: string
   readonly script: string
-  /** What the script imports. */
+  /** Modules that the script imports. */
   readonly modules: readonly string[]
 }
 
@@ -31,19 +31,27 @@ const MEDIA_TYPES: Readonly<Record<string, string>> = {
 }
 
 /**
- * Serves the web console: its assets, and one document for all pages. They hold no data, so they
- * need no token. Nothing is kept in memory, since browsers cache the assets for good.
+ * Serves the web console: its assets, and a single HTML document for all pages. These files contain
+ * no data, so they need no token. Nothing is kept in memory, since browsers cache the assets
+ * permanently.
  */
 export function createConsole(parts: ConsoleParts): HttpHandler {
   return async (exchange) => {
     const { method, url = '' } = exchange.request
     const [, path = '', query = ''] = /^(?:https?:\/\/[^/]*)?([^?]*)(.*)$/is.exec(url) ?? []
-    if (method !== 'GET' && method !== 'HEAD') exchange.refuse(READ_ONLY, { Allow: 'GET, HEAD' })
-    else if (!path.startsWith(ROOT)) redirect(exchange, path, query, parts)
-    else if (path.startsWith(`${ROOT}assets/`)) await sendAsset(exchange, path, parts)
-    else if (path === MANUAL) exchange.response.writeHead(302, { Location: 'manual/' }).end()
-    else if (path.startsWith(`${MANUAL}/`)) await sendManual(exchange, path, parts)
-    else await sendDocument(exchange, path, parts)
+    if (method !== 'GET' && method !== 'HEAD') {
+      exchange.refuse(READ_ONLY, { Allow: 'GET, HEAD' })
+    } else if (!path.startsWith(ROOT)) {
+      redirect(exchange, path, query, parts)
+    } else if (path.startsWith(`${ROOT}assets/`)) {
+      await sendAsset(exchange, path, parts)
+    } else if (path === MANUAL) {
+      exchange.response.writeHead(302, { Location: 'manual/' }).end()
+    } else if (path.startsWith(`${MANUAL}/`)) {
+      await sendManual(exchange, path, parts)
+    } else {
+      await sendDocument(exchange, path, parts)
+    }
   }
 }
 
@@ -55,7 +63,7 @@ function redirect(
   parts: ConsoleParts,
 ) {
   const page = path === '/console' ? '' : path.slice(1)
-  // A relative target also works behind a proxy that removes a prefix without saying so.
+  // A relative target also works behind a proxy that strips a path prefix without reporting it.
   const prefix = shownPrefix(request.headers, parts) || '.'
   const headers = { Location: prefix + ROOT + page + query, 'Cache-Control': 'no-store' }
   response.writeHead(302, { ...headers, 'Content-Length': 0 }).end()
@@ -67,13 +75,13 @@ async function sendAsset(exchange: Exchange, path: string, { directory }: Consol
   const file = `${name}.${encoding === 'br' ? 'br' : 'gz'}`
   const packed = name && (await readIfPresent(new URL(file, directory)))
   if (!packed) return exchange.refuse(NO_ASSET, { 'Cache-Control': 'no-store' })
-  // The name has a digest of the content.
+  // The file name contains a digest of the content, so the response never changes.
   await sendCompressed(exchange, { packed, encoding }, extension, {
     'Cache-Control': 'public, max-age=31536000, immutable',
   })
 }
 
-/** Serves the static pages that the build has put beside the console. */
+/** Serves the manual, whose static pages the build puts next to the console. */
 async function sendManual(exchange: Exchange, path: string, { directory }: ConsoleParts) {
   const [match, name = 'index.html', extension = 'html'] =
     MANUAL_FILE.exec(path.slice(MANUAL.length)) ?? []
@@ -85,13 +93,13 @@ async function sendManual(exchange: Exchange, path: string, { directory }: Conso
 type Encoding = 'br' | 'gzip'
 
 function accepts({ request }: Exchange, encoding: Encoding): boolean {
-  const unlessRefused = String.raw`(?!;\s*q=0(?:\.0*)?\s*(?:,|$))`
-  return new RegExp(`\\b${encoding}\\b${unlessRefused}`).test(
-    `${request.headers['accept-encoding']}`,
-  )
+  // A client rejects an encoding by listing it with `q=0`.
+  const notZeroQuality = String.raw`(?!;\s*q=0(?:\.0*)?\s*(?:,|$))`
+  const pattern = new RegExp(`\\b${encoding}\\b${notZeroQuality}`)
+  return pattern.test(`${request.headers['accept-encoding']}`)
 }
 
-/** Unpacks gzip for a client that does not accept it. */
+/** Sends a compressed file. Decompresses it first if the client does not accept gzip. */
 async function sendCompressed(
   exchange: Exchange,
   { packed, encoding }: { readonly packed: Buffer; readonly encoding: Encoding },
@@ -111,15 +119,15 @@ async function sendDocument(exchange: Exchange, path: string, { directory }: Con
   const manifest = await readIfPresent(new URL('manifest.json', directory))
   if (manifest === undefined) return exchange.refuse(NOT_BUILT)
   const depth = path.slice(ROOT.length).split('/').length - 1
-  const document = documentOf(JSON.parse(`${manifest}`), `${'../'.repeat(depth)}assets`)
+  const document = renderDocument(JSON.parse(`${manifest}`), `${'../'.repeat(depth)}assets`)
   send(exchange, Buffer.from(document), {
     'Content-Type': 'text/html; charset=utf-8',
     ...DOCUMENT_HEADERS,
   })
 }
 
-/** `assets` is relative, so that the document works under any path prefix. */
-function documentOf({ style, script, modules }: ConsoleManifest, assets: string): string {
+/** Renders the HTML document. `assets` is a relative path, so it works under any path prefix. */
+function renderDocument({ style, script, modules }: ConsoleManifest, assets: string): string {
   return `<!doctype html>
 <html lang="en">
 <head>
@@ -137,8 +145,8 @@ ${modules.map((name) => `<link rel="modulepreload" href="${assets}/${name}">`).j
 }
 
 function send({ request, response }: Exchange, body: Buffer, headers: Record<string, string>) {
-  const always = { 'Content-Length': body.length, 'X-Content-Type-Options': 'nosniff' }
-  response.writeHead(200, { ...always, ...headers })
+  const commonHeaders = { 'Content-Length': body.length, 'X-Content-Type-Options': 'nosniff' }
+  response.writeHead(200, { ...commonHeaders, ...headers })
   response.end(request.method === 'HEAD' ? undefined : body)
 }
 
@@ -149,8 +157,8 @@ function readIfPresent(file: URL): Promise<Buffer | undefined> {
   })
 }
 
-/** Nothing comes from elsewhere, no text becomes markup, and no other page may frame this one. */
-const POLICY = [
+/** Content security policy: no third-party resources, no markup from strings, and no framing. */
+const CONTENT_SECURITY_POLICY = [
   "default-src 'none'",
   "script-src 'self'",
   "style-src 'self'",
@@ -163,7 +171,7 @@ const POLICY = [
 ].join('; ')
 
 const DOCUMENT_HEADERS = {
-  'Content-Security-Policy': POLICY,
+  'Content-Security-Policy': CONTENT_SECURITY_POLICY,
   'Cross-Origin-Opener-Policy': 'same-origin',
   'Referrer-Policy': 'same-origin',
   'Cache-Control': 'no-cache',

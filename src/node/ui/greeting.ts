@@ -3,26 +3,23 @@ import { shellWord } from '../../base/shell-word.ts'
 import type { Principal } from '../../slice/index.ts'
 
 export type Greeting = {
-  /** Where others reach the repository. */
+  /** URL at which other machines reach the repository. */
   readonly baseUrl: string
-  /** The node's address on this machine. */
+  /** URL of the node on this machine. */
   readonly homeUrl: string
   readonly anonymous: Principal
   readonly hasCentral: boolean
-  /** The administrator's new token, if there is one to show. */
+  /** Newly created administrator token, if there is one to show. */
   readonly freshToken?: string | undefined
-  /** How the reader calls the program. */
+  /** Command that runs the CLI. Defaults to `aether`. */
   readonly command?: string | undefined
 }
 
-/** What a node prints when it is ready: its address, and the commands to go on with. */
-export function greeting(given: Greeting): string {
-  const { baseUrl, homeUrl, anonymous, hasCentral, freshToken, command = 'aether' } = given
+/** Returns the text that a node prints when it is ready: its address and the next steps. */
+export function greeting(options: Greeting): string {
+  const { baseUrl, homeUrl, anonymous, hasCentral, freshToken, command = 'aether' } = options
   const quotedServer = homeUrl === DEFAULT_SERVER ? '' : ` --server ${shellWord(homeUrl)}`
-  const step = (purpose: string, words: string) => [
-    purpose,
-    `    ${command} ${words}${quotedServer}`,
-  ]
+  const step = (purpose: string, args: string) => [purpose, `    ${command} ${args}${quotedServer}`]
   return [
     `Aether is up at ${baseUrl}`,
     'Open that URL in a browser to use the console.',

@@ -11,14 +11,14 @@ import { welcome } from './welcome.ts'
 
 export type OperationParts = PublicAddress & {
   readonly metrics: NodeMetrics
-  /** Why the node cannot serve now; undefined when it can. */
+  /** Returns the reason why the node cannot serve requests, or undefined if it is ready. */
   readonly notReady: () => string | undefined
   readonly authenticator: Authenticator
-  /** Those that the reader may read; without one, all. */
+  /** Returns the proxy repositories that `reader` may read, or all of them without a reader. */
   readonly publicProxies: (reader?: Principal) => Promise<PublicProxies>
 }
 
-/** Serves health checks and metrics. */
+/** Serves the start page, the health checks and the metrics. */
 export function operationListener(parts: OperationParts) {
   const senders = new WeakMap<object, Principal>()
   const app = new Hono<{ Bindings: HttpBindings }>()
@@ -26,21 +26,21 @@ export function operationListener(parts: OperationParts) {
     const headers = context.req.header()
     const baseUrl = shownUrl({ url: context.req.url, headers }, parts)
     const anonymous = parts.authenticator.anonymous(headers)
-    // The answer depends on headers, so it must not be cached for other clients.
+    // The response depends on request headers, so it must not be cached for other clients.
     context.header('Cache-Control', 'no-store')
     const proxies = await parts.publicProxies(senders.get(context.env.incoming))
     return context.text(welcome({ baseUrl, anonymous, proxies }))
   })
-  const asked = ['GET', 'OPTIONS']
-  app.on(asked, '/health/live', (context) => context.json({ status: 'live' }))
+  const probeMethods = ['GET', 'OPTIONS']
+  app.on(probeMethods, '/health/live', (context) => context.json({ status: 'live' }))
   const readiness = (context: Context) => {
     const reason = parts.notReady()
     return reason === undefined
       ? context.json({ status: 'ready' })
       : context.json({ status: 'not-ready', reason }, 503)
   }
-  app.on(asked, '/health/ready', readiness)
-  // HAProxy's default check.
+  app.on(probeMethods, '/health/ready', readiness)
+  // HAProxy's default health check is `OPTIONS /`.
   app.options('/', readiness)
   app.get('/metrics', async (context) => {
     const { contentType, body } = await parts.metrics.text()
@@ -48,7 +48,8 @@ export function operationListener(parts: OperationParts) {
   })
   app.notFound((context) => {
     const reason = parts.notReady()
-    // While a service is missing, its paths must not be "not found": Maven would believe it.
+    // The path may belong to a service that is not running yet. Respond with 503 in that case,
+    // because Maven would take a 404 to mean that the artifact does not exist.
     const problem =
       reason === undefined ? NOT_FOUND : { status: 503, title: 'Not ready', detail: `${reason}.` }
     const headers = { 'Content-Type': 'application/problem+json' }
@@ -58,7 +59,8 @@ export function operationListener(parts: OperationParts) {
       reason === undefined ? headers : { ...headers, ...RETRY_SOON },
     )
   })
-  // A probe may come without a Host, and is refused here unless there is a name to take its place.
+  // A health probe may send no `Host` header. The adapter rejects such a request unless it has a
+  // fallback host name.
   const listener = getRequestListener(app.fetch, { hostname: 'localhost' })
   return (request: IncomingMessage, response: ServerResponse, sender: Principal): void => {
     senders.set(request, sender)

@@ -3,70 +3,73 @@ import { isLoopback } from '../access/guard.ts'
 
 export type Asked = {
   /**
-   * The URL of the request as it arrived: scheme and host are those of the last proxy, if there is
-   * one.
+   * Request URL as the node received it. Behind proxies, its scheme and host are the ones that the
+   * last proxy used.
    */
   readonly url: string
   readonly headers: IncomingHttpHeaders
 }
 
 export type PublicAddress = {
-  /** Whether the node is known under a host, which may have a port. */
+  /** Reports whether `host`, which may include a port, is a name of this node. */
   readonly knows: (host: string) => boolean
-  /**
-   * The default path of the node behind proxies. Empty, or with a slash in front and none behind.
-   */
+  /** Default path prefix behind a proxy. Empty, or with a leading and no trailing slash. */
   readonly pathPrefix: string
   /** The setting `public_url`. */
   readonly publicUrl?: string | undefined
-  /** The setting `hosts`. A client that uses another of these names is shown that name. */
+  /** The setting `hosts`. A client that connects by one of these names is shown that name. */
   readonly hosts?: readonly string[]
 }
 
 /** Returns the node's URL for one client: `public_url`, unless the client uses another name. */
-export function shownUrl(asked: Asked, address: PublicAddress): string {
-  const requested = requestedUrl(asked, address)
+export function shownUrl(request: Asked, address: PublicAddress): string {
+  const requested = requestedUrl(request, address)
   const { publicUrl, hosts = [], pathPrefix } = address
   if (publicUrl === undefined) return requested
   const { origin, hostname, pathname } = new URL(publicUrl)
   const name = new URL(requested).hostname
-  // A proxy without a `Host` line sends the loopback address of the node.
+  // A proxy that does not forward `Host` sends the node's loopback address instead.
   const isOtherHost =
     name !== hostname && !isLoopback(name) && hosts.some((host) => host.toLowerCase() === name)
   if (isOtherHost) return requested
   return (
-    origin + shownPrefix(asked.headers, { pathPrefix: pathname === '/' ? pathPrefix : pathname })
+    origin + shownPrefix(request.headers, { pathPrefix: pathname === '/' ? pathPrefix : pathname })
   )
 }
 
-/** As `shownUrl`, for a request of the node's HTTP server. */
+/** Returns `shownUrl` for a request to the node's HTTP server. */
 export function rootUrlOf({ headers, socket }: IncomingMessage, address: PublicAddress): string {
   const url = `${'encrypted' in socket ? 'https' : 'http'}://${headers.host ?? 'localhost'}`
   return shownUrl({ url, headers }, address)
 }
 
 /**
- * The URL as the client sees it, from the headers of proxies. Traefik and the ingress of Kubernetes
- * send them by default, nginx and HAProxy when configured. Anybody can send these headers, so this
- * is for display only, and a host is shown only if it is ours.
+ * Returns the URL as the client sees it, based on the forwarding headers. Traefik and Kubernetes
+ * ingress controllers send these headers by default, nginx and HAProxy when configured. Anybody can
+ * forge them, so the URL is for display only, and a forwarded host is used only if it is a name of
+ * this node.
  */
-function requestedUrl({ url, headers }: Asked, { knows, pathPrefix }: PublicAddress): string {
+function requestedUrl(
+  { url, headers }: Asked,
+  { knows: isKnownHost, pathPrefix }: PublicAddress,
+): string {
   const direct = new URL(url)
-  const forwarded = forwardedOf(headers)
+  const forwarded = parseForwarded(headers)
   const protocol = forwarded.scheme === undefined ? direct.protocol : `${forwarded.scheme}:`
-  const named = `${protocol}//${forwarded.host}`
-  const isOurs = forwarded.host !== undefined && knows(forwarded.host) && URL.canParse(named)
-  const shown = new URL(isOurs ? named : `${protocol}//${direct.host}`)
+  const forwardedOrigin = `${protocol}//${forwarded.host}`
+  const isOwnHost =
+    forwarded.host !== undefined && isKnownHost(forwarded.host) && URL.canParse(forwardedOrigin)
+  const shown = new URL(isOwnHost ? forwardedOrigin : `${protocol}//${direct.host}`)
   if (shown.port === '' && forwarded.port !== undefined) shown.port = forwarded.port
   return shown.origin + (forwarded.prefix ?? pathPrefix)
 }
 
-/** The path of that URL. */
+/** Returns the path prefix under which the client reaches the node. */
 export function shownPrefix(
   headers: IncomingHttpHeaders,
   { pathPrefix }: Pick<PublicAddress, 'pathPrefix'>,
 ): string {
-  return forwardedOf(headers).prefix ?? pathPrefix
+  return parseForwarded(headers).prefix ?? pathPrefix
 }
 
 type Forwarded = {
@@ -77,10 +80,10 @@ type Forwarded = {
 }
 
 /**
- * Of several proxies the one that the client has met is first in each header; only their prefixes
- * add up.
+ * Parses the forwarding headers. With several proxies, the first value of each header comes from
+ * the proxy closest to the client. Only the path prefixes are concatenated.
  */
-function forwardedOf(headers: IncomingHttpHeaders): Forwarded {
+function parseForwarded(headers: IncomingHttpHeaders): Forwarded {
   const valuesOf = (name: string) => `${headers[name] ?? ''}`.split(',').map((text) => text.trim())
   const [standard = ''] = valuesOf('forwarded')
   const [scheme = ''] = valuesOf('x-forwarded-proto')
@@ -92,19 +95,19 @@ function forwardedOf(headers: IncomingHttpHeaders): Forwarded {
   return {
     scheme: /^https?$/i.exec(scheme || parameterOf(standard, 'proto'))?.[0].toLowerCase(),
     host: host || parameterOf(standard, 'host') || undefined,
-    // A proxy behind one that ends TLS says 80, at which it was asked itself.
+    // Default ports are ignored: a proxy behind a TLS terminator reports its own port, 80.
     port: /^(?!80$|443$)\d{1,5}$/.exec(port)?.[0],
     prefix: PATH_PREFIX.exec(prefix)?.[0],
   }
 }
 
 /**
- * Only characters without a meaning in XML, shells and build files, into which the address is
- * pasted.
+ * A valid path prefix. The URL is pasted into XML, shells and build files, so the prefix may
+ * contain only characters that have no special meaning there.
  */
 const PATH_PREFIX = /^(?:\/[\w.~-]+)+$/
 
-/** Of an element of the header `Forwarded` (RFC 7239 §4); empty when it has none of that name. */
+/** Returns a parameter of a `Forwarded` header element (RFC 7239 §4), or '' if it is missing. */
 function parameterOf(element: string, name: string): string {
   const parameters = element.split(';').map((pair) => pair.trim().split('='))
   const [, value = ''] = parameters.find(([key = '']) => key.toLowerCase() === name) ?? []

@@ -5,22 +5,22 @@ import { shellWord } from '../../base/shell-word.ts'
 import type { Principal } from '../../slice/index.ts'
 
 export type Welcome = {
-  /** Where the reader reaches the repository. */
+  /** URL at which the client reaches the repository. */
   readonly baseUrl: string
-  /** The reader without a token. What this principal may not do is shown with a token. */
+  /** Principal of requests without a token. Examples that need more permissions use a token. */
   readonly anonymous: Principal
   readonly proxies?: PublicProxies
 }
 
-/** The start page: everything needed to use the repository, ready to paste. */
+/** Returns the start page: everything needed to use the repository, ready to paste. */
 export function welcome({ baseUrl, anonymous, proxies = NO_PROXIES }: Welcome): string {
   const needsToken = !anonymous.may('deploy')
-  const rights = { mayRead: anonymous.may('read'), mayDeploy: !needsToken }
-  const access = { id: DEFAULT_ID, baseUrl, ...rights, proxies }
+  const permissions = { mayRead: anonymous.may('read'), mayDeploy: !needsToken }
+  const access = { id: DEFAULT_ID, baseUrl, ...permissions, proxies }
   const snippets = [...setupSnippets('maven', access), ...setupSnippets('gradle', access)].filter(
     ({ kind }) => kind !== 'optional',
   )
-  return `${[
+  const lines = [
     `Aether is up at ${baseUrl}`,
     ...(needsToken
       ? ['', 'The following configuration reads the token from the variable AETHER_TOKEN.']
@@ -30,7 +30,8 @@ export function welcome({ baseUrl, anonymous, proxies = NO_PROXIES }: Welcome): 
     setupCommand(baseUrl),
     '',
     uploadCommand(baseUrl, needsToken),
-  ].join('\n')}\n`
+  ]
+  return `${lines.join('\n')}\n`
 }
 
 function setupCommand(url: string): string {
