@@ -1,4 +1,4 @@
-/** The blobs that the entries of a section in the group `blobs` describe. */
+/** Decodes the entries of a `blobs` section into a list of blobs. */
 
 import * as z from 'zod'
 import { isDisposable } from '../base/disposable-reference.ts'
@@ -7,7 +7,7 @@ import { parseJson } from '../base/json.ts'
 import { Sha256 } from './contents.ts'
 import { byPartitionKey, type Entry } from './page.ts'
 
-/** No chunk in a backup is larger. */
+/** Maximum size of a chunk in a backup. */
 export const CHUNK_BYTES_MAX = 4 * 1_024 * 1_024
 
 export type Chunk = { readonly digest: Digest; readonly start: number; readonly sizeBytes: number }
@@ -21,7 +21,7 @@ export type ListedBlob = {
 }
 
 export const Reference = z.custom<BlobReference>(
-  (given) => typeof given === 'string' && /^[0-9a-f]{32}$/.test(given),
+  (input) => typeof input === 'string' && /^[0-9a-f]{32}$/.test(input),
 )
 
 const Description = z.object({
@@ -31,28 +31,34 @@ const Description = z.object({
 
 const decoder = new TextDecoder('utf-8')
 
-/** Without the blobs that only build caches use. Undefined when an entry describes no blob. */
+/**
+ * Returns the blobs that the entries describe, except blobs that only build caches use. Returns
+ * undefined if an entry is not a valid blob description.
+ */
 export function listBlobs(entries: readonly Entry[]): ListedBlob[] | undefined {
-  const blobs = byPartitionKey(entries).map(blobOf)
-  return blobs.every((blob) => blob !== undefined) ? blobs.flatMap(withoutDisposable) : undefined
+  const blobs = byPartitionKey(entries).map(parseBlob)
+  return blobs.every((blob) => blob !== undefined)
+    ? blobs.flatMap(withoutDisposableReferences)
+    : undefined
 }
 
-function withoutDisposable(blob: ListedBlob): ListedBlob[] {
+function withoutDisposableReferences(blob: ListedBlob): ListedBlob[] {
   const references = blob.references.filter((reference) => !isDisposable(reference))
-  return references.length === 0 && blob.references.length > 0 ? [] : [{ ...blob, references }]
+  const areAllDisposable = references.length === 0 && blob.references.length > 0
+  return areAllDisposable ? [] : [{ ...blob, references }]
 }
 
-function blobOf(entries: readonly Entry[]): ListedBlob | undefined {
+function parseBlob(entries: readonly Entry[]): ListedBlob | undefined {
   const digest = entries[0]?.partitionKey ?? ''
   if (!isDigest(digest)) return undefined
   const chunks: Chunk[] = []
   const references: BlobReference[] = []
   let start = 0
   for (const { value } of entries.toSorted((a, b) => (a.sortKey < b.sortKey ? -1 : 1))) {
-    const described = Description.safeParse(parseJson(decoder.decode(value))).data
-    if (described === undefined) return undefined
-    references.push(...described.references)
-    for (const [chunk, sizeBytes] of described.chunks) {
+    const description = Description.safeParse(parseJson(decoder.decode(value))).data
+    if (description === undefined) return undefined
+    references.push(...description.references)
+    for (const [chunk, sizeBytes] of description.chunks) {
       chunks.push({ digest: chunk, start, sizeBytes })
       start += sizeBytes
     }

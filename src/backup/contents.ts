@@ -1,4 +1,4 @@
-/** The table of contents of one backup, as `docs/extend/backup-format.md` specifies it. */
+/** The table of contents of a backup, as specified in `docs/extend/backup-format.md`. */
 
 import * as z from 'zod'
 import { sha256Hex } from '../base/hash.ts'
@@ -6,61 +6,65 @@ import { type Digest, isDigest } from '../base/ids.ts'
 import { parseJson } from '../base/json.ts'
 import { err, ok, type Result } from '../base/result.ts'
 
-/** A new format is needed when a backup gets something that earlier programs would restore wrongly. */
+/**
+ * Backup format versions. Add a version for any change that older releases would restore
+ * incorrectly.
+ */
 export const FORMATS = { withoutDeletions: 1, withDeletions: 2 } as const
 
 /**
- * The groups of sections, in the order in which a backup reads them. A record's directory and blob
- * are written before the record, so whatever a record in the backup needs is read after it.
+ * Section groups, in the order in which a backup reads them. The server writes a record's directory
+ * and blob before the record, so reading them after the record guarantees that the backup contains
+ * them.
  */
 export const GROUPS = ['records', 'directories', 'blobs'] as const
 
 export type Group = (typeof GROUPS)[number]
 
-export const Sha256 = z.custom<Digest>((given) => typeof given === 'string' && isDigest(given))
+export const Sha256 = z.custom<Digest>((value) => typeof value === 'string' && isDigest(value))
 
 const Section = z.object({
   partition: z.int().nonnegative(),
-  /** Names the state of the partition that was read; only the server understands it. */
+  /** Opaque server token that identifies the partition state that was read. */
   cursor: z.string(),
   pages: z.array(Sha256).readonly(),
-  /** The number of backups since an update was first appended to the pages; 0 without updates. */
+  /** Number of backups since the first update was appended to the pages; 0 without updates. */
   updates: z.int().nonnegative(),
   sizeBytes: z.int().nonnegative(),
 })
 
-/** The entries of one group in one partition, at one moment. */
+/** A snapshot of the entries of one group in one partition. */
 export type Section = z.output<typeof Section>
 
 const Sections = z.array(Section).readonly()
 
 const Contents = z.object({
   format: z.literal(Object.values(FORMATS)),
-  /** When the backup began: it has everything that was acknowledged before. */
+  /** Start time of the backup. It contains every write that was acknowledged before this time. */
   createdMs: z.int().nonnegative().max(8.64e15),
   aetherVersion: z.string(),
-  /** Names the installation. A restore passes it on. */
+  /** Id of the installation. A restored server inherits it. */
   origin: z.string(),
   keyId: z.string(),
-  /** The size of all its pages and chunks. */
+  /** Total size of the backup's pages and chunks. */
   sizeBytes: z.int().nonnegative(),
   sections: z.object({ records: Sections, directories: Sections, blobs: Sections }),
-  /** Blobs that were damaged on the server, so that the backup lacks chunks of them. */
+  /** Blobs that were damaged on the server. Some of their chunks are missing from the backup. */
   unreadableBlobs: z.array(Sha256).readonly(),
-  /** Small files and other records that were damaged there, so that the backup lacks them. */
+  /** Small files and other records that were damaged on the server, and are not in the backup. */
   unreadableRecords: z.array(z.string()).readonly().default([]),
-  /** The persistent caches and data directories that it leaves out. Absent up to 0.5.0. */
+  /** Persistent caches and data directories that the backup omits. Absent up to 0.5.0. */
   excluded: z.array(z.string()).readonly().optional(),
-  /** The control state, encrypted, in Base64. */
+  /** The encrypted control state, in Base64. */
   control: z.base64(),
 })
 
 export type Contents = z.output<typeof Contents>
 
-/** A backup in a directory. */
+/** A stored backup: its table of contents and its id. */
 export type Backup = Contents & { readonly id: string }
 
-/** What a backup lacks, since it was damaged on the server. */
+/** Data that is missing from a backup because it was damaged on the server. */
 export type Unreadable = Pick<Contents, 'unreadableBlobs' | 'unreadableRecords'>
 
 export function countUnreadable({ unreadableBlobs, unreadableRecords }: Unreadable): number {
@@ -72,12 +76,12 @@ export const ControlRecord = z.object({ key: z.string(), value: z.string(), revi
 
 export type ControlRecord = z.output<typeof ControlRecord>
 
-/** The time, so that ids sort by it, and the beginning of the file's SHA-256. */
+/** Format of a backup id: a sortable timestamp, then the start of the contents file's SHA-256. */
 export const BACKUP_ID = /^\d{8}T\d{9}Z-[0-9a-f]{12}$/
 
 /**
- * The id sorts after `lastId` whatever the clock says, since the order of the ids decides which
- * backups are pruned, and which one is restored.
+ * Serializes a table of contents and derives its id. The id sorts after `lastId` even if the clock
+ * is wrong, since the id order decides which backups are pruned and which backup is restored.
  */
 export function encodeContents(
   contents: Contents,
@@ -89,17 +93,20 @@ export function encodeContents(
   return { id: `${time}-${checksumOf(text)}`, text }
 }
 
-/** `newer`: a later Aether wrote it in another format. */
+/** Parses a table of contents. Fails with `newer` if a later release wrote a newer format. */
 export function decodeContents(id: string, text: string): Result<Backup, 'damaged' | 'newer'> {
   if (!id.endsWith(`-${checksumOf(text)}`)) return err('damaged')
   const json = parseJson(text)
   const parsed = Contents.safeParse(json)
   if (parsed.success) return ok({ ...parsed.data, id })
-  const Newer = z.object({ format: z.int().gt(FORMATS.withDeletions) })
-  return err(Newer.safeParse(json).success ? 'newer' : 'damaged')
+  const NewerFormat = z.object({ format: z.int().gt(FORMATS.withDeletions) })
+  return err(NewerFormat.safeParse(json).success ? 'newer' : 'damaged')
 }
 
-/** What the key vouches for besides the control state: through their digests, all other data. */
+/**
+ * Returns the additional authenticated data for encrypting the control state. It lists the page
+ * digests, so the key indirectly authenticates all other data in the backup.
+ */
 export function authenticatedText({ sections }: Pick<Contents, 'sections'>): string {
   const pagesOf = (group: Group) => sections[group].map(({ pages }) => pages)
   return JSON.stringify(GROUPS.map(pagesOf))

@@ -15,22 +15,24 @@ export type CopyOptions = {
 }
 
 /**
- * A section is read whole again this many backups after its first update, even if it has not
- * changed since. That drops the values of deleted entries.
+ * Number of backups after a section's first update at which the section is read in full again, even
+ * if it has not changed since. A full read drops the values of deleted entries.
  */
 const UPDATES_MAX = 16
 
-/** An attempt fails when the partition's primary changes, or its snapshot expires. */
+/**
+ * Attempts to read a section. One fails if the partition's primary changes or its snapshot expires.
+ */
 const ATTEMPTS_MAX = 5
 
-/** No server has this cursor, so the next backup reads a section that lacks entries again. */
+/** Cursor of an incomplete section. It matches no server cursor, so the next backup rereads it. */
 const CURSOR_DAMAGED = 'damaged'
 
-/** Bounds the table of contents when a whole disk has gone bad. */
+/** Limits the size of the table of contents when an entire disk has failed. */
 const UNREADABLE_RECORDS_MAX = 10_000
 
-/** A chunk that the directory lacks, and a blob that has it. */
-type Wanted = Chunk & { readonly blob: Digest }
+/** A chunk that is missing from the backup directory, and a blob that contains it. */
+type MissingChunk = Chunk & { readonly blob: Digest }
 
 type GroupOptions = {
   readonly skips?: (partition: number) => boolean
@@ -40,12 +42,12 @@ type GroupOptions = {
 
 /** Copies the pages and chunks of one backup that the directory does not have yet. */
 export class BackupCopy {
-  /** Objects in the directory that this backup does not need, as far as it has run. */
+  /** Objects in the directory that this backup has not referenced so far. */
   readonly unused: Set<Digest>
   addedBytes = 0
   readonly #directory: BackupDirectory
   readonly #options: CopyOptions
-  /** Objects in the directory that it needs. */
+  /** Objects in the directory that this backup references. */
   readonly #used = new Set<Digest>()
   readonly #archived: ReadonlySet<Digest>
   readonly #unreadableBlobs = new Set<Digest>()
@@ -70,7 +72,7 @@ export class BackupCopy {
       ...(await this.#copyGroup('records', previous, { skips: (it) => !isLast(it) })),
     ].sort(byPartition)
     const directories = await this.#copyGroup('directories', previous)
-    const wanted: Wanted[] = []
+    const missing: MissingChunk[] = []
     const counted = new Set<Digest>()
     let sizeBytes = 0
     const accept = async (section: Section) => {
@@ -80,14 +82,16 @@ export class BackupCopy {
         for (const chunk of chunks) {
           if (!counted.has(chunk.digest)) sizeBytes += chunk.sizeBytes
           counted.add(chunk.digest)
-          if (!this.#use(chunk.digest)) wanted.push({ ...chunk, blob })
+          if (!this.#markUsed(chunk.digest)) missing.push({ ...chunk, blob })
         }
       }
       return true
     }
     const blobs = await this.#copyGroup('blobs', previous, { accept })
-    await this.#copyChunks(wanted.filter(({ blob }) => !this.#unreadableBlobs.has(blob)))
-    for (const digest of this.#archived) if (!this.#used.has(digest)) this.unused.add(digest)
+    await this.#copyChunks(missing.filter(({ blob }) => !this.#unreadableBlobs.has(blob)))
+    for (const digest of this.#archived) {
+      if (!this.#used.has(digest)) this.unused.add(digest)
+    }
     for (const section of [...records, ...directories, ...blobs]) sizeBytes += section.sizeBytes
     const inherited = previous?.format ?? FORMATS.withoutDeletions
     return {
@@ -108,20 +112,20 @@ export class BackupCopy {
     const intact = (previous?.sections[group] ?? []).filter(({ pages }) =>
       pages.every((page) => this.unused.has(page) || this.#used.has(page)),
     )
-    const known = new Map(intact.map((section) => [section.partition, section]))
+    const previousByPartition = new Map(intact.map((section) => [section.partition, section]))
     const sections: Section[] = []
     const cursors = await source.cursors()
     await concurrently(cursors.entries(), concurrency, async ([partition, cursor]) => {
       if (cursor === '' || skips?.(partition)) return
       signal?.throwIfAborted()
-      const old = known.get(partition)
+      const old = previousByPartition.get(partition)
       const isCurrent = old?.cursor === cursor && old.updates < UPDATES_MAX
       let section = isCurrent ? aged(old) : await this.#copySection(group, partition, old)
       if (!(await accept(section))) {
         section = await this.#copySection(group, partition, undefined, { overwrites: true })
         if (!(await accept(section))) throw backupFailure(NOT_WRITTEN, CHECK_DISK)
       }
-      for (const page of section.pages) this.#use(page)
+      for (const page of section.pages) this.#markUsed(page)
       sections.push(section)
     })
     return sections.sort(byPartition)
@@ -136,17 +140,17 @@ export class BackupCopy {
     const { source, signal } = this.#options
     const since = old !== undefined && old.updates < UPDATES_MAX ? old.cursor : undefined
     const first = await source.page({ group, partition, since, deletions: 'list' })
-    if (first?.isUpdate && old !== undefined) return this.#withUpdate(old, first)
+    if (first?.isUpdate && old !== undefined) return this.#appendUpdate(old, first)
     for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
       const writer = new SectionWriter(this.#directory, this.#storePage.bind(this), overwrites)
       if (old !== undefined) await writer.compareWith(old)
       let page = attempt === 0 ? first : await source.page({ group, partition })
-      let isWhole = true
+      let isComplete = true
       while (page !== undefined) {
-        if (this.#noteDamage(page)) isWhole = false
+        if (this.#recordDamage(page)) isComplete = false
         await writer.add(page.bytes)
         if (page.next === undefined) {
-          const cursor = isWhole ? page.cursor : CURSOR_DAMAGED
+          const cursor = isComplete ? page.cursor : CURSOR_DAMAGED
           return { partition, cursor, updates: 0, ...(await writer.finish()) }
         }
         signal?.throwIfAborted()
@@ -159,8 +163,8 @@ export class BackupCopy {
     )
   }
 
-  /** Appends an update, which is always one page. */
-  async #withUpdate(old: Section, { cursor, bytes, hasDeletions }: SourcePage): Promise<Section> {
+  /** Appends an update to a section. An update is always a single page. */
+  async #appendUpdate(old: Section, { cursor, bytes, hasDeletions }: SourcePage): Promise<Section> {
     if (bytes.length === 0) return { ...aged(old), cursor }
     if (hasDeletions) this.#hasDeletions = true
     const pages = [...old.pages, await this.#storePage(bytes, false)]
@@ -176,8 +180,8 @@ export class BackupCopy {
     return digest
   }
 
-  /** Whether the page lacks anything. */
-  #noteDamage({ unreadableBlobs = [], unreadableRecords = [] }: SourcePage): boolean {
+  /** Records the page's unreadable blobs and records, and reports whether there are any. */
+  #recordDamage({ unreadableBlobs = [], unreadableRecords = [] }: SourcePage): boolean {
     for (const blob of unreadableBlobs) this.#unreadableBlobs.add(blob)
     for (const name of unreadableRecords) {
       if (this.#unreadableRecords.size < UNREADABLE_RECORDS_MAX) this.#unreadableRecords.add(name)
@@ -185,16 +189,16 @@ export class BackupCopy {
     return unreadableBlobs.length + unreadableRecords.length > 0
   }
 
-  async #copyChunks(wanted: readonly Wanted[]): Promise<void> {
+  async #copyChunks(missing: readonly MissingChunk[]): Promise<void> {
     const { source, concurrency, signal, onProgress } = this.#options
-    const byDigest = Map.groupBy(wanted, ({ digest }) => digest)
+    const byDigest = Map.groupBy(missing, ({ digest }) => digest)
     let totalBytes = 0
     for (const [chunk] of byDigest.values()) totalBytes += chunk?.sizeBytes ?? 0
     let doneBytes = 0
     const buffers: Uint8Array[] = []
-    await concurrently(byDigest.values(), concurrency, async (uses, worker) => {
+    await concurrently(byDigest.values(), concurrency, async (occurrences, worker) => {
       buffers[worker] ??= new Uint8Array(CHUNK_BYTES_MAX)
-      for (const { blob, digest, start, sizeBytes } of uses) {
+      for (const { blob, digest, start, sizeBytes } of occurrences) {
         signal?.throwIfAborted()
         const bytes = buffers[worker].subarray(0, sizeBytes)
         if (!(await source.readBlob(blob, start, bytes))) continue
@@ -202,10 +206,10 @@ export class BackupCopy {
         await this.#write(digest, bytes)
         doneBytes += sizeBytes
         onProgress?.('large files', doneBytes, totalBytes)
-        this.#use(digest)
+        this.#markUsed(digest)
         return
       }
-      for (const { blob } of uses) this.#unreadableBlobs.add(blob)
+      for (const { blob } of occurrences) this.#unreadableBlobs.add(blob)
     })
   }
 
@@ -215,13 +219,14 @@ export class BackupCopy {
     this.addedBytes += bytes.length
   }
 
-  /** Marks an object as needed, and returns whether the directory has it. */
-  #use(digest: Digest): boolean {
+  /** Marks an object as referenced, and reports whether the directory contains it. */
+  #markUsed(digest: Digest): boolean {
     if (this.unused.delete(digest)) this.#used.add(digest)
     return this.#used.has(digest)
   }
 }
 
+/** Counts one more backup for a section that has updates; see `UPDATES_MAX`. */
 function aged(section: Section): Section {
   return section.updates === 0 ? section : { ...section, updates: section.updates + 1 }
 }

@@ -1,7 +1,7 @@
 /**
- * Takes a backup: the control state, the groups of sections in their order, the chunks, and last
- * the table of contents. Objects that the directory has already are not fetched again, which makes
- * a backup incremental, and lets it resume one that was interrupted.
+ * Creates a backup. It copies the control state, the section groups in order and the chunks, and
+ * writes the table of contents last. Objects that are already in the directory are not fetched
+ * again, so backups are incremental and an interrupted backup can be resumed.
  */
 import { shellWord } from '../base/shell-word.ts'
 import type { ObjectStore } from '../storage/s3-client/index.ts'
@@ -16,15 +16,18 @@ import { type Pruned, prune } from './prune.driver.ts'
 
 export type CreateOptions = {
   readonly source: BackupSource
-  /** Made if it does not exist. */
+  /** Backup directory. Created if it does not exist. */
   readonly directory: BackupDirectory
-  /** Absolute. Made with the first backup in the directory if it does not exist. */
+  /** Absolute path of the key file. The first backup in a directory creates it if it is missing. */
   readonly keyFile: string
-  /** How many backups stay, this one included; all if undefined. */
+  /** Number of backups to keep, including this one. Undefined keeps all backups. */
   readonly keep: number | undefined
-  /** How many objects are copied at a time; each takes 4 MiB of memory. */
+  /** Number of objects that are copied concurrently. Each takes 4 MiB of memory. */
   readonly concurrency: number
-  /** Rejects when the store of `directory` is a service of the cluster whose state `read` gives. */
+  /**
+   * Rejects if `store` is a service of the cluster that is being backed up. `read` returns a value
+   * from that cluster's control state.
+   */
   readonly requireOutside: (
     store: ObjectStore,
     read: (key: string) => Promise<string | undefined>,
@@ -35,23 +38,26 @@ export type CreateOptions = {
 
 export type Created = Pruned & {
   readonly backup: Backup
-  /** What had to be written. */
+  /** Bytes that this backup wrote to the directory. */
   readonly addedBytes: number
-  /** Objects of the directory that were in an archive. Those that it needs were written again. */
+  /** Number of objects found in cold storage. The backup wrote the ones it needs again. */
   readonly archivedCount: number
   readonly isNewKey: boolean
 }
 
-/** What is read before the directory is touched. */
-type Beginning = BackupStart & {
+/** Data that is read from the server before the backup directory is accessed. */
+type InitialState = BackupStart & {
   readonly createdMs: number
   readonly control: readonly ControlRecord[]
 }
 
-/** The lease and the lock both last five minutes. */
+/** Renewal interval of the lease and the lock, which both last five minutes. */
 const RENEW_MS = 30_000
 
-/** Rejects with an AetherError, or with the system's error when the directory cannot be used. */
+/**
+ * Creates a backup. Rejects with an AetherError, or with a system error if the directory is
+ * unusable.
+ */
 export async function createBackup(options: CreateOptions): Promise<Created> {
   const { source, directory, keyFile } = options
   if (await isInside(keyFile, directory.path)) {
@@ -63,7 +69,7 @@ export async function createBackup(options: CreateOptions): Promise<Created> {
   const start = await source.begin()
   let lock: DirectoryLock | undefined
   let created: Created | undefined
-  // A failed renewal is tried again, and the last one, before the backup is completed, decides.
+  // Failed renewals are ignored here. Only the final renewal, before completion, must succeed.
   const renew = () => Promise.allSettled([source.renew(start.lease), lock?.refresh()])
   const timer = setInterval(renew, RENEW_MS).unref()
   try {
@@ -73,41 +79,42 @@ export async function createBackup(options: CreateOptions): Promise<Created> {
     if (directory.store !== undefined) await options.requireOutside(directory.store, read)
     await directory.prepare()
     lock = await DirectoryLock.acquire(directory.storage)
-    created = await write(directory, lock, { ...start, createdMs, control }, options)
+    created = await writeBackup(directory, lock, { ...start, createdMs, control }, options)
     return created
   } finally {
     clearInterval(timer)
-    const isWhole = created !== undefined && countUnreadable(created.backup) === 0
-    const ended = source.end(start.lease, isWhole ? created?.backup.createdMs : undefined)
-    // Both expire by themselves.
-    await Promise.allSettled([ended, lock?.release()])
+    const isComplete = created !== undefined && countUnreadable(created.backup) === 0
+    const endingLease = source.end(start.lease, isComplete ? created?.backup.createdMs : undefined)
+    // Failures are ignored: the lease and the lock both expire on their own.
+    await Promise.allSettled([endingLease, lock?.release()])
   }
 }
 
-async function write(
+async function writeBackup(
   directory: BackupDirectory,
   lock: DirectoryLock,
-  { lease, origin, aetherVersion, createdMs, control, excluded, lastPartitions }: Beginning,
+  { lease, origin, aetherVersion, createdMs, control, excluded, lastPartitions }: InitialState,
   options: CreateOptions,
 ): Promise<Created> {
   const { source, keyFile, keep } = options
   const previous = await newestBackup(directory)
-  // Otherwise the backups of a new, empty server would push out those of the lost one.
+  // Without this check, backups of a new, empty server would cause the lost server's backups to be
+  // pruned.
   if (previous !== undefined && previous.origin !== origin) {
     throw backupFailure(
       `${directory.path} contains backups of another server`,
       `Specify another directory. Or, if you are replacing the server that created these backups, restore the backup first: aether backup restore ${shellWord(directory.path)}`,
     )
   }
-  const found = await BackupKey.read(keyFile)
-  if (previous !== undefined && previous.keyId !== found?.id) {
-    const has = found === undefined ? 'does not exist' : `has the key ${found.id}`
+  const existingKey = await BackupKey.read(keyFile)
+  if (previous !== undefined && previous.keyId !== existingKey?.id) {
+    const keyStatus = existingKey === undefined ? 'does not exist' : `has the key ${existingKey.id}`
     throw backupFailure(
-      `the backups in ${directory.path} require the key ${previous.keyId}, but ${keyFile} ${has}`,
+      `the backups in ${directory.path} require the key ${previous.keyId}, but ${keyFile} ${keyStatus}`,
       'Specify the matching key file, or use a new directory.',
     )
   }
-  const key = found ?? (await BackupKey.create(keyFile))
+  const key = existingKey ?? (await BackupKey.create(keyFile))
   await directory.storage.removePartial()
   const present = await directory.listObjects()
   const copy = new BackupCopy(directory, present, options)
@@ -135,11 +142,11 @@ async function write(
     backup,
     addedBytes: copy.addedBytes,
     archivedCount: present.archived.size,
-    isNewKey: found === undefined,
+    isNewKey: existingKey === undefined,
   }
 }
 
-/** The newest backup whose table of contents is intact. */
+/** Returns the newest backup whose table of contents is intact. */
 async function newestBackup(directory: BackupDirectory): Promise<Backup | undefined> {
   for (const id of (await directory.ids()).reverse()) {
     const backup = await directory.readBackup(id)

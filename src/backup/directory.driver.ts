@@ -1,10 +1,10 @@
 /**
- * A directory of backups. `docs/extend/backup-format.md` specifies it.
+ * A directory of backups, as specified in `docs/extend/backup-format.md`.
  *
  *     backups/<id>.json          the table of contents of one backup, written last
  *     objects/<2 hex>/<sha256>   pages and chunks, shared by all backups
  *     partial/<uuid>             files being written
- *     locks/<uuid>               who is writing
+ *     locks/<uuid>               one lock file for each writer
  */
 import { type Digest, isDigest } from '../base/ids.ts'
 import { err, ok, type Result } from '../base/result.ts'
@@ -25,22 +25,22 @@ import { decodePage, type Entry } from './page.ts'
 import { PARTIAL } from './storage.disk.ts'
 import type { BackupStorage } from './storage.ts'
 
-/** A file of a backup that cannot be used. `file` is relative to the directory. */
+/** An unusable backup file. `file` is relative to the backup directory. */
 export type Damage = { readonly file: string; readonly problem: 'missing' | 'damaged' | 'archived' }
 
-/** The digests of the objects in a directory. Their bytes are not checked. */
+/** Digests of the objects in a directory. The objects' content has not been verified. */
 export type ListedObjects = { readonly readable: Set<Digest>; readonly archived: Set<Digest> }
 
 const FOLDERS = ['backups', 'objects', PARTIAL, 'locks']
 
-/** What file systems and their tools put into a directory by themselves. */
-const HARMLESS = /^([.@#]|lost\+found$)/
+/** Names that file systems and their tools create automatically. */
+const SYSTEM_FILE = /^([.@#]|lost\+found$)/
 
 export class BackupDirectory {
   readonly storage: BackupStorage
-  /** The absolute path or the URL. */
+  /** Absolute path or URL of the directory. */
   readonly path: string
-  /** Undefined in a file system. */
+  /** The underlying object store; undefined for a directory on a file system. */
   readonly store: ObjectStore | undefined
 
   constructor(storage: BackupStorage, store?: ObjectStore) {
@@ -53,11 +53,11 @@ export class BackupDirectory {
     this.storage.close()
   }
 
-  /** Makes the directory and its folders. Refuses one that holds anything else. */
+  /** Creates the directory and its folders. Rejects if it has unrelated files and no backups. */
   async prepare(): Promise<void> {
     const names = await this.storage.names('')
-    const foreign = names.find((name) => !FOLDERS.includes(name) && !HARMLESS.test(name))
-    if (foreign !== undefined && !(await this.ids()).length) {
+    const foreign = names.find((name) => !FOLDERS.includes(name) && !SYSTEM_FILE.test(name))
+    if (foreign !== undefined && (await this.ids()).length === 0) {
       throw backupFailure(
         `${this.path} contains unrelated files, such as ${foreign}`,
         `Specify an empty or new directory, such as ${this.path}/aether.`,
@@ -66,14 +66,14 @@ export class BackupDirectory {
     await this.storage.prepare(FOLDERS)
   }
 
-  /** The ids of the complete backups, oldest first. */
+  /** Returns the ids of the completed backups, oldest first. */
   async ids(): Promise<string[]> {
     const names = await this.storage.names('backups')
     const ids = names.filter((name) => name.endsWith('.json')).map((name) => name.slice(0, -5))
     return ids.filter((id) => BACKUP_ID.test(id)).sort()
   }
 
-  /** Rejects when a later Aether wrote it in another format. */
+  /** Reads a table of contents. Rejects if a later release wrote it in a newer format. */
   async readBackup(id: string): Promise<Result<Backup, Damage>> {
     const file = contentsFile(id)
     const bytes = await this.#read(file)
@@ -87,7 +87,7 @@ export class BackupDirectory {
     )
   }
 
-  /** Completes a backup, once all its objects are durable. */
+  /** Completes a backup: syncs its objects, and then writes its table of contents. */
   async writeBackup(contents: Contents): Promise<Backup> {
     await this.storage.sync('objects')
     const { id, text } = encodeContents(contents, (await this.ids()).at(-1))
@@ -97,7 +97,7 @@ export class BackupDirectory {
     return { ...contents, id }
   }
 
-  /** Durable when it resolves, so that their objects may be removed. */
+  /** Removes backups durably, so that it is safe to remove their objects afterwards. */
   async removeBackups(ids: readonly string[]): Promise<void> {
     for (const id of ids) await this.storage.remove(contentsFile(id))
     if (ids.length > 0) await this.storage.sync('backups')
@@ -113,7 +113,7 @@ export class BackupDirectory {
     return objects
   }
 
-  /** The bytes of an object, checked against its digest. */
+  /** Reads an object and verifies it against its digest. */
   async readObject(digest: Digest): Promise<Result<Uint8Array, Damage>> {
     const file = objectFile(digest)
     const bytes = await this.#read(file)
@@ -137,7 +137,7 @@ export class BackupDirectory {
     return ok({ entries, sizeBytes: bytes.value.length })
   }
 
-  /** The entries of all its pages, in order. */
+  /** Returns the entries of all pages of a section, in order. */
   async readSection({ pages }: Section): Promise<Result<Entry[], Damage>> {
     const decoded: Entry[][] = []
     for (const digest of pages) {
@@ -169,12 +169,12 @@ export class BackupDirectory {
   }
 }
 
-/** The SHA-256 of an object. */
+/** Returns the SHA-256 of an object. */
 export async function digestOf(bytes: Uint8Array): Promise<Digest> {
   return (await stepwiseHash('sha256', bytes)).toString('hex') as Digest
 }
 
-/** Relative to the directory. */
+/** Returns the path of a table of contents, relative to the backup directory. */
 export function contentsFile(id: string): string {
   return `backups/${id}.json`
 }

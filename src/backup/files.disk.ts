@@ -1,20 +1,24 @@
 import { open, readdir } from 'node:fs/promises'
 
-/** Writes a new file that only this user may read, and syncs it. Rejects if it exists. */
+/** Writes and syncs a new file that only its owner can read. Rejects if the file exists. */
 export async function writeSynced(path: string, content: Uint8Array | string): Promise<void> {
   await using file = await open(path, 'wx', 0o600)
   const bytes = typeof content === 'string' ? Buffer.from(content) : content
-  // `writeFile` would take a turn on another thread for each 512 KiB.
-  for (let at = 0; at < bytes.length; ) at += (await file.write(bytes, at)).bytesWritten
+  // `writeFile` would make a round trip to the thread pool for every 512 KiB.
+  let offset = 0
+  while (offset < bytes.length) {
+    const { bytesWritten } = await file.write(bytes, offset)
+    offset += bytesWritten
+  }
   await file.datasync()
 }
 
-/** The names in a directory; none if it does not exist. */
+/** Lists the names in a directory. Returns an empty list if the directory does not exist. */
 export async function namesIn(path: string): Promise<string[]> {
   return (await unlessMissing(readdir(path))) ?? []
 }
 
-/** Undefined when the operation fails because its file does not exist. */
+/** Returns the operation's result, or undefined if it fails because its file does not exist. */
 export async function unlessMissing<T>(operation: Promise<T>): Promise<T | undefined> {
   try {
     return await operation
@@ -24,7 +28,7 @@ export async function unlessMissing<T>(operation: Promise<T>): Promise<T | undef
   }
 }
 
-/** The system's code of an error, or the empty text. */
+/** Returns the system error code, such as `ENOENT`, or an empty string if there is none. */
 export function codeOf(error: unknown): string {
   return (error as NodeJS.ErrnoException | undefined)?.code ?? ''
 }

@@ -1,4 +1,4 @@
-/** The format of backups, and the ports of the servers that they are taken from and restored to. */
+/** The backup format, and the ports through which a server is backed up and restored. */
 export { CHUNK_BYTES_MAX, Reference } from './blob-list.ts'
 export {
   BACKUP_ID,

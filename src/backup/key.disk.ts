@@ -1,4 +1,4 @@
-/** The key that encrypts the control state in backups: 32 random bytes, in a file as hex. */
+/** The key that encrypts the control state in backups: 32 random bytes, stored in a file as hex. */
 
 import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto'
 import { readFile, realpath } from 'node:fs/promises'
@@ -18,7 +18,7 @@ const TAG_BYTES = 16
 
 export class BackupKey {
   readonly file: string
-  /** Names the key in backups and messages. Reveals nothing of it. */
+  /** Identifies the key in backups and messages without revealing it. */
   readonly id: string
   readonly #bytes: Uint8Array
 
@@ -28,11 +28,11 @@ export class BackupKey {
     this.#bytes = bytes
   }
 
-  /** Undefined when the file does not exist. */
+  /** Reads a key file. Returns undefined if the file does not exist. */
   static async read(file: string): Promise<BackupKey | undefined> {
     const text = await unlessMissing(readFile(file, 'latin1'))
     if (text === undefined) return undefined
-    // A key that comes back from a password manager may have a BOM, CRLF, capitals, or be UTF-16.
+    // A key saved from a password manager may have a BOM, CRLF or uppercase digits, or be UTF-16.
     const digits = text.replace(/^(\xef\xbb\xbf|\xff\xfe|\xfe\xff)/, '').replace(/[\s\0]/g, '')
     if (/^[0-9a-f]{64}$/i.test(digits)) return new BackupKey(file, Buffer.from(digits, 'hex'))
     throw backupFailure(
@@ -41,7 +41,7 @@ export class BackupKey {
     )
   }
 
-  /** Makes a new key, durably. Rejects when the file exists. */
+  /** Generates a key and writes it durably. Rejects if the file exists. */
   static async create(file: string): Promise<BackupKey> {
     const bytes = randomBytes(32)
     makeDirectory(dirname(file))
@@ -50,7 +50,10 @@ export class BackupKey {
     return new BackupKey(file, bytes)
   }
 
-  /** The value for `Contents.control`: AES-256-GCM, which also authenticates the sections. */
+  /**
+   * Encrypts the control state with AES-256-GCM, which also authenticates the sections. Returns the
+   * value for `Contents.control`.
+   */
   encrypt(control: readonly ControlRecord[], contents: Pick<Contents, 'sections'>): string {
     const nonce = randomBytes(NONCE_BYTES)
     const cipher = createCipheriv('aes-256-gcm', this.#bytes, nonce)
@@ -59,7 +62,9 @@ export class BackupKey {
     return Buffer.concat([nonce, ...body, cipher.getAuthTag()]).toString('base64')
   }
 
-  /** Undefined when the backup was altered, or has another key. */
+  /**
+   * Decrypts the control state. Returns undefined if the backup was altered or uses another key.
+   */
   decrypt(contents: Contents): ControlRecord[] | undefined {
     const sealed = Buffer.from(contents.control, 'base64')
     try {
@@ -69,14 +74,15 @@ export class BackupKey {
       })
       cipher.setAAD(utf8(authenticatedText(contents))).setAuthTag(sealed.subarray(-TAG_BYTES))
       const body = [cipher.update(sealed.subarray(NONCE_BYTES, -TAG_BYTES)), cipher.final()]
-      return z.array(ControlRecord).safeParse(parseJson(Buffer.concat(body).toString())).data
+      const json = parseJson(Buffer.concat(body).toString())
+      return z.array(ControlRecord).safeParse(json).data
     } catch {
       return undefined
     }
   }
 }
 
-/** Whether `file` lies in `directory`, after following links. Neither has to exist. */
+/** Reports whether `file` is inside `directory`, following symlinks. Neither has to exist. */
 export async function isInside(file: string, directory: string): Promise<boolean> {
   return (await resolveLinks(file)).startsWith(join(await resolveLinks(directory), sep))
 }

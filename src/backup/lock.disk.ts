@@ -1,6 +1,7 @@
 /**
- * Lets one process at a time write to a directory of backups, in any storage. Each writer makes
- * a file of its own and then looks for others, so of two at least one sees the other.
+ * A lock that lets one process at a time write to a backup directory, on any storage. Each writer
+ * creates its own lock file and then looks for other lock files, so at least one of two competing
+ * writers sees the other.
  */
 
 import { randomUUID } from 'node:crypto'
@@ -13,25 +14,31 @@ import { backupFailure } from './failure.ts'
 import { codeOf } from './files.disk.ts'
 import type { BackupStorage } from './storage.ts'
 
-/** A lock that was not refreshed for this long has no holder. Holders refresh twice a minute. */
+/** Age at which an unrefreshed lock counts as abandoned. Holders refresh twice a minute. */
 const STALE_MS = 300_000
 
-/** Less than the time between two refreshes by a holder's timer. Stores limit the writes of a key. */
+/**
+ * Minimum time between writes of the lock file, since object stores limit the write rate per key.
+ * Shorter than the holder's refresh interval.
+ */
 const REWRITE_MS = 20_000
 
-/** `namespace` tells containers with the same host name apart, where the system has one. */
+/**
+ * Content of a lock file. `namespace` is the PID namespace, where available; it distinguishes
+ * containers with the same host name.
+ */
 const Holder = z.object({ host: z.string(), namespace: z.string(), pid: z.int().positive() })
 
 type Holder = z.output<typeof Holder>
 
-/** Another process holds the lock. */
+/** Thrown when another process holds the lock. */
 export class DirectoryBusy extends AetherError {}
 
 export class DirectoryLock {
   readonly #storage: BackupStorage
   readonly #file: string
   readonly #text: string
-  /** By the wall clock, which also counts the time in which the machine was suspended. */
+  /** Time of the last write. Uses the wall clock, which also advances during system suspend. */
   #writtenMs = Date.now()
   #rewriting: Promise<boolean> | undefined
 
@@ -41,20 +48,20 @@ export class DirectoryLock {
     this.#text = text
   }
 
-  /** Rejects while another process holds the lock. */
+  /** Acquires the lock. Rejects if another process holds it. */
   static async acquire(storage: BackupStorage): Promise<DirectoryLock> {
     const namespace = await readlink('/proc/self/ns/pid').catch(() => '')
     const self = { host: hostname(), namespace, pid: process.pid }
-    const own = `locks/${randomUUID()}`
-    const lock = new DirectoryLock(storage, own, JSON.stringify(self))
-    await storage.touch(own, lock.#text, false)
+    const ownFile = `locks/${randomUUID()}`
+    const lock = new DirectoryLock(storage, ownFile, JSON.stringify(self))
+    await storage.touch(ownFile, lock.#text, false)
     try {
-      // The time of the storage, whose clock may differ from this machine's.
-      const nowMs = (await storage.modifiedMs(own)) ?? 0
+      // Use the storage's clock, which may differ from this machine's clock.
+      const nowMs = (await storage.modifiedMs(ownFile)) ?? 0
       for (const name of await storage.names('locks')) {
-        const other = `locks/${name}`
-        if (other === own || !/^[0-9a-f-]{36}$/.test(name)) continue
-        await removeStale(storage, other, self, nowMs)
+        const otherFile = `locks/${name}`
+        if (otherFile === ownFile || !/^[0-9a-f-]{36}$/.test(name)) continue
+        await removeStale(storage, otherFile, self, nowMs)
       }
     } catch (error) {
       await lock.release()
@@ -63,7 +70,10 @@ export class DirectoryLock {
     return lock
   }
 
-  /** Keeps the lock alive; call it at any rate. Rejects when another process has taken it for stale. */
+  /**
+   * Keeps the lock alive. May be called at any frequency. Rejects if another process has removed
+   * the lock as stale.
+   */
   async refresh(): Promise<void> {
     const isDue = Math.abs(Date.now() - this.#writtenMs) >= REWRITE_MS
     const isHeld = isDue
@@ -76,7 +86,7 @@ export class DirectoryLock {
     )
   }
 
-  /** Calls at the same time share one write. False when the lock is gone. */
+  /** Rewrites the lock file, and returns false if it is gone. Concurrent calls share one write. */
   #rewrite(): Promise<boolean> {
     const startMs = Date.now()
     this.#rewriting ??= this.#storage
@@ -96,7 +106,7 @@ export class DirectoryLock {
   }
 }
 
-/** Rejects if the lock in `file` may still be held. */
+/** Removes the lock `file` if it is stale. Rejects if it may still be held. */
 async function removeStale(
   storage: BackupStorage,
   file: string,
@@ -106,15 +116,16 @@ async function removeStale(
   const [modifiedMs, bytes] = await Promise.all([storage.modifiedMs(file), storage.read(file)])
   if (modifiedMs === undefined || bytes === undefined) return
   const holder = Holder.safeParse(parseJson(new TextDecoder().decode(bytes))).data
-  const isHere = holder?.host === self.host && holder.namespace === self.namespace
-  if (nowMs - modifiedMs > STALE_MS || (isHere && !isRunning(holder.pid))) {
+  const isLocal = holder?.host === self.host && holder.namespace === self.namespace
+  const hasExpired = nowMs - modifiedMs > STALE_MS
+  if (hasExpired || (isLocal && !isRunning(holder.pid))) {
     await storage.remove(file)
     return
   }
-  const who = holder === undefined ? '' : ` (process ${holder.pid} on ${holder.host})`
+  const holderText = holder === undefined ? '' : ` (process ${holder.pid} on ${holder.host})`
   throw new DirectoryBusy(
     'backup-failed',
-    `another backup is writing to this directory${who}`,
+    `another backup is writing to this directory${holderText}`,
     `Wait until it has finished. If it was killed, its lock expires within ${STALE_MS / 60_000} minutes.`,
   )
 }

@@ -1,7 +1,8 @@
 /**
- * Decides which pages of the previous backup a section keeps when its partition is read whole. The
- * new section is those pages in their order, followed by pages with all other entries. So it adds
- * what has changed, wherever that is in the order of the keys.
+ * Decides which pages of the previous backup a section can reuse when its partition is read in
+ * full. The new section consists of the reused pages in their original order, followed by new pages
+ * with all other entries. A backup therefore adds only the changed entries, wherever they are in
+ * the key order.
  */
 import { crc32 } from '../base/hash.ts'
 import type { Digest } from '../base/ids.ts'
@@ -9,30 +10,36 @@ import type { Version } from '../base/port.ts'
 import { isSameVersion } from '../base/write-version.ts'
 import { type Entry, encodedBytes, entryName } from './page.ts'
 
-/** Smaller pages are merged when a section has too many, which bounds the table of contents. */
+/**
+ * Size below which a page counts as small. Small pages are merged when a section has too many of
+ * them, which limits the size of the table of contents.
+ */
 const SMALL_PAGE_BYTES = 128 * 1_024
 const SMALL_PAGES_MAX = 8
 
-/** A page is dropped when less than this share of it is current. */
+/** Minimum share of current entries in a page, by size. A page with less is dropped. */
 const CURRENT_SHARE_MIN = 0.5
 
 export type StoredPage = { readonly digest: Digest; readonly sizeBytes: number }
 
 type OldPage = StoredPage & {
-  /** The keys that have a value in the page, whether or not a later page replaces it. */
+  /** Keys that have a value in this page, even if a later page replaces the value. */
   readonly keys: KeyState[]
-  /** The size of the entries that the partition still has. */
+  /** Size of the page's entries that are unchanged in the partition. */
   currentBytes: number
 }
 
 type KeyState = {
-  /** The key's last entry in the old pages. Undefined when that is a deletion. */
+  /** The key's last entry in the old pages. Undefined if that entry is a deletion. */
   last: { readonly page: OldPage; readonly version: Version; readonly checksum: number } | undefined
-  /** What the partition has under the key. */
+  /** State of the key in the partition, compared with `last`. */
   state: 'deleted' | 'changed' | 'unchanged'
 }
 
-/** Call `addOld` for each old page, `isChanged` for each entry of the partition, and then `plan`. */
+/**
+ * Plans the page reuse for one section. Call `addOld` for each old page, `isChanged` for each entry
+ * of the partition, and then `plan`.
+ */
 export class PageReuse {
   readonly #pages: OldPage[] = []
   readonly #keys = new Map<string, KeyState>()
@@ -54,12 +61,15 @@ export class PageReuse {
     }
   }
 
-  /** Whether the entry has to be written, since the old pages do not end with it. */
+  /**
+   * Reports whether the entry differs from its key's last entry in the old pages, and so has to be
+   * written. Records the result for `plan`.
+   */
   isChanged(entry: Entry): boolean {
     const key = this.#keys.get(entryName(entry))
     if (key === undefined) return true
     const { last } = key
-    // A restore gives out new versions, so an equal version can have another value.
+    // A restore assigns new versions, so the same version can have a different value.
     const isSame =
       last !== undefined &&
       isSameVersion(last.version, entry.version) &&
@@ -70,8 +80,8 @@ export class PageReuse {
   }
 
   /**
-   * Returns the pages that stay, and the dropped pages whose current entries have to be written
-   * again. No page stays that has the value of a deleted key.
+   * Returns the pages to keep, and the dropped pages whose current entries have to be written
+   * again. A page that contains the value of a deleted key is never kept.
    */
   plan(): { readonly kept: readonly StoredPage[]; readonly dropped: readonly StoredPage[] } {
     const usable = this.#pages.filter(
@@ -80,7 +90,8 @@ export class PageReuse {
         keys.every(({ state }) => state !== 'deleted'),
     )
     const large = usable.filter(({ sizeBytes }) => sizeBytes >= SMALL_PAGE_BYTES)
-    const kept = new Set(usable.length - large.length > SMALL_PAGES_MAX ? large : usable)
+    const hasTooManySmallPages = usable.length - large.length > SMALL_PAGES_MAX
+    const kept = new Set(hasTooManySmallPages ? large : usable)
     const dropped = this.#pages.filter((page) => !kept.has(page) && page.currentBytes > 0)
     return { kept: [...kept], dropped }
   }

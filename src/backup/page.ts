@@ -1,5 +1,6 @@
 /**
- * A page of a backup: entries of the map, one after the other. `docs/extend/backup-format.md` specifies it.
+ * A backup page: a sequence of map entries, as specified in `docs/extend/backup-format.md`. Each
+ * entry has this layout:
  *
  *     flags (1)  sized(space)  sized(partition key)  sized(sort key)  version (10)  sized(value)
  */
@@ -12,10 +13,10 @@ export type Entry = {
   readonly isEventual: boolean
   readonly partitionKey: string
   readonly sortKey: string
-  /** Orders the entries of one partition key. Equal for those that were written together. */
+  /** Write order within a partition key. Entries that were written together have equal versions. */
   readonly version: Version
   readonly value: Uint8Array
-  /** The entry only removes the earlier entries of its key. Format 2. */
+  /** Marks a deletion, which removes the earlier entries of its key. Requires format 2. */
   readonly isDeleted?: true
 }
 
@@ -24,7 +25,7 @@ type EntryKey = Pick<Entry, 'space' | 'partitionKey' | 'sortKey'>
 const EVENTUAL = 1
 const DELETED = 2
 
-/** The flags, four sizes and the version. */
+/** Size of the flags, the four length prefixes and the version. */
 const ENTRY_OVERHEAD_BYTES = 27
 
 export function deletionOf({ space, partitionKey, sortKey }: EntryKey): Entry {
@@ -32,12 +33,12 @@ export function deletionOf({ space, partitionKey, sortKey }: EntryKey): Entry {
   return { space, partitionKey, sortKey, ...empty, isDeleted: true }
 }
 
-/** Returns a text that differs for any two keys. Space names have no slash. */
+/** Returns a string that identifies a key uniquely, given that space names contain no slash. */
 export function entryName({ space, partitionKey, sortKey }: EntryKey): string {
   return `${space}/${partitionKey.length}/${partitionKey}${sortKey}`
 }
 
-/** Returns the entry's size in a page; a little less if its key is not ASCII. */
+/** Returns the entry's size in a page. Slightly underestimates it if the key is not ASCII. */
 export function encodedBytes({ space, partitionKey, sortKey, value }: Entry): number {
   return ENTRY_OVERHEAD_BYTES + space.length + partitionKey.length + sortKey.length + value.length
 }
@@ -53,7 +54,7 @@ export function encodePage(entries: readonly Entry[]): Uint8Array {
   })
 }
 
-/** The values are views of `bytes`. Undefined for bytes that are no page. */
+/** Decodes a page, or returns undefined if it is malformed. The values are views of `bytes`. */
 export function decodePage(bytes: Uint8Array): Entry[] | undefined {
   const reader = new BinaryReader(bytes)
   const entries: Entry[] = []
@@ -78,8 +79,8 @@ export function decodePage(bytes: Uint8Array): Entry[] | undefined {
 }
 
 /**
- * Groups entries by partition key, each group in the order in which it was written. Of several
- * entries with the same key the last one counts, and deleted keys are left out.
+ * Groups entries by partition key, and sorts each group in write order. If a key has several
+ * entries, the last entry wins. Deleted keys are omitted.
  */
 export function byPartitionKey(entries: readonly Entry[]): Entry[][] {
   const groups = Map.groupBy(entries, ({ space, partitionKey }) => `${space}/${partitionKey}`)
@@ -92,8 +93,9 @@ export function byPartitionKey(entries: readonly Entry[]): Entry[][] {
 }
 
 /**
- * Cuts a list into batches of at most `countMax` entries and `bytesMax` bytes. Neighbours that were
- * written together stay together, even beyond the limits: readers may rely on their equal versions.
+ * Splits entries into batches of at most `countMax` entries and `bytesMax` bytes. Adjacent entries
+ * that were written together stay in one batch even if it exceeds the limits, because readers may
+ * rely on their equal versions.
  */
 export function* batches(
   entries: readonly Entry[],
@@ -101,8 +103,8 @@ export function* batches(
 ): Generator<Entry[]> {
   let batch: Entry[] = []
   let batchBytes = 0
-  for (const write of writesOf(entries)) {
-    const writeBytes = write.reduce((sum, entry) => sum + bytesAtMost(entry), 0)
+  for (const write of groupByWrite(entries)) {
+    const writeBytes = write.reduce((sum, entry) => sum + encodedBytesMax(entry), 0)
     const isFull = batch.length + write.length > countMax || batchBytes + writeBytes > bytesMax
     if (isFull && batch.length > 0) {
       yield batch
@@ -115,7 +117,8 @@ export function* batches(
   if (batch.length > 0) yield batch
 }
 
-function* writesOf(entries: readonly Entry[]): Generator<Entry[]> {
+/** Yields the runs of adjacent entries that have the same version. */
+function* groupByWrite(entries: readonly Entry[]): Generator<Entry[]> {
   let write: Entry[] = []
   for (const entry of entries) {
     const [first] = write
@@ -128,7 +131,10 @@ function* writesOf(entries: readonly Entry[]): Generator<Entry[]> {
   if (write.length > 0) yield write
 }
 
-/** A UTF-16 unit takes up to three bytes; flags, sizes, version and space take up to 91. */
-function bytesAtMost({ partitionKey, sortKey, value }: Entry): number {
+/**
+ * Returns an upper bound for an entry's encoded size. A UTF-16 code unit takes up to three bytes,
+ * and the flags, length prefixes, version and space take up to 91.
+ */
+function encodedBytesMax({ partitionKey, sortKey, value }: Entry): number {
   return 91 + 3 * (partitionKey.length + sortKey.length) + value.length
 }

@@ -1,23 +1,29 @@
 /**
- * A server as backups and restores see it: inside a node, or over HTTP from the command line.
- * Every method rejects with an AetherError that says what to do.
+ * The server interfaces for backup and restore. They are implemented inside a node, and over HTTP
+ * for the command line. Every method rejects with an AetherError that says what to do.
  */
 import type { BlobReference, Digest } from '../base/ids.ts'
 import type { ControlRecord, Group } from './contents.ts'
 
 export interface BackupSource {
-  /** Pauses the deletion of blobs until the lease ends. */
+  /** Starts a backup. Blob deletion is paused until the returned lease is released or expires. */
   begin(): Promise<BackupStart>
-  /** Extends the lease by some minutes. False when it has expired: blobs may have been deleted. */
+  /**
+   * Extends the lease by a few minutes. Returns false if the lease has expired, in which case blobs
+   * may have been deleted.
+   */
   renew(lease: string): Promise<boolean>
-  /** `createdMs` is given when the backup was completed. */
+  /** Releases the lease. `createdMs` is set if the backup is complete. */
   end(lease: string, createdMs: number | undefined): Promise<void>
   control(): Promise<readonly ControlRecord[]>
-  /** The current cursor of each partition; the empty text for those without entries. */
+  /** Returns the current cursor of each partition, or an empty string for an empty partition. */
   cursors(): Promise<readonly string[]>
-  /** Undefined when the server cannot continue at `after`: read the section from its start. */
+  /**
+   * Returns a page, or undefined if the server cannot resume at `after`. The caller must then read
+   * the section from the start.
+   */
   page(query: PageQuery): Promise<SourcePage | undefined>
-  /** Fills `into` with bytes of a blob from `start` on. False when they are damaged or gone. */
+  /** Fills `into` with a blob's bytes from offset `start`. Returns false if they are unreadable. */
   readBlob(digest: Digest, start: number, into: Uint8Array): Promise<boolean>
 }
 
@@ -26,15 +32,15 @@ export type BackupStart = {
   readonly origin: string
   readonly aetherVersion: string
   /**
-   * The cluster's time, which dates the backup and so decides which ones are pruned. Absent from
-   * servers up to 0.3.0.
+   * Cluster time. It becomes the backup's timestamp, which decides which backups are pruned. Absent
+   * from servers up to 0.3.0.
    */
   readonly nowMs?: number | undefined
-  /** As in `Contents`. */
+  /** Persistent caches and data directories that the backup omits. */
   readonly excluded?: readonly string[] | undefined
   /**
-   * The partitions whose records are read after all other records, because entries move into them
-   * from other partitions. Absent from servers up to 0.5.0.
+   * Partitions whose records must be read last, because entries move into them from other
+   * partitions. Absent from servers up to 0.5.0.
    */
   readonly lastPartitions?: readonly number[] | undefined
 }
@@ -42,36 +48,45 @@ export type BackupStart = {
 export type PageQuery = {
   readonly group: Group
   readonly partition: number
-  /** The cursor in the previous backup, if the changes since then would do. */
+  /** The section's cursor in the previous backup. Set if the changes since then are sufficient. */
   readonly since?: string | undefined
   /** The `next` of the previous page. */
   readonly after?: string | undefined
-  /** An update may contain deletions. Without this, a deletion makes the server send all entries. */
+  /**
+   * Allows an update to contain deletions. Without it, any deletion makes the server send all
+   * entries.
+   */
   readonly deletions?: 'list' | undefined
 }
 
 export type SourcePage = {
   readonly cursor: string
-  /** The page has the changes after `since`, and is not the beginning of all entries. */
+  /** True if the page holds the changes after `since`, instead of starting a full listing. */
   readonly isUpdate: boolean
   readonly hasDeletions?: boolean | undefined
   readonly next?: string | undefined
   readonly bytes: Uint8Array
-  /** What the page lacks, since it is damaged on the server: paths of files, or other records. */
+  /** File paths and other records that are missing from the page because they are damaged. */
   readonly unreadableRecords?: readonly string[] | undefined
   readonly unreadableBlobs?: readonly Digest[] | undefined
 }
 
-/** Every call may be repeated. All but `begin` are refused unless that restore has begun. */
+/**
+ * A server that is being restored. Every call may be retried. All calls except `begin` are rejected
+ * unless the restore of `backup` has begun.
+ */
 export interface RestoreTarget {
-  /** Refused unless the server is empty, or has the unfinished restore of this backup. */
+  /**
+   * Starts or resumes a restore. Rejects unless the server is empty, or has an unfinished restore
+   * of this backup.
+   */
   begin(backup: string): Promise<void>
-  /** Adds the references to those blobs that exist, and resolves with the digests of the others. */
+  /** Adds the references to the blobs that exist, and returns the digests of the missing blobs. */
   retainBlobs(backup: string, blobs: readonly ReferencedBlob[]): Promise<readonly Digest[]>
   putBlob(backup: string, blob: BlobUpload): Promise<void>
-  /** Writes the entries of a page, those of each partition key in the order of their versions. */
+  /** Writes the entries of a page, in version order within each partition key. */
   putEntries(backup: string, page: Uint8Array): Promise<void>
-  /** Writes the control state and ends the restore. */
+  /** Writes the control state and completes the restore. */
   finish(backup: string, control: readonly ControlRecord[]): Promise<RestoreEnd>
 }
 
@@ -84,14 +99,14 @@ export type BlobUpload = {
   readonly digest: Digest
   readonly reference: BlobReference
   readonly sizeBytes: number
-  /** Called once for each attempt. */
+  /** Opens the blob's content. Called once for each upload attempt. */
   open(): AsyncIterable<Uint8Array>
 }
 
 export type RestoreEnd = {
-  /** Tokens of the server that had the name of a restored one. They stay valid. */
+  /** Existing tokens that were renamed because a restored token has their name. They stay valid. */
   readonly renamedTokens: readonly { readonly from: string; readonly to: string }[]
 }
 
-/** Reports how far a step is. `totalBytes` is undefined while unknown. */
+/** Reports the progress of a step. `totalBytes` is undefined while the total is unknown. */
 export type OnProgress = (step: string, doneBytes: number, totalBytes?: number) => void

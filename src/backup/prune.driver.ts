@@ -6,42 +6,44 @@ import type { DirectoryLock } from './lock.disk.ts'
 export type PruneOptions = {
   readonly directory: BackupDirectory
   readonly lock: DirectoryLock
-  /** The backup that was just made. */
+  /** The backup that was just created. */
   readonly newest: Backup
   readonly keep: number | undefined
-  /** The objects that `newest` does not need. Changed by the call. */
+  /** Objects that `newest` does not reference. `prune` modifies this set. */
   readonly unused: Set<Digest>
 }
 
 export type Pruned = {
-  /** The ids of the backups that were removed. */
+  /** Ids of the removed backups. */
   readonly removed: readonly string[]
-  /** A file of an older backup that is unreadable, so that no object could be removed. */
+  /** An unreadable file of an older backup. If set, no objects were removed. */
   readonly damage: Damage | undefined
 }
 
 /**
- * Removes all but the newest `keep` backups, then the objects that no backup needs. The newest whole
- * backup stays in any case: it has the only good copy of what the later ones lack.
+ * Removes all but the newest `keep` backups, and then the objects that no backup references. The
+ * newest complete backup is always kept, since it has the only good copy of the data that is
+ * missing from later backups.
  */
 export async function prune(options: PruneOptions): Promise<Pruned> {
   const { directory, lock, newest, keep = Number.POSITIVE_INFINITY, unused } = options
   const others = (await directory.ids()).filter((id) => id !== newest.id).reverse()
-  const whole = countUnreadable(newest) === 0 ? newest.id : await firstWhole(directory, others)
-  const older = others.filter((id, at) => at < keep - 1 || id === whole)
-  const removed = others.filter((id) => !older.includes(id))
+  const completeId =
+    countUnreadable(newest) === 0 ? newest.id : await findComplete(directory, others)
+  const kept = others.filter((id, index) => index < keep - 1 || id === completeId)
+  const removed = others.filter((id) => !kept.includes(id))
   await directory.removeBackups(removed)
-  const damage = await dropNeeded(directory, older, unused)
+  const damage = await excludeReferenced(directory, kept, unused)
   if (damage !== undefined) return { removed, damage }
   for (const digest of unused) {
-    // A process that has taken over the directory relies on every object that it has found there.
+    // Stop if the lock is lost: its new holder relies on every object that it has listed.
     await lock.refresh()
     await directory.removeObject(digest)
   }
   return { removed, damage: undefined }
 }
 
-async function firstWhole(
+async function findComplete(
   directory: BackupDirectory,
   ids: readonly string[],
 ): Promise<string | undefined> {
@@ -52,13 +54,16 @@ async function firstWhole(
   return undefined
 }
 
-/** Takes what these backups need out of `unused`, or returns why that is unknown. */
-async function dropNeeded(
+/**
+ * Removes the objects that these backups reference from `unused`. Returns the damage if a backup
+ * cannot be read, so that its references are unknown.
+ */
+async function excludeReferenced(
   directory: BackupDirectory,
   ids: readonly string[],
   unused: Set<Digest>,
 ): Promise<Damage | undefined> {
-  const listed = new Set<string>()
+  const seenSections = new Set<string>()
   for (const id of ids) {
     if (unused.size === 0) break
     const backup = await directory.readBackup(id)
@@ -68,8 +73,8 @@ async function dropNeeded(
       for (const page of pages) unused.delete(page)
     }
     for (const section of sections.blobs) {
-      if (unused.size === 0 || listed.has(section.pages.join())) continue
-      listed.add(section.pages.join())
+      if (unused.size === 0 || seenSections.has(section.pages.join())) continue
+      seenSections.add(section.pages.join())
       const blobs = await directory.readBlobs(section)
       if (!blobs.ok) return blobs.error
       for (const { digest } of blobs.value.flatMap(({ chunks }) => chunks)) unused.delete(digest)

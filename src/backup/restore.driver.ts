@@ -1,6 +1,7 @@
 /**
- * Restores a backup in the opposite order of its reading: blobs, directories, records, and last the
- * control state. So the server never has a record without its file, also when this is interrupted.
+ * Restores a backup in the reverse order of its creation: blobs, directories, records, and finally
+ * the control state. The server therefore never has a record without its file, even if the restore
+ * is interrupted.
  */
 
 import { concurrently } from '../base/concurrently.ts'
@@ -17,29 +18,29 @@ export type RestoreOptions = {
   /** The decrypted control state of the backup. */
   readonly control: readonly ControlRecord[]
   readonly target: RestoreTarget
-  /** Finish even though files of the backup are damaged. */
+  /** Whether to finish the restore even if backup files are damaged. */
   readonly skipsDamaged: boolean
   readonly onProgress: OnProgress
 }
 
 export type Restored = {
-  /** The files of the backup whose content was left out. */
+  /** Damaged backup files, whose content was not restored. */
   readonly damage: readonly Damage[]
-  /** Undefined when the restore was left unfinished because of the damage. */
+  /** Undefined if the restore was left unfinished because of the damage. */
   readonly end: RestoreEnd | undefined
 }
 
-/** Sections at a time. Each is in memory whole, since its entries have to be sorted. */
+/** Number of sections restored concurrently. Each is loaded in full to sort its entries. */
 const CONCURRENCY = 8
 
-/** The entries of one request. */
-const REQUEST = { countMax: 1_000, bytesMax: 2 * 1_024 * 1_024 }
+/** Limits for the entries of one `putEntries` request. */
+const BATCH_LIMITS = { countMax: 1_000, bytesMax: 2 * 1_024 * 1_024 }
 
-/** Blobs in one question about those that exist: 2 MiB with the most references each can have. */
+/** Blobs per `retainBlobs` request. This is 2 MiB if each has the maximum number of references. */
 const BLOBS_PER_REQUEST = 64
 
-/** No record has this reference, so nothing ever releases it. */
-const PERMANENT = '0'.repeat(32) as BlobReference
+/** Reference that keeps a blob permanently. No record has it, so it is never released. */
+const PERMANENT_REFERENCE = '0'.repeat(32) as BlobReference
 
 export class BackupRestore {
   readonly #options: RestoreOptions
@@ -50,7 +51,7 @@ export class BackupRestore {
     this.#options = options
   }
 
-  /** Running it again continues an interrupted restore, without sending its blobs again. */
+  /** Runs the restore. A rerun resumes an interrupted restore without uploading its blobs again. */
   async run(): Promise<Restored> {
     const { backup, target, control, skipsDamaged } = this.#options
     const { blobs, directories, records } = backup.sections
@@ -66,17 +67,19 @@ export class BackupRestore {
   async #restoreBlobs(section: Section): Promise<void> {
     const { directory, backup, target } = this.#options
     const listed = await directory.readBlobs(section)
-    if (!listed.ok) return this.#note(listed.error)
+    if (!listed.ok) return this.#recordDamage(listed.error)
     const blobs = listed.value.filter(({ digest }) => !backup.unreadableBlobs.includes(digest))
-    for (let at = 0; at < blobs.length; at += BLOBS_PER_REQUEST) {
-      const some = blobs.slice(at, at + BLOBS_PER_REQUEST)
-      const missing = new Set(await target.retainBlobs(backup.id, some.map(withReferences)))
-      for (const blob of some) {
+    for (let offset = 0; offset < blobs.length; offset += BLOBS_PER_REQUEST) {
+      const blobBatch = blobs.slice(offset, offset + BLOBS_PER_REQUEST)
+      const missing = new Set(await target.retainBlobs(backup.id, blobBatch.map(withReferences)))
+      for (const blob of blobBatch) {
         if (missing.has(blob.digest)) await this.#upload(blob)
         else this.#advance(blob.sizeBytes)
       }
-      // An upload brings only the first reference.
-      const shared = some.filter((blob) => missing.has(blob.digest) && blob.references.length > 1)
+      // An upload sets only the first reference, so add the remaining references here.
+      const shared = blobBatch.filter(
+        (blob) => missing.has(blob.digest) && blob.references.length > 1,
+      )
       if (shared.length > 0) await target.retainBlobs(backup.id, shared.map(withReferences))
     }
   }
@@ -100,27 +103,27 @@ export class BackupRestore {
         advance(chunk.sizeBytes)
       }
     }
-    const [reference = PERMANENT] = references
+    const [reference = PERMANENT_REFERENCE] = references
     try {
       await target.putBlob(backup.id, { digest, reference, sizeBytes, open })
     } catch (error) {
-      // The target only knows that its upload broke off.
+      // The target reports only an aborted upload, so prefer the underlying read error.
       if (damage === undefined) throw readFailure ?? error
-      this.#note(damage)
+      this.#recordDamage(damage)
     }
   }
 
   async #restoreEntries(section: Section): Promise<void> {
     const { directory, backup, target } = this.#options
     const entries = await directory.readSection(section)
-    if (!entries.ok) return this.#note(entries.error)
-    for (const batch of batches(byPartitionKey(entries.value).flat(), REQUEST)) {
+    if (!entries.ok) return this.#recordDamage(entries.error)
+    for (const batch of batches(byPartitionKey(entries.value).flat(), BATCH_LIMITS)) {
       await target.putEntries(backup.id, encodePage(batch))
     }
     this.#advance(section.sizeBytes)
   }
 
-  #note(damage: Damage): void {
+  #recordDamage(damage: Damage): void {
     this.#damage.set(damage.file, damage)
   }
 
@@ -132,5 +135,5 @@ export class BackupRestore {
 }
 
 function withReferences({ digest, references }: ListedBlob) {
-  return { digest, references: references.length > 0 ? references : [PERMANENT] }
+  return { digest, references: references.length > 0 ? references : [PERMANENT_REFERENCE] }
 }

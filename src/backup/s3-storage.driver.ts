@@ -4,23 +4,29 @@ import { concurrently } from '../base/concurrently.ts'
 import type { ObjectStore } from '../storage/s3-client/index.ts'
 import type { BackupStorage, ListedFile } from './storage.ts'
 
-/** Far above a chunk, a page or a table of contents; bounds the memory that a wrong object takes. */
+/**
+ * Maximum size of an object that is read. It is far larger than any backup file, and limits the
+ * memory that an unexpected object can take.
+ */
 const FILE_BYTES_MAX = 256 * 1_024 * 1_024
 
-/** Enough to tell that a prefix holds other things, without listing a whole bucket. */
+/**
+ * Objects listed at the top level: enough to detect unrelated files without listing the entire
+ * bucket.
+ */
 const TOP_OBJECTS_MAX = 1_000
 
-/** Each is one small request. */
-const STATS_AT_ONCE = 16
+/** Number of concurrent `stat` calls. Each is one small request. */
+const STAT_CONCURRENCY = 16
 
-/** Cloudflare R2 and Google refuse to change one key more often than once a second. */
-const KEY_CHANGE_MS = 1_100
+/** Minimum time between changes of one key. Cloudflare R2 and Google allow one per second. */
+const KEY_CHANGE_INTERVAL_MS = 1_100
 
-/** The same layout in an object store, whose writes are atomic and durable by themselves. */
+/** Backup storage in an object store. Its writes are atomic and durable, and need no sync. */
 export class S3Storage implements BackupStorage {
   readonly location: string
   readonly #store: ObjectStore
-  #touched: { readonly file: string; readonly atMs: number } | undefined
+  #lastTouch: { readonly file: string; readonly atMs: number } | undefined
 
   constructor(store: ObjectStore) {
     this.location = store.url
@@ -34,24 +40,25 @@ export class S3Storage implements BackupStorage {
     for await (const { key } of this.#store.list(prefix)) {
       const [name = ''] = key.slice(prefix.length).split('/', 1)
       if (name !== '') names.add(name)
-      if (folder === '' && ++count >= TOP_OBJECTS_MAX) break
+      count++
+      if (folder === '' && count >= TOP_OBJECTS_MAX) break
     }
     return [...names]
   }
 
   async *filesBelow(folder: string): AsyncGenerator<ListedFile> {
-    const unknown: string[] = []
+    const unchecked: string[] = []
     for await (const { key, isArchived } of this.#store.list(`${folder}/`)) {
       const name = key.slice(folder.length + 1)
-      if (isArchived === undefined) unknown.push(name)
+      if (isArchived === undefined) unchecked.push(name)
       else yield { name, isArchived }
     }
-    const asked: ListedFile[] = []
-    await concurrently(unknown, STATS_AT_ONCE, async (name) => {
+    const checked: ListedFile[] = []
+    await concurrently(unchecked, STAT_CONCURRENCY, async (name) => {
       const found = await this.#store.stat(`${folder}/${name}`)
-      if (found !== undefined) asked.push({ name, isArchived: found.isArchived === true })
+      if (found !== undefined) checked.push({ name, isArchived: found.isArchived === true })
     })
-    yield* asked
+    yield* checked
   }
 
   read(file: string): Promise<Uint8Array | undefined> {
@@ -63,7 +70,7 @@ export class S3Storage implements BackupStorage {
   }
 
   async remove(file: string): Promise<void> {
-    await this.#untilChangeable(file)
+    await this.#waitForRateLimit(file)
     await this.#store.remove(file)
   }
 
@@ -74,10 +81,10 @@ export class S3Storage implements BackupStorage {
   async removePartial(): Promise<void> {}
 
   async touch(file: string, text: string, mustExist: boolean): Promise<boolean> {
-    await this.#untilChangeable(file)
+    await this.#waitForRateLimit(file)
     if (mustExist && (await this.#store.stat(file)) === undefined) return false
     await this.#store.put(file, Buffer.from(text), hash('sha256', text))
-    this.#touched = { file, atMs: performance.now() }
+    this.#lastTouch = { file, atMs: performance.now() }
     return true
   }
 
@@ -89,8 +96,8 @@ export class S3Storage implements BackupStorage {
     this.#store.close()
   }
 
-  async #untilChangeable(file: string): Promise<void> {
-    if (this.#touched?.file !== file) return
-    await sleep(Math.max(0, this.#touched.atMs + KEY_CHANGE_MS - performance.now()))
+  async #waitForRateLimit(file: string): Promise<void> {
+    if (this.#lastTouch?.file !== file) return
+    await sleep(Math.max(0, this.#lastTouch.atMs + KEY_CHANGE_INTERVAL_MS - performance.now()))
   }
 }

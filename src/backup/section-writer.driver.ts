@@ -5,19 +5,19 @@ import { backupFailure } from './failure.ts'
 import { decodePage, type Entry, encodedBytes, encodePage } from './page.ts'
 import { PageReuse, type StoredPage } from './page-reuse.ts'
 
-/** Stores a page. With `overwrites`, also when the directory has a file of that name. */
+/** Stores a page. With `overwrites`, writes it even if the directory already has that object. */
 export type StorePage = (bytes: Uint8Array, overwrites: boolean) => Promise<Digest>
 
-/** The size of the server's pages. */
+/** Target size of a page, the same as for the server's pages. */
 const PAGE_BYTES = 1_024 * 1_024
 
 /**
- * The most keys of a section that are compared with the previous backup: about 100 MB of memory,
- * and ten times the keys that a partition has with two million files.
+ * Maximum number of keys for which a section is compared with the previous backup. It takes about
+ * 100 MB of memory, and is ten times the size of a partition when the server has two million files.
  */
 const COMPARED_KEYS_MAX = 250_000
 
-/** Writes the section of a partition that is read whole, and reuses the previous section's pages. */
+/** Writes the section of a partition that is read in full, reusing the previous section's pages. */
 export class SectionWriter {
   readonly #directory: BackupDirectory
   readonly #storePage: StorePage
@@ -39,14 +39,14 @@ export class SectionWriter {
     for (const digest of pages) {
       const page = await this.#directory.readPage(digest)
       if (page.ok) reuse.addOld({ digest, sizeBytes: page.value.sizeBytes }, page.value.entries)
-      // The same page may be written again, and must then replace the damaged file.
+      // If the same page is written again, it must replace the damaged file.
       else this.#overwrites = true
       if (reuse.keyCount > COMPARED_KEYS_MAX) return
     }
     this.#reuse = reuse
   }
 
-  /** Takes the server's next page. */
+  /** Adds the next page from the server. */
   async add(bytes: Uint8Array): Promise<void> {
     const reuse = this.#reuse
     if (reuse === undefined) return this.#write(bytes)
@@ -78,7 +78,7 @@ export class SectionWriter {
 
   async #append(entries: readonly Entry[]): Promise<void> {
     for (const entry of entries) {
-      // The value is a view of its page, which would otherwise stay in memory whole.
+      // Copy the value: it is a view that would keep its entire page in memory.
       this.#pending.push({ ...entry, value: new Uint8Array(entry.value) })
       this.#pendingBytes += encodedBytes(entry)
       if (this.#pendingBytes >= PAGE_BYTES) await this.#flush()

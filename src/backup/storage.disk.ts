@@ -7,15 +7,18 @@ import { syncDirectory } from '../base/durable-file.disk.ts'
 import { namesIn, unlessMissing, writeSynced } from './files.disk.ts'
 import type { BackupStorage, ListedFile } from './storage.ts'
 
-/** Where files are written before they get their names. */
+/** Folder in which files are written before they are renamed to their final names. */
 export const PARTIAL = 'partial'
 
-const SYNCS_AT_ONCE = 4
+const SYNC_CONCURRENCY = 4
 
-/** A file is synced before it gets its name, so one that exists is whole, also after a crash. */
+/**
+ * Backup storage on a file system. A file is synced before it is renamed into place, so any file
+ * that exists is complete, even after a crash.
+ */
 export class DiskStorage implements BackupStorage {
   readonly location: string
-  /** The folders that are known to exist. */
+  /** Folders that are known to exist. */
   readonly #folders = new Set<string>()
 
   constructor(path: string) {
@@ -27,11 +30,11 @@ export class DiskStorage implements BackupStorage {
   }
 
   async *filesBelow(folder: string): AsyncGenerator<ListedFile> {
-    for (const inner of await this.names(folder)) {
-      if (!/^[0-9a-f]{2}$/.test(inner)) continue
-      this.#folders.add(`${folder}/${inner}`)
-      for (const name of await this.names(`${folder}/${inner}`)) {
-        yield { name: `${inner}/${name}`, isArchived: false }
+    for (const subfolder of await this.names(folder)) {
+      if (!/^[0-9a-f]{2}$/.test(subfolder)) continue
+      this.#folders.add(`${folder}/${subfolder}`)
+      for (const name of await this.names(`${folder}/${subfolder}`)) {
+        yield { name: `${subfolder}/${name}`, isArchived: false }
       }
     }
   }
@@ -53,10 +56,15 @@ export class DiskStorage implements BackupStorage {
     return rm(this.#path(file), { force: true })
   }
 
-  /** An interrupted backup may have left names that are not durable yet, in any inner folder. */
+  /**
+   * Syncs `folder` and all its known subfolders. An interrupted backup may have left unsynced
+   * directory entries in any subfolder.
+   */
   async sync(folder: string): Promise<void> {
-    const inner = [...this.#folders].filter((each) => each.startsWith(`${folder}/`))
-    await concurrently(inner, SYNCS_AT_ONCE, (each) => syncDirectory(this.#path(each)))
+    const subfolders = [...this.#folders].filter((subpath) => subpath.startsWith(`${folder}/`))
+    await concurrently(subfolders, SYNC_CONCURRENCY, (subpath) =>
+      syncDirectory(this.#path(subpath)),
+    )
     await syncDirectory(this.#path(folder))
     await syncDirectory(this.location)
   }
@@ -76,7 +84,8 @@ export class DiskStorage implements BackupStorage {
   async touch(file: string, text: string, mustExist: boolean): Promise<boolean> {
     const flag = mustExist ? 'r+' : 'wx'
     const written = writeFile(this.#path(file), text, { flag, mode: 0o600 }).then(() => true)
-    return (await (mustExist ? unlessMissing(written) : written)) ?? false
+    if (mustExist) return (await unlessMissing(written)) ?? false
+    return await written
   }
 
   async modifiedMs(file: string): Promise<number | undefined> {

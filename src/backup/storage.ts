@@ -1,37 +1,42 @@
 /**
- * Where a directory of backups is kept: a file system or an object store. Files and folders are
- * named relative to it, with slashes.
+ * The storage behind a backup directory: a file system or an object store. Paths are relative to
+ * the directory, and use slashes.
  */
 export interface BackupStorage {
-  /** The absolute path or the URL, for messages. */
+  /** Absolute path or URL of the directory, for messages. */
   readonly location: string
-  /** The names of the files and folders in a folder; none if it does not exist. */
+  /**
+   * Lists the files and folders in a folder. Returns an empty list if the folder does not exist.
+   */
   names(folder: string): Promise<string[]>
-  /** The files in the folders of `folder`. */
+  /** Lists the files in the subfolders of `folder`. */
   filesBelow(folder: string): AsyncIterable<ListedFile>
-  /** Undefined when the file does not exist. Rejects with `ObjectArchived`. */
+  /**
+   * Reads a file, or returns undefined if it does not exist. Rejects with `ObjectArchived` if the
+   * file is in cold storage.
+   */
   read(file: string): Promise<Uint8Array | undefined>
-  /** The file is whole or absent, also after a crash. It is durable after `sync`. */
+  /** Writes a file atomically, even across a crash. The write is durable after `sync`. */
   write(file: string, bytes: Uint8Array, sha256: string): Promise<void>
-  /** Also succeeds when the file does not exist. Durable after `sync`. */
+  /** Removes a file if it exists. The removal is durable after `sync`. */
   remove(file: string): Promise<void>
-  /** Makes the names durable in `folder`, and in its folders that were listed or written. */
+  /** Syncs the directory entries of `folder`, and of its subfolders that were listed or written. */
   sync(folder: string): Promise<void>
-  /** Makes what writing needs. */
+  /** Creates the folders, if the storage needs them for writing. */
   prepare(folders: readonly string[]): Promise<void>
-  /** Removes what interrupted writes have left. Needs the lock. */
+  /** Removes the leftovers of interrupted writes. The caller must hold the lock. */
   removePartial(): Promise<void>
-  /** Writes a small file in place. With `mustExist` false is returned instead of making it. */
+  /** Writes a small file in place. With `mustExist`, returns false instead of creating the file. */
   touch(file: string, text: string, mustExist: boolean): Promise<boolean>
-  /** By the clock of the storage. Undefined when the file does not exist. */
+  /** Returns a file's modification time by the storage's clock, or undefined if it is missing. */
   modifiedMs(file: string): Promise<number | undefined>
-  /** Ends the calls that wait for another server. */
+  /** Aborts the pending requests to a remote store. */
   close(): void
 }
 
 export type ListedFile = {
-  /** `<folder's name>/<file's name>` */
+  /** Path relative to the listed folder: `<subfolder>/<file>`. */
   readonly name: string
-  /** It is in an archive such as Glacier, and cannot be read. */
+  /** True if the file is in cold storage, such as Glacier, and cannot be read. */
   readonly isArchived: boolean
 }

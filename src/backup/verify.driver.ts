@@ -12,12 +12,12 @@ export type Verified = Unreadable & {
   readonly isKeyChecked: boolean
 }
 
-/** Keeps a disk busy while the previous objects are hashed. */
+/** Concurrent reads: enough to keep a disk busy while earlier objects are hashed. */
 const CONCURRENCY = 4
 
-/** Reads backups whole and checks them. An object that several of them share is read once. */
+/** Reads backups in full and verifies them. An object that several backups share is read once. */
 export class BackupVerifier {
-  /** The size of the objects that were found intact. */
+  /** Total size of the objects that were found intact. */
   checkedBytes = 0
   readonly #directory: BackupDirectory
   readonly #key: BackupKey | undefined
@@ -47,7 +47,8 @@ export class BackupVerifier {
     if (isKeyChecked && this.#key?.decrypt(backup) === undefined) {
       found.push({ file: contentsFile(id), problem: 'damaged' })
     }
-    const damage = [...new Map(found.map((each) => [each.file, each])).values()]
+    const damageByFile = new Map(found.map((each) => [each.file, each]))
+    const damage = [...damageByFile.values()]
     damage.sort((a, b) => (a.file < b.file ? -1 : 1))
     const { unreadableBlobs, unreadableRecords } = backup
     return { id, damage, unreadableBlobs, unreadableRecords, isKeyChecked }
@@ -58,9 +59,13 @@ export class BackupVerifier {
     const objects = new Set(GROUPS.flatMap((group) => sections[group]).flatMap((it) => it.pages))
     await concurrently(sections.blobs, CONCURRENCY, async (section) => {
       const blobs = await this.#directory.readBlobs(section)
-      if (!blobs.ok) damage.push(blobs.error)
-      for (const { digest, chunks } of blobs.ok ? blobs.value : []) {
-        if (!unreadableBlobs.includes(digest)) for (const chunk of chunks) objects.add(chunk.digest)
+      if (!blobs.ok) {
+        damage.push(blobs.error)
+        return
+      }
+      for (const { digest, chunks } of blobs.value) {
+        if (unreadableBlobs.includes(digest)) continue
+        for (const chunk of chunks) objects.add(chunk.digest)
       }
     })
     await concurrently(objects, CONCURRENCY, async (digest) => {
