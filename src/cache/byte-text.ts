@@ -1,15 +1,15 @@
-/** A letter for each byte, as scripts have texts and maps have keys. */
+/** Returns a binary string with one character per byte, as used for Lua strings and map keys. */
 export function textOfBytes(bytes: Uint8Array, start = 0, end = bytes.length): string {
   let text = ''
-  if (end - start <= FEW) {
+  if (end - start <= SHORT_BYTES_MAX) {
     for (let at = start; at < end; at++) text += String.fromCharCode(bytes[at] as number)
     return text
   }
   if (isAscii(bytes, start, end)) return decoder.decode(bytes.subarray(start, end))
-  for (let at = start; at < end; at += PART) {
-    const part = bytes.subarray(at, Math.min(at + PART, end))
-    const letters: string = Reflect.apply(String.fromCharCode, undefined, part)
-    text += letters
+  for (let at = start; at < end; at += BATCH_BYTES) {
+    const batch = bytes.subarray(at, Math.min(at + BATCH_BYTES, end))
+    const characters: string = Reflect.apply(String.fromCharCode, undefined, batch)
+    text += characters
   }
   return text
 }
@@ -19,17 +19,17 @@ function isAscii(bytes: Uint8Array, start: number, end: number): boolean {
   return true
 }
 
-/** Where it says the same, it is by far the fastest. */
+/** Fast path for ASCII, where UTF-8 decoding also gives one character per byte. */
 const decoder = new TextDecoder('utf-8')
 
-/** The bytes that such a text stands for. */
+/** Returns the bytes of a binary string. This is the inverse of `textOfBytes`. */
 export function bytesOfText(text: string): Uint8Array {
   const bytes = new Uint8Array(text.length)
   for (let at = 0; at < text.length; at++) bytes[at] = text.charCodeAt(at)
   return bytes
 }
 
-/** Letter by letter is faster up to here. */
-const FEW = 16
-/** A call takes so many arguments without harm to the stack. */
-const PART = 2_048
+/** Length up to which a simple loop is the fastest conversion. */
+const SHORT_BYTES_MAX = 16
+/** Bytes per `String.fromCharCode` call. Too many arguments would overflow the stack. */
+const BATCH_BYTES = 2_048

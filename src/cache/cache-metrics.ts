@@ -3,22 +3,22 @@ import { wholeCacheOf } from './partitions.ts'
 
 type Labels = { readonly cache: string }
 
-type Counted = 'hits' | 'misses' | 'evictions'
-type Measured = 'entries' | 'sizeBytes'
+type CounterField = 'hits' | 'misses' | 'evictions'
+type GaugeField = 'entries' | 'sizeBytes'
 
-/** What a slice's context offers. */
+/** The metrics API of a slice context. */
 export type Metrics = {
   counter(name: string, help: string): (labels: Labels, by: number) => void
   gauge(name: string, help: string): (value: number, labels: Labels) => void
 }
 
-/** The caches that this process leads, for the `/metrics` of its node. */
+/** Reports the caches for which this process is the primary to the node's `/metrics`. */
 export class CacheMetrics {
-  readonly #counters: readonly (readonly [Counted, ReturnType<Metrics['counter']>])[]
-  readonly #gauges: readonly (readonly [Measured, ReturnType<Metrics['gauge']>])[]
-  /** The labels in use. */
+  readonly #counters: readonly (readonly [CounterField, ReturnType<Metrics['counter']>])[]
+  readonly #gauges: readonly (readonly [GaugeField, ReturnType<Metrics['gauge']>])[]
+  /** Values of the `cache` label that are in use. */
   readonly #labels = new Set<string>()
-  readonly #before = new Map<string, CacheReport>()
+  readonly #previousReports = new Map<string, CacheReport>()
 
   constructor(metrics: Metrics) {
     this.#counters = [
@@ -32,17 +32,18 @@ export class CacheMetrics {
     ]
   }
 
-  /** Call it regularly, with all of them. */
+  /** Updates the metrics. Call it regularly with the reports of all caches. */
   show(reports: readonly CacheReport[]): void {
     const sums = new Map([...this.#labels].map((cache) => [cache, { entries: 0, sizeBytes: 0 }]))
     for (const report of reports) {
       const cache = this.#labelOf(wholeCacheOf(report.name))
-      const before = this.#before.get(report.name)
-      this.#before.set(report.name, report)
+      const previous = this.#previousReports.get(report.name)
+      this.#previousReports.set(report.name, report)
       for (const [key, add] of this.#counters) {
-        const [now, last] = [report[key], before?.[key] ?? 0]
-        // With other settings a cache counts from zero.
-        add({ cache }, now < last ? now : now - last)
+        const current = report[key]
+        const last = previous?.[key] ?? 0
+        // A count that has decreased was reset, so all of its current value is new.
+        add({ cache }, current < last ? current : current - last)
       }
       const { entries = 0, sizeBytes = 0 } = sums.get(cache) ?? {}
       sums.set(cache, {
@@ -50,17 +51,23 @@ export class CacheMetrics {
         sizeBytes: sizeBytes + report.sizeBytes,
       })
     }
-    for (const [cache, sum] of sums) for (const [key, set] of this.#gauges) set(sum[key], { cache })
+    for (const [cache, sum] of sums) {
+      for (const [key, set] of this.#gauges) set(sum[key], { cache })
+    }
   }
 
   #labelOf(name: string): string {
-    const label = this.#labels.has(name) || this.#labels.size < CACHES_SHOWN ? name : OTHERS
+    const hasOwnLabel = this.#labels.has(name) || this.#labels.size < LABELED_CACHES_MAX
+    const label = hasOwnLabel ? name : OVERFLOW_LABEL
     this.#labels.add(label)
     return label
   }
 }
 
-/** The node takes 1,000 values from a slice, and each cache has five. */
-const CACHES_SHOWN = 199
-/** All further ones together. */
-const OTHERS = 'others'
+/**
+ * Maximum number of caches with their own label. A node accepts 1,000 series from a slice, and each
+ * cache has five.
+ */
+const LABELED_CACHES_MAX = 199
+/** Label shared by all caches beyond that limit. */
+const OVERFLOW_LABEL = 'others'

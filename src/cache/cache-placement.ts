@@ -3,32 +3,36 @@ import { holdersOf } from 'aether/slice/placement'
 import { fnv1a } from './fnv1a.ts'
 import { isDatabase, spaceOf } from './settings.ts'
 
-/** Which processes hold which caches, as it was committed. */
+/** The committed assignment of caches to processes. */
 export type CachePlacement = Placement & {
   /**
-   * All databases of a blueprint have the row of its first one, so that one process can answer for
-   * them as one Redis. Absent while a member is of a version that gives each its own.
+   * Set if all databases of a blueprint share the row of database 0, so that one process can serve
+   * them as a single Redis. Absent while any member runs a version that places each database
+   * separately.
    */
   readonly colocatesDatabases?: true | undefined
 }
 
 /** The status that a cache process reports to the nodes. */
 export type CachesReport = {
-  /** `host:port` for the other processes. */
+  /** `host:port` at which the other processes reach this process. */
   readonly address: string
   readonly boot: string
-  /** All caches that it leads are complete on their replicas of this epoch. */
+  /** Epoch for which all caches that this process leads are fully replicated, or 0. */
   readonly settled: number
-  /** The nodes whose processes it reaches. */
+  /** Nodes whose cache processes this process can reach. */
   readonly reached: readonly string[]
 }
 
-/** The nodes that hold a cache, the primary first. */
+/** Returns the nodes that hold a cache, starting with the primary. */
 export function nodesOfCache(table: CachePlacement, name: string, replicas: number): string[] {
   return holdersOf(table, fnv1a(unitOf(table, name)), replicas).map(({ node }) => node)
 }
 
-/** The name that stands for all caches that are placed and taken over together with this one. */
+/**
+ * Returns the name of a cache's placement unit. The caches of one unit are placed together and fail
+ * over together.
+ */
 export function unitOf(table: CachePlacement, name: string): string {
   return table.colocatesDatabases && isDatabase(name) ? `${spaceOf(name)}/0` : name
 }

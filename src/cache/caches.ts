@@ -13,32 +13,35 @@ import {
 import { type Opened, SettingsRegistry } from './settings-registry.ts'
 import { UndoLog } from './undo-log.ts'
 
-/** Where persistent caches write their changes. */
+/** The journals to which persistent caches write their changes. */
 export type Journals = {
   /**
-   * The same one for the same name, until it is deleted. `cache` answers when there are changes.
+   * Returns the journal of a cache. The same name gives the same journal until it is deleted.
+   * `cache` must return the cache whenever there are changes to write.
    */
   open(name: string, cache: () => NamedCache | undefined): Journal
   delete(name: string): void
-  /** Keeps what any cache was opened with for the next process. */
+  /**
+   * Saves the options that a cache of any engine was opened with, so that they survive a restart.
+   */
   saveSettings(name: string, opened: Opened): void
 }
 
 export type CachesOptions = MemoryOptions & {
-  /** Undefined: nothing outlives this process. */
+  /** If undefined, nothing is persisted. */
   readonly journals?: Journals | undefined
 }
 
-/** All caches of this process, by name, in one memory. */
+/** All caches of this process, by name. They share one memory pool. */
 export class Caches {
-  /** For everything that they keep together. */
+  /** Memory limit for all caches together. */
   readonly bytesMax: number
   readonly #memory: Memory
   readonly #journals: Journals | undefined
   events: KeyEvents = { isHeard: () => false, publish: () => {} }
   readonly registry = new SettingsRegistry()
   readonly undo = new UndoLog()
-  readonly #all = new Map<string, NamedCache>()
+  readonly #byName = new Map<string, NamedCache>()
 
   constructor(options: CachesOptions) {
     this.bytesMax = options.bytesMax
@@ -48,10 +51,10 @@ export class Caches {
 
   /** The memory that all caches use together. */
   get sizeBytes(): number {
-    return [...this.#all.values()].reduce((sum, { engine }) => sum + engine.sizeBytes, 0)
+    return [...this.#byName.values()].reduce((sum, { engine }) => sum + engine.sizeBytes, 0)
   }
 
-  /** The most that they have taken. */
+  /** Peak memory use of all caches together. */
   get peakBytes(): number {
     return this.#memory.peakBytes
   }
@@ -61,28 +64,28 @@ export class Caches {
   }
 
   /**
-   * Call it often: entries expire by this time, which never goes back. True when there is more to
-   * tidy up at once.
+   * Advances the clock by which entries expire; it never moves backwards. Call it often. Returns
+   * true if more cleanup is pending, and it should be called again immediately.
    */
   advance(nowMs: number): boolean {
     return this.#memory.advance(nowMs)
   }
 
-  /** Ascending by name. */
+  /** Returns all caches, sorted by name. */
   list(): readonly NamedCache[] {
-    return [...this.#all.values()].sort((a, b) => (a.name < b.name ? -1 : 1))
+    return [...this.#byName.values()].sort((a, b) => (a.name < b.name ? -1 : 1))
   }
 
-  /** The cache of that name and its partitions, as far as they are in this process. */
+  /** Returns the named cache and its partitions, as far as this process holds them. */
   partsOf(name: string): readonly NamedCache[] {
-    return [...this.#all.values()].filter((cache) => wholeCacheOf(cache.name) === name)
+    return [...this.#byName.values()].filter((cache) => wholeCacheOf(cache.name) === name)
   }
 
   find(name: string): NamedCache | undefined {
-    return this.#all.get(name)
+    return this.#byName.get(name)
   }
 
-  /** Gives a cache other settings. It keeps its entries, as far as they fit. */
+  /** Changes a cache's settings. The cache keeps the entries that still fit. */
   configure(cache: NamedCache, settings: CacheSettings): void {
     if (areSameSettings(cache.settings, settings)) return
     cache.settings = settings
@@ -92,14 +95,14 @@ export class Caches {
     cache.changes?.configured()
   }
 
-  /** Gives a cache that this process leads the settings that it should have. */
+  /** Applies the registry's current settings to a cache that this process leads. */
   applySettings(cache: NamedCache): void {
     const { registry } = this
     cache.uses = registry.openedOf(cache.name)?.uses ?? cache.uses
     if (registry.isOrphaned(cache.name)) return
     const settings = registry.settingsOf(cache.name)
-    // The cache's keys are looked up elsewhere from now on, and would be outdated when that changes
-    // back.
+    // When the partitioning changes, the keys are looked up in other caches. The old entries would
+    // be stale if it changed back.
     if (settings.partitioned !== cache.settings.partitioned) cache.clear()
     this.configure(cache, settings)
   }
@@ -114,15 +117,15 @@ export class Caches {
     }
   }
 
-  /** Takes the blueprints from the node. The options of a newly stable revision take effect. */
+  /** Applies the blueprints that the node sends. A newly stable revision's options take effect. */
   declare(...blueprints: Parameters<SettingsRegistry['declare']>): void {
-    for (const { name, engine } of this.#all.values()) {
+    for (const { name, engine } of this.#byName.values()) {
       if (engine.count > 0) this.registry.noteEntries(name)
     }
     for (const name of this.registry.declare(...blueprints)) this.#saveSettings(name)
   }
 
-  /** Remembers what a cache was opened with, unless something later is known. */
+  /** Records the options that a cache was opened with, unless newer options are known. */
   learn(name: string, opened: Opened): void {
     if (this.registry.learn(name, opened)) this.#saveSettings(name)
   }
@@ -132,20 +135,23 @@ export class Caches {
     if (opened !== undefined) this.#journals?.saveSettings(name, opened)
   }
 
-  /** The same from the copy or file of a cache, which is all that older programs have. */
+  /**
+   * Derives the options from the `uses` in a replica or journal, and records them. Older versions
+   * provide only `uses`.
+   */
   learnFromUses(name: string, uses: readonly CacheUse[]): void {
     const settings = uses.at(-1)?.settings
     if (settings !== undefined) this.learn(wholeCacheOf(name), { settings, uses, version: 0 })
   }
 
-  /** The cache of that name, which is made with these settings if there is none. */
-  open(name: string, given?: CacheSettings): NamedCache {
-    const known = this.#all.get(name)
-    if (known !== undefined) return known
-    const settings = given ?? this.registry.settingsOf(name)
+  /** Returns the named cache. Creates it if necessary, with `initialSettings` or the registry's. */
+  open(name: string, initialSettings?: CacheSettings): NamedCache {
+    const existing = this.#byName.get(name)
+    if (existing !== undefined) return existing
+    const settings = initialSettings ?? this.registry.settingsOf(name)
     const engine = new JournaledCache(this.#memory, boundsOf(name, settings), isDatabase(name))
     const cache = new NamedCache(name, settings, engine, this)
-    this.#all.set(name, cache)
+    this.#byName.set(name, cache)
     this.#connectJournal(cache)
     return cache
   }

@@ -23,9 +23,9 @@ import { copyCommands } from './replication/index.ts'
 import { scriptGuards } from './script-guard.driver.ts'
 import { NOBODY, Users } from './users.ts'
 
-/** As `service.toml` declares them. */
+/** Service settings, as declared in `service.toml`. */
 type Settings = {
-  /** In bytes, for everything that the caches keep together. */
+  /** Memory limit for all caches together, in bytes. */
   readonly memory: number
 }
 
@@ -37,7 +37,7 @@ let files: CacheFiles | undefined
 let loopback: LoopbackClients | undefined
 let administration: Administration | undefined
 
-/** Keeps the caches of this node, while a blueprint requires it. */
+/** The caching service. It holds this node's caches, and runs while a blueprint requires it. */
 export const slice: Slice = {
   admin: adminMethods(() => administration),
   blueprintMethods: blueprintMethods(() => {
@@ -91,7 +91,7 @@ export const slice: Slice = {
         for (const cache of caches.list()) caches.applySettings(cache)
         return
       }
-      group ??= join(cluster, service, { boot: listener.boot, caches, links, changed })
+      group ??= joinGroup(cluster, service, { boot: listener.boot, caches, links, changed })
       group.use(cluster)
       changed()
     })
@@ -102,10 +102,15 @@ export const slice: Slice = {
     administration = new Administration(caches, () => group)
     jobs = serviceJobs(context)
     const failure = 'background work failed'
-    jobs.start({ name: 'expiry', intervalMs: EXPIRY_MS, run: () => tidy(caches), failure })
+    jobs.start({
+      name: 'expiry',
+      intervalMs: EXPIRY_INTERVAL_MS,
+      run: () => removeExpired(caches),
+      failure,
+    })
     const metrics = new CacheMetrics(context.metrics)
-    const show = () => metrics.show((group?.led() ?? caches.list()).map(reportOf))
-    jobs.start({ name: 'metrics', intervalMs: METRICS_MS, run: show, failure })
+    const updateMetrics = () => metrics.show((group?.led() ?? caches.list()).map(reportOf))
+    jobs.start({ name: 'metrics', intervalMs: METRICS_INTERVAL_MS, run: updateMetrics, failure })
   },
 
   async stop() {
@@ -117,16 +122,16 @@ export const slice: Slice = {
   },
 }
 
-/** Takes part in the caches of the cluster. */
-function join(
+/** Joins the cluster's replication group, and connects the Redis service to it. */
+function joinGroup(
   view: ClusterView,
   service: Service,
-  own: Omit<GroupOptions, 'loadedScripts'>,
+  options: Omit<GroupOptions, 'loadedScripts'>,
 ): Group {
-  const joined = new Group(view, { ...own, loadedScripts: service.loadedScripts })
+  const joined = new Group(view, { ...options, loadedScripts: service.loadedScripts })
   service.places = joined
   service.peerCommands = copyCommands({
-    caches: own.caches,
+    caches: options.caches,
     table: () => joined.table,
     led: () => joined.led(),
     mayAnswer: () => joined.mayAnswer,
@@ -141,9 +146,9 @@ function reportStatus({ feed, environment }: SliceContext): void {
   if (group !== undefined) feed.report({ status: statusOf(group.report(address)) })
 }
 
-/** Without clients too, what has expired makes room. */
-function tidy(caches: Caches): void {
-  if (caches.advance(nowMs())) setImmediate(tidy, caches)
+/** Removes expired entries, so that their memory is freed even when no commands arrive. */
+function removeExpired(caches: Caches): void {
+  if (caches.advance(nowMs())) setImmediate(removeExpired, caches)
 }
 
 function processUsage(): ProcessUsage {
@@ -151,14 +156,14 @@ function processUsage(): ProcessUsage {
   return { rssBytes: process.memoryUsage.rss(), userMs: user / 1_000, systemMs: system / 1_000 }
 }
 
-/** In whole milliseconds since 1970, and without the jumps of the system's clock. */
+/** Returns the time in whole milliseconds since 1970, unaffected by jumps of the system clock. */
 function nowMs(): number {
   return Math.floor(performance.timeOrigin + performance.now())
 }
 
-/** Ten times what people keep in caches. Larger things are files. */
+/** Maximum value size: ten times what caches usually hold. Larger data belongs in files. */
 const VALUE_BYTES_MAX = 16 * 1_024 ** 2
-/** Each command removes what has expired too. */
-const EXPIRY_MS = 1_000
-/** As often as the node hears of them. */
-const METRICS_MS = 5_000
+/** Interval of background expiry. Each command also removes expired entries. */
+const EXPIRY_INTERVAL_MS = 1_000
+/** Metrics update interval. It matches the interval at which metrics are sent to the node. */
+const METRICS_INTERVAL_MS = 5_000

@@ -1,29 +1,29 @@
-/** A view of bytes that another owner holds, so that a look-up copies nothing. */
+/** A view into bytes that are owned elsewhere, so that a lookup copies nothing. */
 export type Span = { readonly bytes: Uint8Array; readonly start: number; readonly end: number }
 
-/** Names an entry while `generation` stays the same. 0 is none. */
+/** Handle of an entry, valid until `generation` changes. 0 means no entry. */
 export type Entry = number
 
-/** Names an item of an entry until the next change of any cache. 0 is none. */
+/** Handle of an entry's item, valid until the next change to any cache. 0 means no item. */
 export type Item = number
 
 /** The type of a value. The engine stores it without interpreting it. */
 export type Kind = number
 
 export type Bounds = {
-  /** `none`: entries only go when they are deleted or expire. */
+  /** Eviction policy. With `none`, entries are removed only when they are deleted or expire. */
   readonly eviction: 'lru' | 'lfu' | 'none'
-  /** Undefined: as many as there is memory for. */
+  /** Maximum number of entries. If undefined, only memory limits the number. */
   readonly entriesMax?: number | undefined
   readonly bytesMax?: number | undefined
 }
 
 export type Removal = 'evicted' | 'expired'
 
-/** Whether items fit. `likely`: there is enough memory, but it may lie in gaps too small to use. */
+/** Whether items fit. `likely` means that there is enough memory, but it may be too fragmented. */
 export type Capacity = 'certain' | 'likely' | 'none'
 
-/** The entries that expire: how many, and when on average. */
+/** The number of entries that have an expiry time, and their average expiry time. */
 export type Expiries = { readonly count: number; readonly averageMs: number }
 
 export type Counts = {
@@ -34,100 +34,106 @@ export type Counts = {
 }
 
 /**
- * The entries of one cache. `test/support/conformance/cache-engine.ts` holds every implementation to this
- * text. Times are milliseconds of the engine's clock; an entry that has expired is never found.
+ * Stores the entries of one cache. `test/support/conformance/cache-engine.ts` tests every
+ * implementation against this contract. Times are in milliseconds on the engine's clock. An expired
+ * entry is never found.
  */
 export interface Engine {
   readonly count: number
-  /** The memory for all entries, with everything kept about them. */
+  /** Memory used by all entries, including their metadata. */
   readonly sizeBytes: number
   readonly counts: Counts
   readonly expiries: Expiries
   /**
-   * The cache evicts nothing and has reached its limit. `put` still works, so that a command under
-   * way can finish.
+   * True if the cache does not evict and has reached its limit. `put` still works, so that a
+   * command in progress can finish.
    */
   readonly isFull: boolean
-  /** Changes when entries have come or gone, in this or other caches. */
+  /** Changes when entries are added or removed, in this cache or any other. */
   readonly generation: number
-  /** Called with an entry that was evicted or has expired, just before it is gone. */
-  removed: ((why: Removal, entry: Entry) => void) | undefined
-  /** Takes other bounds. The entries stay, as far as they fit. */
+  /** Called just before an evicted or expired entry is removed. */
+  removed: ((reason: Removal, entry: Entry) => void) | undefined
+  /** Changes the bounds. Keeps the entries that still fit. */
   configure(bounds: Bounds): void
-  /** The entry under `key`, which counts as used; 0 without one. */
+  /** Returns the entry for `key` and marks it as used, or returns 0 if there is none. */
   find(key: Span): Entry
-  /** The same, and nobody notices. */
+  /** Looks up an entry like `find`, without affecting statistics or the eviction order. */
   peek(key: Span): Entry
   kindOf(entry: Entry): Kind
   valueSizeOf(entry: Entry): number
-  /** The memory that it takes, with its items and everything kept about them. */
+  /** Returns the memory used by the entry, including its items and metadata. */
   sizeOf(entry: Entry): number
-  /** `NEVER` when it does not expire. */
+  /** Returns the entry's expiry time, or `NEVER`. */
   expiryOf(entry: Entry): number
-  /** Copies the key. */
+  /** Returns a copy of the entry's key. */
   keyOf(entry: Entry): Uint8Array
-  /** Copies the value to `target` from `at` on. */
+  /** Copies the entry's value into `target` at offset `at`. */
   copyValue(entry: Entry, target: Uint8Array, at: number): void
-  /** Whether a key and a value of these sizes are within the limits. */
+  /** Reports whether a key and a value of these sizes are within the limits. */
   canHold(keySize: number, valueSize: number): boolean
   /**
-   * Stores the value in place of any other, and evicts others when there is no room. False when the
-   * cache cannot hold an entry of this size: then nothing has changed.
+   * Stores a value, replacing any existing entry, and evicts other entries if necessary. Returns
+   * false and changes nothing if the cache cannot hold an entry of this size.
    */
   put(key: Span, value: Span, kind: Kind, expiryMs: number): boolean
   /**
-   * An entry with an empty value can have items instead: keys and values, in the order of the keys'
-   * bytes. All that is done with one item takes as long for thousands as for ten.
+   * Returns the entry's number of items. An entry with an empty value can hold items: key-value
+   * pairs that are sorted bytewise by key. An operation on one item takes about as long with
+   * thousands of items as with ten.
    */
   itemCountOf(entry: Entry): number
   findItem(entry: Entry, key: Span): Item
-  /** The item after so many others; 0 when there are fewer. */
-  itemAt(entry: Entry, place: number): Item
-  /** How many items have smaller keys, whether there is one under this key or not. */
+  /** Returns the item at a zero-based index, or 0 if the index is out of range. */
+  itemAt(entry: Entry, index: number): Item
+  /** Returns the number of items with keys smaller than `key`, which need not exist. */
   placeOf(entry: Entry, key: Span): number
-  /** Copies the key. */
+  /** Returns a copy of the item's key. */
   itemKeyOf(item: Item): Uint8Array
-  /** Copies the value. */
+  /** Returns a copy of the item's value. */
   itemValueOf(item: Item): Uint8Array
   /**
-   * Whether the entry under this key, or a new one, may have `count` items more with so many bytes
-   * of keys and values in all.
+   * Reports whether the existing or new entry for `key` can take `count` more items, whose keys and
+   * values total `sizeBytes`.
    */
   roomFor(key: Span, count: number, sizeBytes: number): Capacity
-  /** Whether that is not `none`. */
+  /** Reports whether `roomFor` returns anything but `none`. */
   hasRoomFor(key: Span, count: number, sizeBytes: number): boolean
   /**
-   * Stores the item in place of any other, and evicts other entries when there is no room. False
-   * when that does not help: then nothing has changed.
+   * Stores an item, replacing any item with the same key, and evicts other entries if necessary.
+   * Returns false and changes nothing if there is still no room.
    */
   putItem(entry: Entry, key: Span, value: Span): boolean
-  /** Whether there was one. */
+  /** Deletes an item, and reports whether it existed. */
   deleteItem(entry: Entry, key: Span): boolean
   expire(entry: Entry, expiryMs: number): void
   /**
-   * Gives the entry another key, under which nothing else is left. False, with nothing changed,
-   * when it is too large. Takes as long with a million items as with one.
+   * Moves the entry to `key`, replacing any entry there. Returns false and changes nothing if the
+   * result is too large. The time is independent of the number of items.
    */
   rename(entry: Entry, key: Span): boolean
   delete(entry: Entry): void
-  /** Takes as long for a million entries as for one. */
+  /** Removes all entries in constant time. */
   clear(): void
   /**
-   * Visits some entries, and returns the cursor for the next ones; 0 at the end. Starts with 0. An
-   * entry that is there all the time is visited once, whatever else comes and goes.
+   * Visits some entries and returns the next cursor. A scan starts with cursor 0, and is complete
+   * when 0 is returned. An entry that exists throughout the scan is visited exactly once,
+   * regardless of other changes.
    */
   scan(cursor: number, visit: (entry: Entry) => void): number
 }
 
 /**
- * Stores what another cache has: where there is too little memory for it, nothing is left under the
- * key.
+ * Stores an entry copied from another cache. If it does not fit, deletes the key, so that no stale
+ * value remains.
  */
 export function copyInto(engine: Engine, ...[key, ...change]: Parameters<Engine['put']>): void {
   if (!engine.put(key, ...change)) deleteFrom(engine, key)
 }
 
-/** The same for an item. An entry that this cache does not have gets none. */
+/**
+ * Stores an item copied from another cache. Deletes the entry if the item does not fit, and does
+ * nothing if the entry does not exist.
+ */
 export function copyItemInto(engine: Engine, key: Span, item: Span, value: Span): void {
   const entry = engine.peek(key)
   if (entry !== 0 && !engine.putItem(entry, item, value)) engine.delete(entry)
@@ -138,18 +144,18 @@ export function deleteItemFrom(engine: Engine, key: Span, item: Span): void {
   if (entry !== 0) engine.deleteItem(entry, item)
 }
 
-export function renameIn(engine: Engine, key: Span, next: Span): void {
+export function renameIn(engine: Engine, key: Span, newKey: Span): void {
   const entry = engine.peek(key)
-  if (entry === 0 || !engine.rename(entry, next)) deleteFrom(engine, next)
+  if (entry === 0 || !engine.rename(entry, newKey)) deleteFrom(engine, newKey)
 }
 
-/** Deletes what is under the key, if there is something. */
+/** Deletes the entry for `key`, if there is one. */
 export function deleteFrom(engine: Engine, key: Span): void {
   const entry = engine.peek(key)
   if (entry !== 0) engine.delete(entry)
 }
 
-/** The time at which an entry without an expiry expires. */
+/** Expiry time of an entry that never expires. */
 export const NEVER = 0
 
 export function spanOf(bytes: Uint8Array): Span {

@@ -7,12 +7,12 @@ import type { CacheSettings, CacheUse } from './settings.ts'
 import { LimitError, type UndoLog } from './undo-log.ts'
 
 /**
- * Hears when a key that it watches is written or deleted, or cleared away with all others, not when
- * it expires or is evicted.
+ * Notified when a watched key is written, deleted or removed by `clear`. It is not notified when
+ * the key expires or is evicted.
  */
 export type Watcher = { touched(): void }
 
-/** What has happened to a key, as the keyspace notifications of Redis call it. */
+/** A key event, named as in Redis keyspace notifications. */
 export type KeyEvent =
   | Removal
   | 'del'
@@ -24,37 +24,37 @@ export type KeyEvent =
   | 'move_to'
   | 'copy_to'
 
-/** Publishes events of keys, if anybody has subscribed to them. */
+/** Publishes key events to their subscribers. */
 export type KeyEvents = {
   isHeard(cache: string, event: KeyEvent): boolean
   publish(cache: string, event: KeyEvent, key: Span): void
 }
 
-/** What all caches of a process have in common. */
+/** State that all caches of a process share. */
 export type Shared = { readonly events: KeyEvents; readonly undo: UndoLog }
 
-/** A cache with its name. Every change goes through here, reads go to its engine. */
+/** A cache with a name. All writes go through this class; reads go directly to its engine. */
 export class NamedCache {
   readonly name: string
   settings: CacheSettings
   readonly engine: JournaledCache
-  /** The versions of slices that have opened it. */
+  /** The slice versions that have opened this cache. */
   uses: readonly CacheUse[] = []
   readonly claims = new Claims()
-  /** The reply to the current request leaves when all replicas have what it has changed. */
+  /** If true, the reply to the current request waits until all replicas have its changes. */
   isUrgent = false
-  /** Takes its changes to other processes. */
+  /** Sends the cache's changes to other processes. */
   changes: Changes | undefined
-  /** The last change that it has: the epoch in which it was made, and its number in it. */
+  /** Position of the last applied change: its epoch, and its sequence number within that epoch. */
   epoch = 0
   number = 0
-  /** The cache is a replica that does not have all entries up to that change yet. */
+  /** True for a replica that does not yet have all entries up to that change. */
   isPartial = false
-  /** How many entries and changes it has taken as a copy. */
+  /** Number of entries and changes received as a replica. */
   copiedCount = 0
-  /** Called when it has become a complete copy. */
+  /** Called when the replica becomes complete. */
   onCopied: (() => void) | undefined
-  /** As a copy it takes changes from this connection alone: the one that has begun last. */
+  /** The only connection from which a replica accepts changes: the last one to start a copy. */
   leader: object | undefined
   readonly #shared: Shared
   readonly #undo: UndoLog
@@ -69,15 +69,15 @@ export class NamedCache {
     engine.removed = this.#removed
   }
 
-  /** False when the entry is too large for this cache. */
+  /** Stores an entry. Returns false if it is too large for this cache. */
   put(key: Span, value: Span, kind: Kind, expiryMs: number): boolean {
     const undo = this.#undo
     if (undo.isRecording) undo.saveEntry(this, key)
     const { evictionCount } = undo
     if (!this.engine.put(key, value, kind, expiryMs)) return false
-    // Undoing has to make room before it brings back what was evicted.
+    // An undo must free this entry's memory before it restores the evicted entries.
     if (undo.evictionCount !== evictionCount) undo.saveAbsence(this, key)
-    // In a small cache the entry may have been evicted already, and that was reported.
+    // In a small cache the new entry may already be evicted, and its eviction was reported.
     if (this.changes !== undefined && this.engine.peek(key) !== 0) {
       this.changes.put(key, value, kind, expiryMs)
     }
@@ -98,7 +98,7 @@ export class NamedCache {
     this.notify('del', key)
   }
 
-  /** Deletes without the event `del`, for an entry that is moved or replaced. */
+  /** Deletes an entry without publishing `del`. Used when the entry is moved or replaced. */
   remove(key: Span, entry: Entry): void {
     if (this.#undo.isRecording) this.#undo.saveEntry(this, key)
     this.engine.delete(entry)
@@ -106,25 +106,26 @@ export class NamedCache {
     this.touch(key)
   }
 
-  /** False when the key is too long. */
-  rename(key: Span, entry: Entry, next: Span): boolean {
-    if (this.engine.peek(next) === entry) return true
+  /** Renames an entry. Returns false if the new key is too long. */
+  rename(key: Span, entry: Entry, newKey: Span): boolean {
+    if (this.engine.peek(newKey) === entry) return true
     const undo = this.#undo
-    if (undo.isRecording) undo.saveEntry(this, next)
-    if (!this.engine.rename(entry, next)) return false
-    if (undo.isRecording) undo.saveRename(this, key, next)
-    this.changes?.rename(key, next)
+    if (undo.isRecording) undo.saveEntry(this, newKey)
+    if (!this.engine.rename(entry, newKey)) return false
+    if (undo.isRecording) undo.saveRename(this, key, newKey)
+    this.changes?.rename(key, newKey)
     this.notify('rename_from', key)
-    this.notify('rename_to', next)
+    this.notify('rename_to', newKey)
     this.touch(key)
-    this.touch(next)
+    this.touch(newKey)
     return true
   }
 
   /**
-   * Ask the engine before whether there is room, and record for undoing unless that is certain:
-   * without room it throws a `LimitError` then. Otherwise the whole entry is gone, and it is false.
-   * Who changes items calls `touch` once.
+   * Stores an item. The caller must first check the engine's `roomFor`, and record an undo log
+   * unless the result is `certain`. If there is no room, this throws a `LimitError` while an undo
+   * log is being recorded; otherwise it deletes the entire entry and returns false. The caller must
+   * call `touch` once after changing items.
    */
   putItem(key: Span, entry: Entry, item: Span, value: Span): boolean {
     const undo = this.#undo
@@ -140,7 +141,7 @@ export class NamedCache {
     return true
   }
 
-  /** Throws a `LimitError` if the request that has found no room can be undone. */
+  /** Throws an out-of-memory `LimitError` if the current request can be undone. */
   failForMemory(): void {
     if (!this.#undo.isRecording) return
     throw new LimitError(`OOM the cache '${this.name}' is out of memory`)
@@ -155,35 +156,37 @@ export class NamedCache {
 
   clear(): void {
     if (this.#undo.isRecording) this.#undo.saveAll(this)
-    const watched = [...this.#watchers.keys()].map(keyNamed)
-    const gone = watched.filter((key) => this.engine.peek(key) !== 0)
+    const watched = [...this.#watchers.keys()].map(keyFromString)
+    const cleared = watched.filter((key) => this.engine.peek(key) !== 0)
     this.engine.clear()
     this.changes?.clear()
-    for (const key of gone) this.touch(key)
+    for (const key of cleared) this.touch(key)
   }
 
-  /** Publishes an event of a key to its subscribers. */
+  /** Publishes a key event to its subscribers. */
   notify(event: KeyEvent, key: Span): void {
     const { events } = this.#shared
     if (events.isHeard(this.name, event)) events.publish(this.name, event, key)
   }
 
-  /** No node forgets it, whichever dies next. */
+  /**
+   * Sets a claim, and delays the reply until all replicas have it, so that it survives a failover.
+   */
   claim(claim: Claim, nowMs: number): void {
     this.claims.set(claim, nowMs)
     this.changes?.claim(claim)
     this.isUrgent = this.changes !== undefined
   }
 
-  /** The expiry of an entry that is written at this time without one. */
+  /** Returns the default expiry time for an entry that is written at `nowMs`. */
   expiryFrom(nowMs: number): number {
     const { defaultTtlMs } = this.settings
     return defaultTtlMs === undefined ? NEVER : nowMs + defaultTtlMs
   }
 
-  /** Until the result is called. */
+  /** Watches a key until the returned function is called. */
   watch(key: Span, watcher: Watcher): () => void {
-    const name = bytesAsLetters(key)
+    const name = keyToString(key)
     const watchers = this.#watchers.get(name) ?? new Set()
     this.#watchers.set(name, watchers.add(watcher))
     return () => {
@@ -195,27 +198,27 @@ export class NamedCache {
   /** Notifies the key's watchers of a change. */
   touch(key: Span): void {
     if (this.#watchers.size === 0) return
-    for (const watcher of this.#watchers.get(bytesAsLetters(key)) ?? []) watcher.touched()
+    for (const watcher of this.#watchers.get(keyToString(key)) ?? []) watcher.touched()
   }
 
-  readonly #removed = (why: Removal, entry: Entry): void => {
-    const isUndoable = this.#undo.isRecording && why === 'evicted'
-    const isWanted = isUndoable || this.#shared.events.isHeard(this.name, why)
-    if (this.changes === undefined && !isWanted) return
+  readonly #removed = (reason: Removal, entry: Entry): void => {
+    const isUndoable = this.#undo.isRecording && reason === 'evicted'
+    const isKeyNeeded = isUndoable || this.#shared.events.isHeard(this.name, reason)
+    if (this.changes === undefined && !isKeyNeeded) return
     const bytes = this.engine.keyOf(entry)
     const key = { bytes, start: 0, end: bytes.length }
     if (isUndoable) this.#undo.saveEvicted(this, key, entry)
     this.changes?.delete(key)
-    this.notify(why, key)
+    this.notify(reason, key)
   }
 }
 
-/** A letter for each byte. */
-function bytesAsLetters({ bytes, start, end }: Span): string {
+/** Returns a key as a binary string with one character per byte. */
+function keyToString({ bytes, start, end }: Span): string {
   return textOfBytes(bytes, start, end)
 }
 
-function keyNamed(name: string): Span {
+function keyFromString(name: string): Span {
   const bytes = bytesOfText(name)
   return { bytes, start: 0, end: bytes.length }
 }

@@ -1,30 +1,36 @@
 /**
- * A partitioned cache `prices` keeps its entries in the caches `prices.0` to `prices.31`, by the
- * hash of the key. Each is placed, replicated and saved like any other cache, with the settings of
- * the whole. The client chooses the partition, and the server refuses a client that is wrong about
- * whether there are any.
+ * A partitioned cache `prices` distributes its entries over the caches `prices.0` to `prices.31` by
+ * key hash. Each partition is placed, replicated and persisted like any other cache, and uses the
+ * settings of the whole cache. The client chooses the partition. The server rejects a client that
+ * is wrong about whether the cache is partitioned.
  */
 import type { Bounds } from './engine.ts'
 import { fnv1a } from './fnv1a.ts'
 
-/** Several for each of twelve nodes. More would spread better, but each takes a connection. */
+/**
+ * Partitions per cache: several per node in a cluster of twelve. More partitions would spread the
+ * load better, but each needs a connection.
+ */
 export const PARTITION_COUNT = 32
 
-/** Reported by processes that know partitions. Until all do, every cache stays whole. */
+/** Feature flag for partitioning. No cache is partitioned until all processes report it. */
 export const PARTITIONS_FEATURE = 'partitioned-caches'
 
-/** The codes of the errors for a request to a partitioned cache, and to a partition of another. */
+/**
+ * Error codes. `PARTITIONED` rejects a request to the whole of a partitioned cache, and
+ * `UNPARTITIONED` a request to a partition of an unpartitioned cache.
+ */
 export const PARTITIONED = 'PARTITIONED'
 export const UNPARTITIONED = 'UNPARTITIONED'
 
 const SUFFIX = /\.(?:[12]?\d|3[01])$/
 
-/** The partition of a key. Persistent caches rely on it, so it never changes. */
+/** Returns a key's partition. Persistent caches rely on this mapping, so it must never change. */
 export function partitionOfKey(key: string): number {
-  // The low bits of FNV-1a depend only on the low bits of each character.
-  return Math.floor(
-    (Math.imul(fnv1a(key.toWellFormed()), 0x9e3779b1) >>> 0) / (2 ** 32 / PARTITION_COUNT),
-  )
+  // Mix the hash and use its high bits: the low bits of FNV-1a depend only on the low bits of each
+  // character.
+  const hash = Math.imul(fnv1a(key.toWellFormed()), 0x9e3779b1) >>> 0
+  return Math.floor(hash / (2 ** 32 / PARTITION_COUNT))
 }
 
 export function partitionNames(cache: string): readonly string[] {
@@ -35,12 +41,12 @@ export function isPartition(cache: string): boolean {
   return SUFFIX.test(cache)
 }
 
-/** The cache to which a partition belongs; any other name as it is. */
+/** Returns the name of the cache that a partition belongs to. Other names are unchanged. */
 export function wholeCacheOf(cache: string): string {
   return cache.replace(SUFFIX, '')
 }
 
-/** A partition has an equal share of the limits. */
+/** Returns the bounds of a cache. A partition gets an equal share of the limits. */
 export function boundsOf(cache: string, bounds: Bounds): Bounds {
   if (!isPartition(cache)) return bounds
   const share = (limit: number | undefined) =>

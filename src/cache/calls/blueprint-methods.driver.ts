@@ -66,10 +66,10 @@ function parseValue(text: string | undefined): unknown {
   throw new CallError('failed', 'the stored value is not JSON: read it with a Redis client')
 }
 
-/** The format in which Java writes a `Duration`. */
+/** ISO 8601 duration, as Java's `Duration` prints it. */
 const ISO_DURATION = /^PT(?:(\d+)H)?(?:(\d+)M)?(?:([\d.]+)S)?$/
 
-/** Returns 0 for text that is no duration. */
+/** Converts a TTL to milliseconds. Returns 0 for a string that is not a duration. */
 function ttlMsOf(ttl: string | number): number {
   if (typeof ttl === 'number') return Math.ceil(ttl)
   const [, hours = 0, minutes = 0, seconds = 0] = ISO_DURATION.exec(ttl) ?? []

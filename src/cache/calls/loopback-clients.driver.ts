@@ -4,14 +4,17 @@ import { CacheRouter } from '../client/cache-router.driver.ts'
 type LoopbackOptions = {
   readonly port: number
   readonly password: string
-  /** Makes sure that a cache such as `shop/prices` can be selected. */
+  /** Ensures that a cache such as `shop/prices` exists, so that it can be selected. */
   readonly create: (cache: string) => void
 }
 
 type Client = { readonly router: CacheRouter; calls: number }
 
-/** Each client has one connection, or 32 for a partitioned cache. */
-const CLIENTS_KEPT = 64
+/**
+ * Client count above which idle clients are closed. Each client has one connection, or 32 for a
+ * partitioned cache.
+ */
+const CLIENTS_MAX = 64
 
 /**
  * Connects this process to its own Redis port, so that calls get the same forwarding, write quorum
@@ -19,7 +22,7 @@ const CLIENTS_KEPT = 64
  */
 export class LoopbackClients {
   readonly #options: LoopbackOptions
-  /** By cache, least recently used first. */
+  /** Clients by cache name, least recently used first. */
   readonly #clients = new Map<string, Client>()
 
   constructor(options: LoopbackOptions) {
@@ -40,7 +43,7 @@ export class LoopbackClients {
       this.#options.create(cache)
       return await work(client.router)
     } catch (cause) {
-      // Only errors that a method raises itself reach its caller.
+      // Rethrow as a new error: a caller receives only the errors that the method itself raises.
       throw cause instanceof CallError ? new CallError(cause.kind, cause.message) : cause
     } finally {
       client.calls--
@@ -51,14 +54,14 @@ export class LoopbackClients {
   #connect(blueprint: string, name: string): Client {
     const { port, password } = this.#options
     const url = new URL(`redis://${blueprint}:${password}@127.0.0.1:${port}`)
-    // `aether.open` would replace the options with which the slices have opened the cache.
+    // Start with `ping`: `aether.open` would replace the options that the slices have set.
     const router = new CacheRouter({ url, name, openRequest: ['ping'], isPartitioned: false })
     return { router, calls: 0 }
   }
 
   #closeSurplus(): void {
     for (const [cache, { router, calls }] of this.#clients) {
-      if (this.#clients.size <= CLIENTS_KEPT) return
+      if (this.#clients.size <= CLIENTS_MAX) return
       if (calls > 0) continue
       router.close()
       this.#clients.delete(cache)

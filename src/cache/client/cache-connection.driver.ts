@@ -5,11 +5,14 @@ import { RedisConnection } from '../redis/protocol/connection.tcp.ts'
 
 export type CacheEvent = 'evict' | 'expire'
 
-/** The process of the caches starts in half a second. */
-const CONNECT_MS = 10_000
+/** Time to wait for the caching process, which normally starts in half a second. */
+const CONNECT_TIMEOUT_MS = 10_000
 const RETRY_MS = 50
 
-/** The connections of a slice to one cache or partition. They are made when needed, and remade. */
+/**
+ * A slice's connections to one cache or partition. They are opened on demand, and reopened after a
+ * failure.
+ */
 export class CacheConnection {
   readonly #url: URL
   readonly #name: string
@@ -17,27 +20,27 @@ export class CacheConnection {
   #connection: RedisConnection | undefined
   #opening: Promise<RedisConnection> | undefined
 
-  /** `openRequest` is the `aether.open` that each connection begins with. */
+  /** `openRequest` is the `aether.open` request that is sent first on each connection. */
   constructor(url: URL, name: string, openRequest: readonly Argument[]) {
     this.#url = url
     this.#name = name
     this.#openRequest = openRequest
   }
 
-  /** Requests leave in the order of the calls. Rejects when the cache cannot be opened. */
+  /** Sends a request. Requests are sent in call order. Rejects if the cache cannot be opened. */
   async ask(request: readonly Argument[]): Promise<ReplyValue> {
-    const connection = await this.#opened()
-    return new Promise<ReplyValue>((take) => connection.request(request, take))
+    const connection = await this.#ensureOpen()
+    return new Promise<ReplyValue>((resolve) => connection.request(request, resolve))
   }
 
-  /** Closes the connection for requests. The next request would open it again. */
+  /** Closes the request connection. The next request reopens it. */
   close(): void {
     this.#connection?.close()
   }
 
-  /** Passes events to `listener` until `signal` aborts, also after the caches have restarted. */
+  /** Passes events to `listener` until `signal` aborts. Resubscribes after a lost connection. */
   async listen(listener: (event: CacheEvent, key: string) => void, signal: AbortSignal) {
-    const channels = ['evicted', 'expired'].map((why) => `__keyevent@${this.#name}__:${why}`)
+    const channels = ['evicted', 'expired'].map((reason) => `__keyevent@${this.#name}__:${reason}`)
     const pushed = (value: ReplyValue) => {
       const [kind, channel, key] = Array.isArray(value) ? value.map(textIn) : []
       if (kind !== 'message' || channel === undefined || key === undefined) return
@@ -53,13 +56,13 @@ export class CacheConnection {
         await connection.ask('subscribe', ...channels)
         await closed
       } catch {
-        // Requests report why the caches do not answer.
+        // Retry silently. Regular requests report why the caching service is unavailable.
       }
       await sleep(RETRY_MS)
     }
   }
 
-  async #opened(): Promise<RedisConnection> {
+  async #ensureOpen(): Promise<RedisConnection> {
     if (this.#connection?.isOpen) return this.#connection
     this.#opening ??= this.#open().finally(() => {
       this.#opening = undefined
@@ -70,16 +73,16 @@ export class CacheConnection {
 
   async #open(): Promise<RedisConnection> {
     const { connection } = await this.#connect()
-    const opened = [connection.ask(...this.#openRequest), connection.ask('select', this.#name)]
-    const refused = (await Promise.all(opened)).find((reply) => reply instanceof ReplyError)
-    if (refused === undefined) return connection
+    const replies = [connection.ask(...this.#openRequest), connection.ask('select', this.#name)]
+    const error = (await Promise.all(replies)).find((reply) => reply instanceof ReplyError)
+    if (error === undefined) return connection
     connection.close()
-    throw contextError('refused-input', refused.message.replace(/^[A-Z]+ /, ''))
+    throw contextError('refused-input', error.message.replace(/^[A-Z]+ /, ''))
   }
 
-  /** Resolves when the node's caches answer. While they restart, this waits. */
+  /** Connects and authenticates to the node's caching service. Waits while the service restarts. */
   async #connect(pushed: (value: ReplyValue) => void = () => {}) {
-    const endMs = performance.now() + CONNECT_MS
+    const deadlineMs = performance.now() + CONNECT_TIMEOUT_MS
     for (;;) {
       const closed = Promise.withResolvers<string>()
       const connection = new RedisConnection({
@@ -91,7 +94,7 @@ export class CacheConnection {
       const hello = await connection.ask('hello', '3', 'auth', username, password)
       if (!(hello instanceof ReplyError)) return { connection, closed: closed.promise }
       connection.close()
-      if (!hello.message.startsWith('LOST') || performance.now() > endMs) {
+      if (!hello.message.startsWith('LOST') || performance.now() > deadlineMs) {
         throw contextError(
           'no-instance',
           `the caching service on this node is not responding: ${hello.message}`,

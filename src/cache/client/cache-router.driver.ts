@@ -7,17 +7,19 @@ import { CacheConnection, type CacheEvent } from './cache-connection.driver.ts'
 export type CacheRouterOptions = {
   readonly url: URL
   readonly name: string
-  /** As in `CacheConnection`. */
+  /** The request that is sent first on each connection, usually `aether.open`. */
   readonly openRequest: readonly Argument[]
-  /** What the slice asks for. The blueprint may say otherwise, and the server decides. */
+  /**
+   * The partitioning that the slice requests. The blueprint may override it; the server decides.
+   */
   readonly isPartitioned: boolean
 }
 
-/** The reply of one partition, to a request for the keys at these indexes. */
+/** One partition's reply to a multi-key request, and the indexes of the keys that it covers. */
 export type PartReply = { readonly indexes: readonly number[]; readonly reply: ReplyValue }
 
-/** May be sent twice; a claim is then known to be of the same owner. */
-const REPEATABLE = new Set([
+/** Commands that are safe to retry. A repeated claim is recognized by its owner. */
+const RETRYABLE_COMMANDS = new Set([
   'get',
   'mget',
   'exists',
@@ -25,24 +27,24 @@ const REPEATABLE = new Set([
   'aether.claim',
   'aether.loaded',
 ])
-const ATTEMPTS = 3
+const ATTEMPTS_MAX = 3
 
-/** All nodes learn within moments that a cache has become partitioned, or whole. */
-const CHANGE_MS = 5_000
-const CHANGE_RETRY_MS = 20
+/** Time to keep retrying after a partitioning change, which all nodes learn within moments. */
+const REPARTITION_TIMEOUT_MS = 5_000
+const REPARTITION_RETRY_MS = 20
 
-/** How often a slice that only listens checks whether that has happened. */
+/** Interval at which a slice that only listens for events checks for a partitioning change. */
 const CHECK_INTERVAL_MS = 5_000
 
-/** The server has refused a request, without running it, for the wrong partitioning. */
+/** Thrown when the server rejects a request, without running it, for the wrong partitioning. */
 class WrongPartitioning extends Error {}
 
-/** Sends the requests of a slice to its cache, or to the partitions of their keys. */
+/** Routes a slice's requests to its cache, or to the partitions that hold their keys. */
 export class CacheRouter {
   readonly #name: string
   readonly #whole: readonly CacheConnection[]
   readonly #partitions: readonly CacheConnection[]
-  /** One of those two. */
+  /** The connections in use: either `#whole` or `#partitions`. */
   #current: readonly CacheConnection[]
   #listener: ((event: CacheEvent, key: string) => void) | undefined
   #listening = new AbortController()
@@ -56,18 +58,18 @@ export class CacheRouter {
     this.#current = isPartitioned ? this.#partitions : this.#whole
   }
 
-  /** Sends a request that concerns one key. */
+  /** Sends a request for a single key. */
   askFor(key: string, ...request: readonly Argument[]): Promise<ReplyValue> {
-    return this.#routed(() => this.#send(this.#connectionOf(key), request))
+    return this.#withRerouting(() => this.#send(this.#connectionOf(key), request))
   }
 
-  /** Sends a command to each partition that has some of the keys, with these as its arguments. */
+  /** Groups the keys by partition, and sends the command to each partition with its keys. */
   askForEach(command: string, keys: readonly string[]): Promise<readonly PartReply[]> {
-    return this.#routed(() => {
+    return this.#withRerouting(() => {
       const parts = Map.groupBy(keys.keys(), (index) => this.#connectionOf(keys[index] as string))
       const replies = [...parts].map(async ([connection, indexes]) => {
-        const own = indexes.map((index) => keys[index] as string)
-        return { indexes, reply: await this.#send(connection, [command, ...own]) }
+        const partitionKeys = indexes.map((index) => keys[index] as string)
+        return { indexes, reply: await this.#send(connection, [command, ...partitionKeys]) }
       })
       return Promise.all(replies)
     })
@@ -75,10 +77,12 @@ export class CacheRouter {
 
   /** Sends a command to every partition. */
   askAll(command: string): Promise<readonly ReplyValue[]> {
-    return this.#routed(() => Promise.all(this.#current.map((it) => this.#send(it, [command]))))
+    return this.#withRerouting(() =>
+      Promise.all(this.#current.map((it) => this.#send(it, [command]))),
+    )
   }
 
-  /** Replaces the listener for the events of all partitions; undefined ends the subscription. */
+  /** Replaces the listener for the events of all partitions. Undefined unsubscribes. */
   listen(listener: ((event: CacheEvent, key: string) => void) | undefined): void {
     this.#listener = listener
     this.#listening.abort()
@@ -86,8 +90,10 @@ export class CacheRouter {
     if (listener === undefined) return
     this.#listening = new AbortController()
     const { signal } = this.#listening
-    // A signal of its own for each, since one takes only ten listeners without a warning.
-    for (const it of this.#current) void it.listen(listener, AbortSignal.any([signal]))
+    // Each connection gets a derived signal, since a signal with over ten listeners logs a warning.
+    for (const connection of this.#current) {
+      void connection.listen(listener, AbortSignal.any([signal]))
+    }
     const check = () => this.askFor('', 'exists', '').catch(() => {})
     this.#timer = setInterval(check, CHECK_INTERVAL_MS).unref()
     void check()
@@ -98,21 +104,22 @@ export class CacheRouter {
   }
 
   #connectionOf(key: string): CacheConnection {
-    return this.#current[this.#current === this.#whole ? 0 : partitionOfKey(key)] as CacheConnection
+    const index = this.#current === this.#whole ? 0 : partitionOfKey(key)
+    return this.#current[index] as CacheConnection
   }
 
-  /** Repeats `attempt` for as long as the server says that it has used the wrong caches. */
-  async #routed<T>(attempt: () => Promise<T>): Promise<T> {
-    let endMs: number | undefined
+  /** Runs `attempt`, and retries it while the server reports the wrong partitioning. */
+  async #withRerouting<T>(attempt: () => Promise<T>): Promise<T> {
+    let deadlineMs: number | undefined
     for (;;) {
       try {
         return await attempt()
       } catch (cause) {
         if (!(cause instanceof WrongPartitioning)) throw cause
-        // The first time at once, which keeps requests in their order.
-        if (endMs !== undefined) await sleep(CHANGE_RETRY_MS)
-        endMs ??= performance.now() + CHANGE_MS
-        if (performance.now() < endMs) continue
+        // The first retry is immediate, which keeps requests in order.
+        if (deadlineMs !== undefined) await sleep(REPARTITION_RETRY_MS)
+        deadlineMs ??= performance.now() + REPARTITION_TIMEOUT_MS
+        if (performance.now() < deadlineMs) continue
         throw contextError(
           'no-instance',
           `cache '${this.#name}': the nodes have different settings for this cache`,
@@ -127,17 +134,19 @@ export class CacheRouter {
       if (!(reply instanceof ReplyError)) return reply
       const [code = ''] = reply.message.split(' ', 1)
       if (code === PARTITIONED || code === UNPARTITIONED) {
-        this.#use(code === PARTITIONED ? this.#partitions : this.#whole)
+        this.#switchTo(code === PARTITIONED ? this.#partitions : this.#whole)
         throw new WrongPartitioning()
       }
-      const isLost = code === 'LOST' || code === 'UNKNOWN' || code === 'TRYAGAIN'
-      if (isLost && attempt < ATTEMPTS && REPEATABLE.has(`${request[0]}`)) continue
-      const kind = isLost ? 'outcome-unknown' : 'refused-input'
+      const isOutcomeUnknown = code === 'LOST' || code === 'UNKNOWN' || code === 'TRYAGAIN'
+      if (isOutcomeUnknown && attempt < ATTEMPTS_MAX && RETRYABLE_COMMANDS.has(`${request[0]}`)) {
+        continue
+      }
+      const kind = isOutcomeUnknown ? 'outcome-unknown' : 'refused-input'
       throw contextError(kind, `cache '${this.#name}': ${reply.message.replace(/^[A-Z]+ /, '')}`)
     }
   }
 
-  #use(connections: readonly CacheConnection[]): void {
+  #switchTo(connections: readonly CacheConnection[]): void {
     if (connections === this.#current) return
     this.#current = connections
     this.listen(this.#listener)

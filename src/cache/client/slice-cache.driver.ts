@@ -12,18 +12,18 @@ import { CacheRouter } from './cache-router.driver.ts'
 /** The slice that uses the cache. */
 type Identity = { readonly artifact: string; readonly digest: string }
 
-/** The cache of that name for this instance, at the address that the platform has given it. */
+/** Opens the named cache for this instance, at the address that the platform provides. */
 export function openCache(name: string, options: CacheOptions, identity: Identity): Cache<unknown> {
   return new SliceCache(process.env['REDIS_URL'], name, options, identity)
 }
 
-/** A cache of the blueprint, over the connection that Redis clients have too. */
+/** A blueprint's cache, accessed over the same Redis endpoint that other clients use. */
 export class SliceCache<Value> implements Cache<Value> {
   readonly #router: CacheRouter
   readonly #loading = new Map<string, Promise<Value>>()
   readonly #listeners = { evict: new Set<Listener>(), expire: new Set<Listener>() }
 
-  /** Throws when the blueprint has no caches, which have a URL. */
+  /** Throws if `url` is undefined, which means that the blueprint does not require caching. */
   constructor(url: string | undefined, name: string, options: CacheOptions, identity: Identity) {
     if (url === undefined) throw contextError('no-instance', NO_CACHING)
     const slice = identity.artifact.split(':').slice(0, 2).join(':')
@@ -33,27 +33,27 @@ export class SliceCache<Value> implements Cache<Value> {
   }
 
   async get(key: string): Promise<Value | undefined> {
-    return valueIn(await this.#ask('get', key))
+    return parseValue(await this.#send('get', key))
   }
 
   async set(key: string, value: Value, options?: TtlOption): Promise<void> {
-    await this.#ask('set', key, jsonOf(value), ...expiryOf(options))
+    await this.#send('set', key, jsonOf(value), ...expiryArgs(options))
   }
 
   getOrSet(key: string, load: () => Value | Promise<Value>, options?: TtlOption): Promise<Value> {
-    const known = this.#loading.get(key)
-    if (known !== undefined) return known
+    const inFlight = this.#loading.get(key)
+    if (inFlight !== undefined) return inFlight
     const loading = this.#getOrSet(key, load, options).finally(() => this.#loading.delete(key))
     this.#loading.set(key, loading)
     return loading
   }
 
   async has(key: string): Promise<boolean> {
-    return (await this.#ask('exists', key)) === 1
+    return (await this.#send('exists', key)) === 1
   }
 
   async delete(key: string): Promise<boolean> {
-    return (await this.#ask('del', key)) === 1
+    return (await this.#send('del', key)) === 1
   }
 
   async clear(): Promise<void> {
@@ -64,7 +64,7 @@ export class SliceCache<Value> implements Cache<Value> {
     const values = new Array<Value | undefined>(keys.length)
     for (const { indexes, reply } of await this.#router.askForEach('mget', keys)) {
       const found = reply as readonly ReplyValue[]
-      for (const [at, index] of indexes.entries()) values[index] = valueIn(found[at] ?? null)
+      for (const [at, index] of indexes.entries()) values[index] = parseValue(found[at] ?? null)
     }
     return values
   }
@@ -79,7 +79,7 @@ export class SliceCache<Value> implements Cache<Value> {
   }
 
   async increment(key: string, by = 1): Promise<number> {
-    return Number(textIn(await this.#ask('incrbyfloat', key, by)))
+    return Number(textIn(await this.#send('incrbyfloat', key, by)))
   }
 
   async replace(
@@ -88,16 +88,16 @@ export class SliceCache<Value> implements Cache<Value> {
     to: Value,
     options?: TtlOption,
   ): Promise<boolean> {
-    const known = from === undefined ? '' : jsonOf(from)
-    const expiry = expiryOf(options)
-    const request = ['eval', REPLACE, 1, key, known, jsonOf(to), ...expiry]
+    const expected = from === undefined ? '' : jsonOf(from)
+    const expiry = expiryArgs(options)
+    const request = ['eval', REPLACE_SCRIPT, 1, key, expected, jsonOf(to), ...expiry]
     return (await this.#router.askFor(key, ...request)) === 1
   }
 
   on(event: 'evict' | 'expire', listener: Listener): () => void {
     if (this.#listenerCount === 0) {
-      this.#router.listen((happened, key) => {
-        for (const each of this.#listeners[happened]) each(key)
+      this.#router.listen((firedEvent, key) => {
+        for (const notify of this.#listeners[firedEvent]) notify(key)
       })
     }
     this.#listeners[event].add(listener)
@@ -125,8 +125,8 @@ export class SliceCache<Value> implements Cache<Value> {
   }
 
   /**
-   * The client that gets the claim to a key loads the value, and renews the claim meanwhile. All
-   * nodes with the cache learn of the claim first.
+   * Returns the cached value, or loads it. Only the client that wins the key's claim loads the
+   * value, and it renews the claim while loading. A claim is replicated before it is granted.
    */
   async #getOrSet(
     key: string,
@@ -134,11 +134,12 @@ export class SliceCache<Value> implements Cache<Value> {
     options: TtlOption | undefined,
   ): Promise<Value> {
     const owner = randomUUID()
-    for (let claims = 1; ; claims++) {
-      const reply = await this.#ask('aether.claim', key, owner)
+    for (let attempt = 1; ; attempt++) {
+      // The reply is 1 if the claim is granted, 0 if another client holds it, or else the value.
+      const reply = await this.#send('aether.claim', key, owner)
       if (reply === 1) return this.#load(key, load, options, owner)
-      if (reply !== 0) return valueIn<Value>(reply) as Value
-      await sleep(backOffMs(CLAIM_BACK_OFF, claims))
+      if (reply !== 0) return parseValue<Value>(reply) as Value
+      await sleep(backOffMs(CLAIM_BACK_OFF, attempt))
     }
   }
 
@@ -148,24 +149,24 @@ export class SliceCache<Value> implements Cache<Value> {
     options: TtlOption | undefined,
     owner: string,
   ): Promise<Value> {
-    const renewing = setInterval(() => {
-      this.#ask('aether.claim', key, owner).catch(() => {})
+    const renewTimer = setInterval(() => {
+      this.#send('aether.claim', key, owner).catch(() => {})
     }, RENEW_MS)
     try {
       const value = await load()
-      const kept = value === undefined ? [] : [jsonOf(value), ...expiryOf(options)]
-      await this.#ask('aether.loaded', key, owner, ...kept)
+      const valueArgs = value === undefined ? [] : [jsonOf(value), ...expiryArgs(options)]
+      await this.#send('aether.loaded', key, owner, ...valueArgs)
       return value
     } catch (cause) {
-      await this.#ask('aether.loaded', key, owner).catch(() => {})
+      await this.#send('aether.loaded', key, owner).catch(() => {})
       throw cause
     } finally {
-      clearInterval(renewing)
+      clearInterval(renewTimer)
     }
   }
 
-  #ask(command: string, key: string, ...others: readonly Argument[]): Promise<ReplyValue> {
-    return this.#router.askFor(key, command, key, ...others)
+  #send(command: string, key: string, ...args: readonly Argument[]): Promise<ReplyValue> {
+    return this.#router.askFor(key, command, key, ...args)
   }
 
   get #listenerCount(): number {
@@ -177,32 +178,33 @@ const NO_CACHING = 'caching is not enabled: add requires = ["caching"] to the bl
 
 type Listener = (key: string) => void
 
-const REPLACE = `
+const REPLACE_SCRIPT = `
 local known = redis.call('get', KEYS[1])
 if (known or '') ~= ARGV[1] then return 0 end
 if ARGV[4] then redis.call('set', KEYS[1], ARGV[2], ARGV[3], ARGV[4]) else redis.call('set', KEYS[1], ARGV[2]) end
 return 1`
 
-/** A claim ends after ten seconds, of which another node may need eight to take over. */
+/** Claim renewal interval. A claim expires after ten seconds, and a failover may take eight. */
 const RENEW_MS = 1_000
 const CLAIM_BACK_OFF = { firstMs: 5, maxMs: 50 }
 
 function jsonOf(value: unknown): string {
   const text = JSON.stringify(value)
-  if (text === undefined)
+  if (text === undefined) {
     throw contextError(
       'refused-input',
       `the value must be JSON, not ${typeof value}; use delete to remove an entry`,
     )
+  }
   return text
 }
 
-function valueIn<Value>(reply: ReplyValue): Value | undefined {
+function parseValue<Value>(reply: ReplyValue): Value | undefined {
   const text = textIn(reply)
   return text === undefined ? undefined : JSON.parse(text)
 }
 
-function expiryOf({ ttl }: TtlOption = {}): readonly Argument[] {
+function expiryArgs({ ttl }: TtlOption = {}): readonly Argument[] {
   if (ttl === undefined) return []
   const ms = typeof ttl === 'number' ? ttl : parseDuration(ttl)
   if (ms !== undefined && ms > 0) return ['px', Math.ceil(ms)]

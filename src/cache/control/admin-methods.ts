@@ -17,7 +17,10 @@ export type CacheAdministration = {
   purge(blueprint: string): Promise<Result<Record<string, never>, AdminRefusal>>
 }
 
-/** What `aether cache` calls. `current` is undefined until the service has started. */
+/**
+ * Returns the admin methods behind `aether cache`. `current` returns undefined until the service
+ * has started.
+ */
 export function adminMethods(current: () => CacheAdministration | undefined): AdminMethod[] {
   return [
     defineAdminMethod(listCaches, async () => {

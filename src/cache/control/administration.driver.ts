@@ -11,7 +11,7 @@ import {
   wholeCaches,
 } from './administration.ts'
 
-/** The caches of all nodes for administrators. */
+/** Administrative operations on the caches of all nodes. */
 export class Administration {
   readonly #caches: Caches
   readonly #group: () => Group | undefined
@@ -21,7 +21,7 @@ export class Administration {
     this.#group = group
   }
 
-  /** What the caches of this node take, copies of others included, and may take. */
+  /** Memory use and memory limit of this node's caches, including replicas. */
   get memory(): { readonly usedBytes: number; readonly bytesMax: number } {
     return { usedBytes: this.#caches.sizeBytes, bytesMax: this.#caches.bytesMax }
   }
@@ -29,10 +29,12 @@ export class Administration {
   async list(): Promise<CacheList> {
     const group = this.#group()
     const { texts = [], silent = [] } = (await group?.askAll('aether.reports')) ?? {}
-    const own = group?.led() ?? this.#caches.list()
-    const all = [...own.map(reportOf), ...texts.flatMap((text) => JSON.parse(text))]
-    const cutOff = group === undefined || group.mayAnswer ? [] : [group.self]
-    return { caches: wholeCaches(all), silent: [...cutOff, ...silent].sort() }
+    const localCaches = group?.led() ?? this.#caches.list()
+    const reports = [...localCaches.map(reportOf), ...texts.flatMap((text) => JSON.parse(text))]
+    // Without contact to a majority, this node counts as unresponsive too.
+    const isIsolated = group !== undefined && !group.mayAnswer
+    const isolatedSelf = isIsolated ? [group.self] : []
+    return { caches: wholeCaches(reports), silent: [...isolatedSelf, ...silent].sort() }
   }
 
   async stats(name: string): Promise<Found> {
@@ -51,13 +53,16 @@ export class Administration {
     return err(unanswered(silent, `some cache entries of ${blueprint} may not have been deleted`))
   }
 
-  /** Resolves with the cache as it was before. */
+  /** Empties a cache on all nodes, and returns its report from before it was emptied. */
   async clear(name: string): Promise<Found> {
     const found = await this.stats(name)
     if (!found.ok) return found
     const group = this.#group()
     const parts = this.#caches.partsOf(found.value.name)
-    for (const part of parts) if ((group?.placeOf(part.name) ?? 'here') === 'here') part.clear()
+    for (const part of parts) {
+      const place = group?.placeOf(part.name) ?? 'here'
+      if (place === 'here') part.clear()
+    }
     const { silent = [] } = (await group?.askAll('aether.empty', found.value.name)) ?? {}
     if (silent.length === 0) return found
     return err(unanswered(silent, `'${name}' may still have entries`))

@@ -14,11 +14,14 @@ export type CacheReport = {
   readonly misses: number
   readonly evictions: number
   readonly expirations: number
-  /** As slices write them. */
+  /** Settings in the format of a slice's cache options. */
   readonly settings: Readonly<Record<string, unknown>>
 }
 
-/** Ascending by name. What the nodes in `silent` lead is missing. */
+/**
+ * Cache reports, sorted by name. `silent` lists the nodes that did not respond; the caches that
+ * they lead are missing.
+ */
 export type CacheList = {
   readonly caches: readonly CacheReport[]
   readonly silent: readonly string[]
@@ -36,7 +39,7 @@ export function reportOf({ name, engine, settings }: NamedCache): CacheReport {
   }
 }
 
-/** One report for each cache, with its partitions added up. Ascending by name. */
+/** Merges the reports of partitions into one report per cache, sorted by name. */
 export function wholeCaches(reports: readonly CacheReport[]): readonly CacheReport[] {
   const groups = Map.groupBy(reports, ({ name }) => wholeCacheOf(name))
   const all = [...groups].map(([name, parts]) => {
@@ -45,21 +48,24 @@ export function wholeCaches(reports: readonly CacheReport[]): readonly CacheRepo
   return all.sort((a, b) => (a.name < b.name ? -1 : 1))
 }
 
-/** The cache of that name, where `prices` is enough if only one blueprint has such a cache. */
+/** Finds a cache by name. A short name such as `prices` is enough if it is unambiguous. */
 export function named({ caches, silent }: CacheList, name: string): Found {
   const found = caches.filter((it) => it.name === name || it.name.endsWith(`/${name}`))
   const [first, ...others] = found
-  // A silent node may lead the cache, some of its partitions, or another of that name.
+  // An unresponsive node may lead the cache, some of its partitions, or a cache of the same name.
   const isCertain = first?.name === name && !first.settings['partitioned']
-  if (silent.length > 0 && !isCertain)
+  if (silent.length > 0 && !isCertain) {
     return err(unanswered(silent, `'${name}' may be stored there`))
+  }
   if (first !== undefined && others.length === 0) return ok(first)
-  const names = (others.length > 0 ? found : caches).map((it) => it.name).join(', ')
-  const detail =
-    others.length > 0
-      ? `several blueprints have a cache '${name}'; specify one of ${names}`
-      : `there is no cache '${name}'; ${names === '' ? 'no cache is in use' : `available: ${names}`}`
-  return err({ kind: 'not-found', detail })
+  if (others.length > 0) {
+    const candidates = found.map((it) => it.name).join(', ')
+    const detail = `several blueprints have a cache '${name}'; specify one of ${candidates}`
+    return err({ kind: 'not-found', detail })
+  }
+  const names = caches.map((it) => it.name).join(', ')
+  const hint = names === '' ? 'no cache is in use' : `available: ${names}`
+  return err({ kind: 'not-found', detail: `there is no cache '${name}'; ${hint}` })
 }
 
 export function unanswered(silent: readonly string[], consequence: string): AdminRefusal {

@@ -1,33 +1,33 @@
-/** What the feed of the node means for the caches. */
+/** Derives the configuration of the caching service from the node's feed. */
 import type { ServiceStatus, ServiceView } from 'aether/slice'
 import type { CachePlacement, CachesReport } from '../cache-placement.ts'
 import { PARTITIONS_FEATURE } from '../partitions.ts'
 import type { CacheRevisions, DeclaredCaches } from '../settings-registry.ts'
 
 type CacheServiceConfig = {
-  /** By the blueprints that require caching. */
+  /** Declared caches, by blueprint. Contains the blueprints that require caching. */
   readonly declared: Readonly<Record<string, DeclaredCaches>>
-  /** By blueprint. Nodes before 0.6.0 send none. */
+  /** Revisions, by blueprint. Nodes before 0.6.0 do not send them. */
   readonly revisions: Readonly<Record<string, CacheRevisions | undefined>>
   /** Undefined on a single node. */
   readonly cluster?: ClusterView | undefined
 }
 
-/** The other processes that keep caches, as the node knows them. */
+/** The node's view of the cache processes in the cluster. */
 export type ClusterView = {
   /** The name of this node. */
   readonly self: string
   readonly table: CachePlacement | undefined
-  /** `host:port` of each by its node. */
+  /** `host:port` of each cache process, by node. */
   readonly addresses: Readonly<Record<string, string>>
-  /** The nodes whose processes would not use the cluster's certificates. */
+  /** Nodes whose cache processes do not support TLS with the cluster's certificates. */
   readonly withoutTls: readonly string[]
 }
 
-/** The feature of processes that keep all databases of a blueprint in one row. */
+/** Feature flag of processes that place all databases of a blueprint in one row. */
 export const COLOCATION = 'colocated-databases'
 
-/** The feature of processes that accept TLS from each other, if their cluster has it. */
+/** Feature flag of processes that accept TLS from peers if the cluster uses TLS. */
 const TLS_FEATURE = 'tls'
 
 export function configOf(view: ServiceView): CacheServiceConfig {
@@ -41,7 +41,7 @@ export function configOf(view: ServiceView): CacheServiceConfig {
   }
 }
 
-/** The platform's placement, as the processes of the caches pass it to each other. */
+/** Converts the platform's placement to the form that cache processes exchange. */
 export function cachePlacementOf(placement: ServiceView['placement']): CachePlacement | undefined {
   const colocatesDatabases = placement?.features?.includes(COLOCATION) || undefined
   return placement && { ...placement, colocatesDatabases }
@@ -55,9 +55,9 @@ function clusterOf({ self, placement, members }: ServiceView): ClusterView {
   const addresses = members.flatMap(({ node, status }) => {
     return status?.address === undefined ? [] : [[node, status.address] as const]
   })
-  const withoutTls = members.flatMap(({ node, status }) =>
-    status === undefined || status.features?.includes(TLS_FEATURE) ? [] : node,
-  )
+  const withoutTls = members
+    .filter(({ status }) => status !== undefined && !status.features?.includes(TLS_FEATURE))
+    .map(({ node }) => node)
   return {
     self,
     table: cachePlacementOf(placement),

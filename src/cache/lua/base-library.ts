@@ -4,40 +4,40 @@ import { ExhaustionFault, ScriptFault } from './fault.ts'
 import { nextEntry, nextItem } from './iterators.ts'
 import { numberIn, textOfNumber } from './number-text.ts'
 import { store } from './operators.ts'
-import { ENTRY_STEPS, placed, type Run } from './run.ts'
+import { ENTRY_STEPS, type Run, withLinePrefix } from './run.ts'
 import { Table } from './table.ts'
 import {
   firstOf,
   isTrue,
   listOf,
+  MultiValue,
   NULL,
   type Result,
-  Several,
   typeOf,
   type Value,
 } from './values.ts'
 
-/** The functions without a table, but for those that read code or files. */
+/** Lua's global functions, except those that load code or files. */
 export const BASE: Readonly<Record<string, Value>> = {
   _VERSION: 'Lua 5.1',
   assert: (run, args) => {
-    if (isTrue(anyArg(run, args, 0))) return new Several(args)
+    if (isTrue(anyArg(run, args, 0))) return new MultiValue(args)
     throw run.fault(args.length > 1 ? textArg(run, args, 1) : 'assertion failed!')
   },
   collectgarbage: () => 0,
   error: (run, [value, level]) => {
     const { line } = level === 2 ? run.caller : run.site
-    const isPlaced = typeof value === 'string' && level !== 0
-    throw new ScriptFault(isPlaced ? placed(value, line) : value, line)
+    const addsLine = typeof value === 'string' && level !== 0
+    throw new ScriptFault(addsLine ? withLinePrefix(value, line) : value, line)
   },
   getmetatable: (run, args) => {
     const metatable = metatableOf(run, anyArg(run, args, 0))
     return metatable?.get('__metatable') ?? metatable
   },
-  ipairs: (run, args) => new Several([nextItem, tableArg(run, args, 0), 0]),
+  ipairs: (run, args) => new MultiValue([nextItem, tableArg(run, args, 0), 0]),
   next: nextEntry,
-  pairs: (run, args) => new Several([nextEntry, tableArg(run, args, 0), undefined]),
-  pcall: (run, args) => guarded(run, anyArg(run, args, 0), args.slice(1), messageIn),
+  pairs: (run, args) => new MultiValue([nextEntry, tableArg(run, args, 0), undefined]),
+  pcall: (run, args) => protectedCall(run, anyArg(run, args, 0), args.slice(1), errorMessageOf),
   rawequal: (run, args) => anyArg(run, args, 0) === anyArg(run, args, 1),
   rawget: (run, args) => tableArg(run, args, 0).get(anyArg(run, args, 1)),
   rawset: (run, args) => {
@@ -48,8 +48,9 @@ export const BASE: Readonly<Record<string, Value>> = {
   },
   select: (run, args) => {
     if (args[0] === '#') return args.length - 1
-    const place = integerArg(run, args, 0)
-    if (place < 0 ? -place < args.length : place > 0) return new Several(args.slice(place))
+    const index = integerArg(run, args, 0)
+    const isInRange = index < 0 ? -index < args.length : index > 0
+    if (isInRange) return new MultiValue(args.slice(index))
     throw badArgument(run, 0, 'index out of range')
   },
   setmetatable: setMetatable,
@@ -69,13 +70,13 @@ export const BASE: Readonly<Record<string, Value>> = {
     const count = Math.max(0, last - first + 1)
     if (count > UNPACKED_MAX) throw run.limit('too many results to unpack')
     run.spend(count)
-    return new Several(Array.from({ length: count }, (_, at) => table.get(first + at)))
+    return new MultiValue(Array.from({ length: count }, (_, at) => table.get(first + at)))
   },
   xpcall: (run, args) =>
-    guarded(run, anyArg(run, args, 0), [], (value) => firstOf(call(run, args[1], [value]))),
+    protectedCall(run, anyArg(run, args, 0), [], (value) => firstOf(call(run, args[1], [value]))),
 } satisfies Record<string, Value>
 
-/** Ten times as many as in Redis. */
+/** Maximum number of values that `unpack` returns: ten times the limit in Redis. */
 const UNPACKED_MAX = 80_000
 
 function numberOnly(value: Value): number | undefined {
@@ -98,8 +99,8 @@ function numberInBase(text: string, base: number): number | undefined {
 function setMetatable(run: Run, args: readonly Value[]): Table {
   const table = tableArg(run, args, 0)
   const [, metatable] = args
-  const isPossible = metatable instanceof Table || (metatable === undefined && args.length > 1)
-  if (!isPossible) throw badArgument(run, 1, 'nil or table expected')
+  const isValid = metatable instanceof Table || (metatable === undefined && args.length > 1)
+  if (!isValid) throw badArgument(run, 1, 'nil or table expected')
   if (table.metatable?.get('__metatable') !== undefined) {
     throw run.fault('cannot change a protected metatable')
   }
@@ -108,8 +109,8 @@ function setMetatable(run: Run, args: readonly Value[]): Table {
   return table
 }
 
-/** Calls a function, and gives what it raises to the script. */
-function guarded(
+/** Calls a function in protected mode: returns its error to the script instead of throwing it. */
+function protectedCall(
   run: Run,
   callee: Value,
   args: readonly Value[],
@@ -117,22 +118,22 @@ function guarded(
 ): Result {
   const { site, caller, depth } = run
   try {
-    return new Several([true, ...listOf(call(run, callee, args))])
+    return new MultiValue([true, ...listOf(call(run, callee, args))])
   } catch (cause) {
     if (!(cause instanceof ScriptFault) || cause instanceof ExhaustionFault) throw cause
     run.site = site
     run.caller = caller
     run.leave(run.depth - depth)
     run.spend(FAULT_STEPS)
-    return new Several([false, handle(cause.value as Value)])
+    return new MultiValue([false, handle(cause.value as Value)])
   }
 }
 
-/** Exceptions are slow. */
+/** Cost of catching an error. JavaScript exceptions are slow. */
 const FAULT_STEPS = 500
 
-/** Redis gives the message of an error alone, without its table. */
-function messageIn(value: Value): Value {
+/** Unwraps the message from an error table, as `pcall` does in Redis. */
+function errorMessageOf(value: Value): Value {
   const message = value instanceof Table ? value.get('err') : undefined
   return typeof message === 'string' ? message : value
 }

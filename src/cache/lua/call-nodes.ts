@@ -4,7 +4,7 @@ import { index, type OperandSite } from './operators.ts'
 import type { Site } from './run.ts'
 import { listOf, type Value } from './values.ts'
 
-/** Expressions one after the other, of which the last may give any number of values. */
+/** Evaluates an expression list, whose last expression may yield any number of values. */
 export type List = (frame: Frame) => readonly Value[]
 
 export function listNode(values: readonly Evaluate[], last?: EvaluateAll): List {
@@ -24,41 +24,51 @@ export function listNode(values: readonly Evaluate[], last?: EvaluateAll): List 
   return (frame) => values.map((value) => value(frame))
 }
 
-/** `subject` names the function in a fault: `global 'f'`. */
-export function callNode(of: Evaluate, args: List, site: Site, subject: string): EvaluateAll {
+/** Returns a node that calls a function. `subject` names it in errors, such as `global 'f'`. */
+export function callNode(
+  calleeNode: Evaluate,
+  args: List,
+  site: Site,
+  subject: string,
+): EvaluateAll {
   return (frame) => {
-    const callee = of(frame)
-    const given = args(frame)
+    const callee = calleeNode(frame)
+    const argValues = args(frame)
     frame.run.site = site
-    return callAt(frame.run, callee, given, subject)
+    return callAt(frame.run, callee, argValues, subject)
   }
 }
 
-export function methodNode(of: Evaluate, args: List, site: Site, place: OperandSite): EvaluateAll {
+export function methodNode(
+  receiver: Evaluate,
+  args: List,
+  site: Site,
+  operandSite: OperandSite,
+): EvaluateAll {
   const subject = `method '${site.name}'`
   return (frame) => {
-    const self = of(frame)
-    const callee = index(frame.run, self, site.name, place)
-    const given = [self, ...args(frame)]
+    const self = receiver(frame)
+    const callee = index(frame.run, self, site.name, operandSite)
+    const argValues = [self, ...args(frame)]
     frame.run.site = site
-    return callAt(frame.run, callee, given, subject)
+    return callAt(frame.run, callee, argValues, subject)
   }
 }
 
-/** A call whose values are returned: functions of the script are left to the caller. */
+/** Returns a node for `return f(...)`. A call to a script function is deferred as a `TailCall`. */
 export function tailCallNode(
-  of: Evaluate,
+  calleeNode: Evaluate,
   args: List,
   site: Site,
   subject: string,
 ): (frame: Frame) => void {
   return (frame) => {
-    const callee = of(frame)
-    const given = args(frame)
+    const callee = calleeNode(frame)
+    const argValues = args(frame)
     frame.run.site = site
     frame.result =
       callee instanceof Closure
-        ? new TailCall(callee, given)
-        : callAt(frame.run, callee, given, subject)
+        ? new TailCall(callee, argValues)
+        : callAt(frame.run, callee, argValues, subject)
   }
 }

@@ -1,13 +1,13 @@
 import { Closure } from './closure.ts'
 import type { ScriptFault } from './fault.ts'
-import { NOWHERE, type Run } from './run.ts'
+import { type Run, UNKNOWN_SITE } from './run.ts'
 import { Table } from './table.ts'
 import { type Result, typeOf, type Value } from './values.ts'
 
-/** Calls a function for the library or for an operator. */
+/** Calls a function on behalf of a library function or an operator. */
 export function call(run: Run, callee: Value, args: readonly Value[]): Result {
   const { site } = run
-  run.site = NOWHERE
+  run.site = UNKNOWN_SITE
   run.enter(LIBRARY_LEVELS)
   const result = callAt(run, callee, args, '')
   run.leave(LIBRARY_LEVELS)
@@ -16,22 +16,22 @@ export function call(run: Run, callee: Value, args: readonly Value[]): Result {
 }
 
 /**
- * Functions of the library that call others, as `sort` does, take more of the stack than a script
- * does itself.
+ * Stack levels for such a call. Library functions that call back, such as `sort`, use more stack
+ * than script code does.
  */
 const LIBRARY_LEVELS = 12
 
-/** Calls what a script calls, at the site where `run` is. */
+/** Calls a value from the current call site, `run.site`. Supports the `__call` metamethod. */
 export function callAt(run: Run, callee: Value, args: readonly Value[], subject: string): Result {
   if (callee instanceof Closure) return callee.call(run, args)
   if (typeof callee === 'function') return callee(run, args)
   const handler = metamethod(run, callee, '__call')
   if (typeof handler === 'function') return handler(run, [callee, ...args])
   if (handler instanceof Closure) return handler.call(run, [callee, ...args])
-  throw refusal(run, 'call', callee, subject, run.site.line)
+  throw typeError(run, 'call', callee, subject, run.site.line)
 }
 
-/** What the metatable of a value has under this name. */
+/** Returns the field `name` of a value's metatable. */
 export function metamethod(run: Run, value: Value, name: string): Value {
   return metatableOf(run, value)?.get(name)
 }
@@ -41,15 +41,15 @@ export function metatableOf(run: Run, value: Value): Table | undefined {
   return typeof value === 'string' ? run.texts : undefined
 }
 
-/** `attempt to index local 'a' (a nil value)` */
-export function refusal(
+/** Returns an error such as `attempt to index local 'a' (a nil value)`. */
+export function typeError(
   run: Run,
-  what: string,
+  operation: string,
   value: Value,
   subject: string,
   line: number,
 ): ScriptFault {
   const type = typeOf(value)
   const found = subject === '' ? `a ${type} value` : `${subject} (a ${type} value)`
-  return run.fault(`attempt to ${what} ${found}`, line)
+  return run.fault(`attempt to ${operation} ${found}`, line)
 }

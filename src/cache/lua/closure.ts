@@ -1,18 +1,18 @@
 import type { Run } from './run.ts'
 import { NOTHING, type Result, type Value } from './values.ts'
 
-/** How a statement has ended: the next one follows, its loop is left, or the function. */
+/** How a statement completes: run the next statement, leave the loop, or leave the function. */
 export const NEXT = 0
 export const BREAK = 1
 export const RETURN = 2
-export type Ending = typeof NEXT | typeof BREAK | typeof RETURN
+export type Completion = typeof NEXT | typeof BREAK | typeof RETURN
 
-export type Execute = (frame: Frame) => Ending
+export type Execute = (frame: Frame) => Completion
 export type Evaluate = (frame: Frame) => Value
-/** All results of a call, or of `...`. */
+/** Evaluates a call or `...` to all of its values. */
 export type EvaluateAll = (frame: Frame) => Result
 
-/** A variable that functions share. */
+/** Holds a variable that is shared between functions. */
 export class Cell {
   value: Value
 
@@ -22,29 +22,29 @@ export class Cell {
 }
 
 /**
- * The variables of a function that runs. Those that other functions use are in `cells`, under the
- * same places.
+ * The variables of a running function. Variables that inner functions capture are stored in `cells`
+ * instead of `slots`, at the same index.
  */
 export class Frame {
   readonly run: Run
   readonly slots: Value[]
   readonly cells: Cell[]
-  /** From the functions around it. */
-  readonly outer: readonly Cell[]
-  /** What `...` stands for. */
-  readonly rest: readonly Value[]
+  /** Variables captured from enclosing functions. */
+  readonly upvalues: readonly Cell[]
+  /** The values of `...`. */
+  readonly varargs: readonly Value[]
   result: Result | TailCall = NOTHING
 
-  constructor(run: Run, code: Code, outer: readonly Cell[], args: readonly Value[]) {
+  constructor(run: Run, code: Code, upvalues: readonly Cell[], args: readonly Value[]) {
     this.run = run
-    this.outer = outer
+    this.upvalues = upvalues
     const { parameterCount, captured } = code
     const slots = new Array<Value>(code.slotCount)
     for (let at = 0; at < parameterCount; at++) slots[at] = args[at]
     this.slots = slots
     this.cells = code.hasCells ? new Array<Cell>(code.slotCount) : NO_CELLS
     for (const slot of captured) this.cells[slot] = new Cell(slots[slot])
-    this.rest = code.isVariadic ? args.slice(parameterCount) : NO_VALUES
+    this.varargs = code.isVariadic ? args.slice(parameterCount) : NO_VALUES
   }
 }
 
@@ -54,17 +54,17 @@ const NO_VALUES: readonly Value[] = []
 /** A compiled function. */
 export type Code = {
   readonly parameterCount: number
-  /** The places of parameters that functions inside use. */
+  /** Slots of the parameters that inner functions capture. */
   readonly captured: readonly number[]
   readonly isVariadic: boolean
   readonly slotCount: number
   readonly hasCells: boolean
-  /** How deeply it nests, at most. */
+  /** Maximum number of stack levels that one call uses. */
   readonly levels: number
   readonly execute: Execute
 }
 
-/** `return f(x)`: the function that returns ends first, so that it may go on like this for ever. */
+/** A pending `return f(x)`. The calling function exits first, so tail calls use no stack. */
 export class TailCall {
   readonly closure: Closure
   readonly args: readonly Value[]
@@ -75,29 +75,29 @@ export class TailCall {
   }
 }
 
-/** A function of a script. */
+/** A function defined by a script, with its captured variables. */
 export class Closure {
   readonly #code: Code
-  readonly #outer: readonly Cell[]
+  readonly #upvalues: readonly Cell[]
 
-  constructor(code: Code, outer: readonly Cell[]) {
+  constructor(code: Code, upvalues: readonly Cell[]) {
     this.#code = code
-    this.#outer = outer
+    this.#upvalues = upvalues
   }
 
   call(run: Run, args: readonly Value[]): Result {
     const { caller } = run
     run.caller = run.site
-    let result = this.#begin(run, args)
-    while (result instanceof TailCall) result = result.closure.#begin(run, result.args)
+    let result = this.#execute(run, args)
+    while (result instanceof TailCall) result = result.closure.#execute(run, result.args)
     run.caller = caller
     return result
   }
 
-  #begin(run: Run, args: readonly Value[]): Result | TailCall {
+  #execute(run: Run, args: readonly Value[]): Result | TailCall {
     const code = this.#code
     run.enter(code.levels)
-    const frame = new Frame(run, code, this.#outer, args)
+    const frame = new Frame(run, code, this.#upvalues, args)
     code.execute(frame)
     run.leave(code.levels)
     return frame.result

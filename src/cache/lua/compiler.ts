@@ -35,7 +35,7 @@ import type {
 } from './syntax.ts'
 import type { Table } from './table.ts'
 import { fieldNode, indexNode, setIndexNode, tableNode } from './table-nodes.ts'
-import { firstOf, Several, type Value } from './values.ts'
+import { firstOf, MultiValue, type Value } from './values.ts'
 import {
   allGlobalsNode,
   declaration,
@@ -50,8 +50,8 @@ import {
 } from './variable-nodes.ts'
 
 /**
- * Makes of a script's tree functions that run it. What `library` has under a name, the name stands
- * for.
+ * Compiles a script's syntax tree into JavaScript closures. Global names that `library` defines are
+ * resolved at compile time.
  */
 export function compile(body: FunctionBody, library: Table): Code {
   return new FunctionCompiler(library).code(body)
@@ -59,11 +59,11 @@ export function compile(body: FunctionBody, library: Table): Code {
 
 class FunctionCompiler {
   readonly #library: Table
-  /** The number of the expressions and statements since the block began. */
+  /** Cost of the current block so far, in steps. */
   #steps = 0
-  /** How deeply this place nests, and how deeply any has. */
+  /** Current nesting depth, and the maximum so far, in stack levels. */
   #level = 0
-  #levels = 0
+  #levelsMax = 0
   #hasCells = false
 
   constructor(library: Table) {
@@ -80,25 +80,25 @@ class FunctionCompiler {
       slotCount,
       execute,
       hasCells: this.#hasCells || captured.length > 0,
-      levels: this.#levels + CALL_LEVELS,
+      levels: this.#levelsMax + CALL_LEVELS,
     }
   }
 
-  /** `also` are the steps of a loop's test, which each round pays for. */
-  #block(statements: Statements, also = 0): Execute {
-    const outer = this.#steps
-    this.#steps = also
+  /** Compiles a block. `extraSteps` is the cost of a loop condition, charged on each iteration. */
+  #block(statements: Statements, extraSteps = 0): Execute {
+    const outerSteps = this.#steps
+    this.#steps = extraSteps
     const nodes = statements.map((it) => this.#nested(() => this.#statement(it), 2))
     const block = blockNode(nodes, this.#steps + 1)
-    this.#steps = outer
+    this.#steps = outerSteps
     return block
   }
 
-  /** What is inside runs so many levels deeper. */
+  /** Runs `compile` for a node that is nested `levels` deeper, and counts one step for it. */
   #nested<T>(compile: () => T, levels = 1): T {
     this.#steps++
     this.#level += levels
-    this.#levels = Math.max(this.#levels, this.#level)
+    this.#levelsMax = Math.max(this.#levelsMax, this.#level)
     const node = compile()
     this.#level -= levels
     return node
@@ -188,9 +188,9 @@ class FunctionCompiler {
     if (targets.length === 1 && values.length === 1 && target && value) {
       if (target.kind !== 'index') return setterNode(this.#setter(target), this.#value(value))
       this.#steps += ENTRY_STEPS
-      const { of, key } = target
-      const place = placeOf(line, of)
-      return setIndexNode(this.#value(of), this.#value(key), this.#value(value), place)
+      const { object, key } = target
+      const operandSite = operandSiteOf(line, object)
+      return setIndexNode(this.#value(object), this.#value(key), this.#value(value), operandSite)
     }
     const prepared = targets.map((it) => this.#target(it, line))
     const list = this.#list(values)
@@ -202,26 +202,26 @@ class FunctionCompiler {
     }
   }
 
-  /** Finds out which entry is meant before any value is assigned. */
+  /** Compiles an assignment target. Its table and key are evaluated before any assignment. */
   #target(target: Expression, line: number): (frame: Frame) => (value: Value) => void {
     if (target.kind !== 'index') {
       const set = this.#setter(target)
       return (frame) => (value) => set(frame, value)
     }
     this.#steps += ENTRY_STEPS
-    const of = this.#value(target.of)
+    const object = this.#value(target.object)
     const key = this.#value(target.key)
-    const place = placeOf(line, target.of)
+    const operandSite = operandSiteOf(line, target.object)
     return (frame) => {
-      const table = of(frame)
+      const table = object(frame)
       const name = key(frame)
-      return (value) => setIndex(frame.run, table, name, value, place)
+      return (value) => setIndex(frame.run, table, name, value, operandSite)
     }
   }
 
   #setter(variable: Expression): Setter {
     if (variable.kind === 'local') return localSetter(variable.variable)
-    if (variable.kind === 'outer') return outerSetter(variable.place)
+    if (variable.kind === 'outer') return outerSetter(variable.upvalueIndex)
     return globalSetter(variable.kind === 'global' ? variable.line : 0)
   }
 
@@ -229,16 +229,23 @@ class FunctionCompiler {
     const [value] = values
     if (value === undefined) return () => RETURN
     if (values.length === 1 && value.kind === 'call' && value.method === undefined) {
-      const { of, args } = value
+      const { callee, args } = value
       this.#steps += CALL_STEPS
-      const call = tailCallNode(this.#value(of), this.#list(args), siteOf(value), variableName(of))
+      const call = tailCallNode(
+        this.#value(callee),
+        this.#list(args),
+        siteOf(value),
+        variableName(callee),
+      )
       return (frame) => {
         call(frame)
         return RETURN
       }
     }
-    const all = values.length === 1 ? this.#all(value) : undefined
-    const node = all ?? (values.length === 1 ? this.#value(value) : severalNode(this.#list(values)))
+    const node =
+      values.length === 1
+        ? (this.#allValues(value) ?? this.#value(value))
+        : multiValueNode(this.#list(values))
     return (frame) => {
       frame.result = node(frame)
       return RETURN
@@ -247,7 +254,7 @@ class FunctionCompiler {
 
   #list(values: readonly Expression[]): List {
     const last = values.at(-1)
-    const all = last === undefined ? undefined : this.#all(last)
+    const all = last === undefined ? undefined : this.#allValues(last)
     const singles = all === undefined ? values : values.slice(0, -1)
     return listNode(
       singles.map((value) => this.#value(value)),
@@ -255,9 +262,9 @@ class FunctionCompiler {
     )
   }
 
-  /** Undefined for what has exactly one value. */
-  #all(expression: Expression): EvaluateAll | undefined {
-    if (expression.kind === 'rest') return (frame) => new Several(frame.rest)
+  /** Compiles a call or `...` to all of its values. Returns undefined for other expressions. */
+  #allValues(expression: Expression): EvaluateAll | undefined {
+    if (expression.kind === 'rest') return (frame) => new MultiValue(frame.varargs)
     return expression.kind === 'call'
       ? this.#nested(() => this.#call(expression), LIST_LEVELS)
       : undefined
@@ -265,19 +272,19 @@ class FunctionCompiler {
 
   #call(call: Call): EvaluateAll {
     this.#steps += CALL_STEPS
-    const of = this.#value(call.of)
+    const callee = this.#value(call.callee)
     const args = this.#list(call.args)
     const site = siteOf(call)
-    if (call.method === undefined) return callNode(of, args, site, variableName(call.of))
-    return methodNode(of, args, site, placeOf(call.line, call.of))
+    if (call.method === undefined) return callNode(callee, args, site, variableName(call.callee))
+    return methodNode(callee, args, site, operandSiteOf(call.line, call.callee))
   }
 
   #value(expression: Expression): Evaluate {
     const isList = expression.kind === 'call' || expression.kind === 'table'
-    return this.#nested(() => this.#anyValue(expression), isList ? LIST_LEVELS : 1)
+    return this.#nested(() => this.#expression(expression), isList ? LIST_LEVELS : 1)
   }
 
-  #anyValue(expression: Expression): Evaluate {
+  #expression(expression: Expression): Evaluate {
     switch (expression.kind) {
       case 'constant': {
         const { value } = expression
@@ -286,7 +293,7 @@ class FunctionCompiler {
       case 'local':
         return localNode(expression.variable)
       case 'outer':
-        return outerNode(expression.place)
+        return outerNode(expression.upvalueIndex)
       case 'global': {
         const value = this.#library.get(expression.name)
         if (value !== undefined) return () => value
@@ -295,9 +302,9 @@ class FunctionCompiler {
           : globalNode(expression.name, expression.line)
       }
       case 'rest':
-        return (frame) => frame.rest[0]
+        return (frame) => frame.varargs[0]
       case 'single':
-        return this.#value(expression.of)
+        return this.#value(expression.inner)
       case 'index':
         return this.#index(expression)
       case 'call': {
@@ -312,29 +319,35 @@ class FunctionCompiler {
       case 'table':
         return this.#table(expression)
       case 'unary': {
-        const { sign, of, line } = expression
-        return unaryNode(sign, this.#value(of), placeOf(line, of))
+        const { operator, operand, line } = expression
+        return unaryNode(operator, this.#value(operand), operandSiteOf(line, operand))
       }
       case 'binary':
         return this.#binary(expression)
     }
   }
 
-  #index({ of, key, line }: Index): Evaluate {
-    const table = this.#value(of)
-    const place = placeOf(line, of)
-    if (key.kind === 'constant') return fieldNode(table, key.value, place)
-    return indexNode(table, this.#value(key), place)
+  #index({ object, key, line }: Index): Evaluate {
+    const table = this.#value(object)
+    const operandSite = operandSiteOf(line, object)
+    if (key.kind === 'constant') return fieldNode(table, key.value, operandSite)
+    return indexNode(table, this.#value(key), operandSite)
   }
 
-  #binary({ sign, left, right, line }: Binary): Evaluate {
-    return binaryNode(sign, this.#value(left), this.#value(right), placeOf(line, left, right))
+  #binary({ operator, left, right, line }: Binary): Evaluate {
+    return binaryNode(
+      operator,
+      this.#value(left),
+      this.#value(right),
+      operandSiteOf(line, left, right),
+    )
   }
 
   #table({ items, line }: TableConstructor): Evaluate {
     this.#steps += TABLE_STEPS
     const last = items.at(-1)
-    const all = last === undefined || last.key !== undefined ? undefined : this.#all(last.value)
+    const endsWithListItem = last !== undefined && last.key === undefined
+    const all = endsWithListItem ? this.#allValues(last.value) : undefined
     const singles = all === undefined ? items : items.slice(0, -1)
     const nodes = singles.map(({ key, value }) => ({
       key: key && this.#value(key),
@@ -351,11 +364,11 @@ function setterNode(set: Setter, value: Evaluate): Execute {
   }
 }
 
-function severalNode(list: List): EvaluateAll {
-  return (frame) => new Several(list(frame))
+function multiValueNode(list: List): EvaluateAll {
+  return (frame) => new MultiValue(list(frame))
 }
 
-/** What faults call an expression: nothing if it is no variable. */
+/** Returns an expression's name for error messages, or '' if it is not a variable. */
 function variableName(expression: Expression): string {
   switch (expression.kind) {
     case 'local':
@@ -365,29 +378,33 @@ function variableName(expression: Expression): string {
     case 'global':
       return `global '${expression.name}'`
     case 'single':
-      return variableName(expression.of)
+      return variableName(expression.inner)
     case 'index': {
       const { key } = expression
-      return `field '${key.kind === 'constant' && typeof key.value === 'string' ? key.value : '?'}'`
+      const isNamed = key.kind === 'constant' && typeof key.value === 'string'
+      return `field '${isNamed ? key.value : '?'}'`
     }
     default:
       return ''
   }
 }
 
-function placeOf(line: number, left: Expression, right = left): OperandSite {
+function operandSiteOf(line: number, left: Expression, right = left): OperandSite {
   return { line, left: variableName(left), right: variableName(right) }
 }
 
-function siteOf({ of, method, line }: Call): Site {
-  const name = method ?? /'(.*)'/s.exec(variableName(of))?.[1] ?? '?'
+function siteOf({ callee, method, line }: Call): Site {
+  const name = method ?? /'(.*)'/s.exec(variableName(callee))?.[1] ?? '?'
   return { line, name, isMethod: method !== undefined }
 }
 
-/** What calls take, compared with a sign. */
+/** Cost of a call in steps. An operator costs one step. */
 const CALL_STEPS = 4
-/** What a new function takes of the memory, without its variables. */
+/** Memory cost of creating a function, in steps, without its captured variables. */
 const FUNCTION_STEPS = 12
-/** What calls and tables take of the stack, compared with a sign. */
+/**
+ * Stack levels used by a function call, and by a list of arguments or table items. An operator uses
+ * one level.
+ */
 const CALL_LEVELS = 5
 const LIST_LEVELS = 3

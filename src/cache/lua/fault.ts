@@ -1,9 +1,9 @@
 /** An error that a script has raised or caused. */
 export class ScriptFault extends Error {
   override readonly name = 'ScriptFault'
-  /** What `pcall` gives to the script: the message, or any other value. */
+  /** The error value that `pcall` returns to the script: a message, or any other value. */
   readonly value: unknown
-  /** Where it happened; 0 when that is not known. */
+  /** Script line of the error; 0 if it is unknown. */
   readonly line: number
 
   constructor(value: unknown, line = 0) {
@@ -13,8 +13,10 @@ export class ScriptFault extends Error {
   }
 }
 
-/** A script has run into a limit that Redis does not have. Unless it catches that, it is undone. */
+/**
+ * A script has hit a limit that Redis does not have. Its changes are undone unless it catches this.
+ */
 export class LimitFault extends ScriptFault {}
 
-/** A script has used up what it may, and does not go on, whatever it catches. */
+/** A script has exhausted its execution budget. `pcall` cannot catch this error. */
 export class ExhaustionFault extends LimitFault {}

@@ -1,9 +1,9 @@
 import { badArgument, integerArg, textArg } from './arguments.ts'
 import { JsonReader } from './json-reader.ts'
 import { JsonWriter } from './json-writer.ts'
-import { type Native, NULL, Several, type Value } from './values.ts'
+import { MultiValue, type Native, NULL, type Value } from './values.ts'
 
-/** `cjson` */
+/** The `cjson` library. */
 export const JSON_LIBRARY: Readonly<Record<string, Value>> = {
   _NAME: 'cjson',
   null: NULL,
@@ -23,18 +23,18 @@ export const JSON_LIBRARY: Readonly<Record<string, Value>> = {
     if (args[0] !== undefined) json.convertsSparse = args[0] === true
     json.sparseRatio = integerArg(run, args, 1, json.sparseRatio)
     json.sparseSafe = integerArg(run, args, 2, json.sparseSafe)
-    return new Several([json.convertsSparse, json.sparseRatio, json.sparseSafe])
+    return new MultiValue([json.convertsSparse, json.sparseRatio, json.sparseSafe])
   },
-  // There is no buffer to keep.
+  // Accepted for compatibility. This implementation has no buffer to keep.
   encode_keep_buffer: () => true,
 }
 
-/** Returns the setting, and changes it if given a positive number. */
-function setting(name: 'encodeDepth' | 'decodeDepth' | 'digits', most: number): Native {
+/** Creates a function that returns a setting, and first changes it if given a value in 1..`max`. */
+function setting(name: 'encodeDepth' | 'decodeDepth' | 'digits', max: number): Native {
   return (run, args) => {
     const value = integerArg(run, args, 0, run.json[name])
-    if (value < 1 || value > most) {
-      throw badArgument(run, 0, `expected integer between 1 and ${most}`)
+    if (value < 1 || value > max) {
+      throw badArgument(run, 0, `expected integer between 1 and ${max}`)
     }
     run.json[name] = value
     return value

@@ -4,9 +4,7 @@ import { type Run, TABLE_STEPS } from './run.ts'
 import { Table } from './table.ts'
 import { NULL, type Value } from './values.ts'
 
-/**
- * Reads JSON, as `cjson.decode` does it: null is `cjson.null`, and what is escaped becomes UTF-8.
- */
+/** Parses JSON like `cjson.decode`: null becomes `cjson.null`, and Unicode escapes become UTF-8. */
 export class JsonReader {
   readonly #run: Run
   readonly #text: string
@@ -19,7 +17,7 @@ export class JsonReader {
 
   read(): Value {
     const value = this.#value(1)
-    this.#skip()
+    this.#skipWhitespace()
     if (this.#at < this.#text.length) throw this.#unexpected('the end')
     return value
   }
@@ -31,23 +29,23 @@ export class JsonReader {
     return found
   }
 
-  #skip(): void {
+  #skipWhitespace(): void {
     while (SPACES.has(this.#text.charCodeAt(this.#at))) this.#at++
   }
 
-  /** Whether this sign is next. */
-  #takes(sign: string): boolean {
-    this.#skip()
-    const isNext = this.#text[this.#at] === sign
+  /** Consumes `char` if it is next after whitespace, and reports whether it was. */
+  #accept(char: string): boolean {
+    this.#skipWhitespace()
+    const isNext = this.#text[this.#at] === char
     if (isNext) this.#at++
     return isNext
   }
 
   #value(depth: number): Value {
     this.#run.spend(1)
-    if (this.#takes('"')) return this.#string('value')
-    if (this.#takes('{')) return this.#nested(depth, () => this.#object(depth))
-    if (this.#takes('[')) return this.#nested(depth, () => this.#list(depth))
+    if (this.#accept('"')) return this.#string('value')
+    if (this.#accept('{')) return this.#nested(depth, () => this.#object(depth))
+    if (this.#accept('[')) return this.#nested(depth, () => this.#list(depth))
     const start = this.#at
     const word = this.#match(WORD)
     if (word !== undefined) return WORDS.get(word)
@@ -71,73 +69,77 @@ export class JsonReader {
 
   #object(depth: number): Table {
     const table = new Table()
-    if (this.#takes('}')) return table
+    if (this.#accept('}')) return table
     do {
-      if (!this.#takes('"')) throw this.#unexpected('object key string')
+      if (!this.#accept('"')) throw this.#unexpected('object key string')
       const key = this.#string('object key string')
-      if (!this.#takes(':')) throw this.#unexpected('colon')
+      if (!this.#accept(':')) throw this.#unexpected('colon')
       table.set(key, this.#value(depth + 1))
-    } while (this.#takes(','))
-    if (!this.#takes('}')) throw this.#unexpected('comma or object end')
+    } while (this.#accept(','))
+    if (!this.#accept('}')) throw this.#unexpected('comma or object end')
     return table
   }
 
   #list(depth: number): Table {
     const list: Value[] = []
-    if (this.#takes(']')) return new Table()
+    if (this.#accept(']')) return new Table()
     do list.push(this.#value(depth + 1))
-    while (this.#takes(','))
-    if (!this.#takes(']')) throw this.#unexpected('comma or array end')
+    while (this.#accept(','))
+    if (!this.#accept(']')) throw this.#unexpected('comma or array end')
     return new Table(list)
   }
 
-  /** Behind its first quote. */
+  /** Reads the rest of a string after its opening quote. */
   #string(expected: string): string {
-    let text = this.#match(PLAIN) ?? ''
+    let text = this.#match(UNESCAPED) ?? ''
     while (this.#text[this.#at] !== '"') {
       if (this.#at >= this.#text.length) throw this.#fault(expected, 'unexpected end of string')
-      text += this.#escaped(expected) + (this.#match(PLAIN) ?? '')
+      text += this.#escapeSequence(expected) + (this.#match(UNESCAPED) ?? '')
     }
     this.#at++
     this.#run.size(text.length)
     return text
   }
 
-  #escaped(expected: string): string {
-    const letter = this.#text[this.#at + 1] ?? ''
-    if (letter !== 'u') {
-      const meant = ESCAPES.get(letter)
-      if (meant === undefined) throw this.#fault(expected, 'invalid escape code')
+  #escapeSequence(expected: string): string {
+    const char = this.#text[this.#at + 1] ?? ''
+    if (char !== 'u') {
+      const unescaped = ESCAPES.get(char)
+      if (unescaped === undefined) throw this.#fault(expected, 'invalid escape code')
       this.#at += 2
-      return meant
+      return unescaped
     }
     const start = this.#at
     const [, high = '', low = ''] = UNICODE.exec(this.#text.slice(start, start + 12)) ?? []
     const code = Number.parseInt(high, 16)
     const isPair = (code & 0xfc00) === 0xd800
     const second = Number.parseInt(low, 16)
-    if (high === '' || (code & 0xfc00) === 0xdc00 || (isPair && (second & 0xfc00) !== 0xdc00)) {
+    const isLoneLowSurrogate = (code & 0xfc00) === 0xdc00
+    const isLoneHighSurrogate = isPair && (second & 0xfc00) !== 0xdc00
+    if (high === '' || isLoneLowSurrogate || isLoneHighSurrogate) {
       throw this.#fault(expected, 'invalid unicode escape code')
     }
     this.#at += isPair ? 12 : 6
     return utf8(isPair ? 0x10000 + ((code & 0x3ff) << 10) + (second & 0x3ff) : code)
   }
 
-  /** Names what is here instead. */
+  /** Returns a syntax error that names the token at the current position. */
   #unexpected(expected: string): ScriptFault {
-    this.#skip()
-    const letter = this.#text[this.#at] ?? ''
-    if (letter === '"') {
+    this.#skipWhitespace()
+    const char = this.#text[this.#at] ?? ''
+    if (char === '"') {
       const start = this.#at++
       this.#string(expected)
       this.#at = start
     }
-    const number = /\d/.test(letter) ? 'T_NUMBER' : 'invalid number'
-    const found = TOKENS.get(letter) ?? (/[\d-]/.test(letter) ? number : undefined)
-    const word = found === undefined ? this.#match(WORD) : undefined
-    this.#at -= word?.length ?? 0
-    if (word !== undefined) return this.#fault(expected, word === 'null' ? 'T_NULL' : 'T_BOOLEAN')
-    return this.#fault(expected, found ?? 'invalid token')
+    const token = TOKENS.get(char)
+    if (token !== undefined) return this.#fault(expected, token)
+    if (/\d/.test(char)) return this.#fault(expected, 'T_NUMBER')
+    if (char === '-') return this.#fault(expected, 'invalid number')
+    const word = this.#match(WORD)
+    if (word === undefined) return this.#fault(expected, 'invalid token')
+    this.#at -= word.length
+    return this.#fault(expected, word === 'null' ? 'T_NULL' : 'T_BOOLEAN')
   }
 
   #fault(expected: string, found: string): ScriptFault {
@@ -145,12 +147,12 @@ export class JsonReader {
   }
 }
 
-/** What a table in another takes of the stack. */
+/** Stack levels used by one nested table. */
 const TABLE_LEVELS = 5
 const SPACES = new Set([0x20, 0x09, 0x0a, 0x0d])
-const PLAIN = /[^"\\]*/y
+const UNESCAPED = /[^"\\]*/y
 const WORD = /true|false|null/y
-/** Also hexadecimal and infinite ones, which it should not have. */
+/** Like `cjson`, also accepts hexadecimal numbers, infinity and NaN, which are not valid JSON. */
 const NUMBER = /-?(?:0x[\da-f]+|\d+(?:\.\d*)?(?:e[+-]?\d+)?|inf(?:inity)?|nan)/iy
 const UNICODE = /^\\u([\da-f]{4})(?:\\u([\da-f]{4}))?/i
 
@@ -160,7 +162,7 @@ const WORDS = new Map<string, Value>([
   ['null', NULL],
 ])
 const ESCAPES = new Map([
-  ...['"', '\\', '/'].map((letter) => [letter, letter] as const),
+  ...['"', '\\', '/'].map((char) => [char, char] as const),
   ...([
     ['b', '\b'],
     ['t', '\t'],
@@ -169,7 +171,7 @@ const ESCAPES = new Map([
     ['r', '\r'],
   ] as const),
 ])
-/** As faults call them. */
+/** Token names for error messages. */
 const TOKENS = new Map([
   ['', 'T_END'],
   ['{', 'T_OBJ_BEGIN'],
@@ -181,11 +183,18 @@ const TOKENS = new Map([
   [',', 'T_COMMA'],
 ])
 
-/** A letter for each byte. */
+/** Encodes a code point as UTF-8, with one character per byte. */
 function utf8(code: number): string {
-  const rest = (shift: number) => 0x80 | ((code >> shift) & 0x3f)
+  const continuationByte = (shift: number) => 0x80 | ((code >> shift) & 0x3f)
   if (code < 0x80) return String.fromCharCode(code)
-  if (code < 0x800) return String.fromCharCode(0xc0 | (code >> 6), rest(0))
-  if (code < 0x10000) return String.fromCharCode(0xe0 | (code >> 12), rest(6), rest(0))
-  return String.fromCharCode(0xf0 | (code >> 18), rest(12), rest(6), rest(0))
+  if (code < 0x800) return String.fromCharCode(0xc0 | (code >> 6), continuationByte(0))
+  if (code < 0x10000) {
+    return String.fromCharCode(0xe0 | (code >> 12), continuationByte(6), continuationByte(0))
+  }
+  return String.fromCharCode(
+    0xf0 | (code >> 18),
+    continuationByte(12),
+    continuationByte(6),
+    continuationByte(0),
+  )
 }

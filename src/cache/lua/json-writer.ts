@@ -4,7 +4,7 @@ import type { JsonSettings, Run } from './run.ts'
 import { Table } from './table.ts'
 import { NULL, typeOf, type Value } from './values.ts'
 
-/** Writes a value as JSON, as `cjson.encode` does it. */
+/** Serializes a value as JSON, like `cjson.encode`. */
 export class JsonWriter {
   readonly #run: Run
   readonly #settings: JsonSettings
@@ -22,7 +22,7 @@ export class JsonWriter {
     else if (typeof value === 'boolean') this.#put(`${value}`)
     else if (value === undefined || value === NULL) this.#put('null')
     else if (value instanceof Table) this.#table(value, depth + 1)
-    else throw this.#refusal(typeOf(value), 'type not supported')
+    else throw this.#serializeError(typeOf(value), 'type not supported')
     return this.#text
   }
 
@@ -30,18 +30,19 @@ export class JsonWriter {
     this.#text = this.#run.append(this.#text, text)
   }
 
-  #refusal(what: string, why: string): ScriptFault {
-    return this.#run.fault(`Cannot serialise ${what}: ${why}`)
+  #serializeError(type: string, reason: string): ScriptFault {
+    return this.#run.fault(`Cannot serialise ${type}: ${reason}`)
   }
 
   #string(text: string): void {
     this.#run.read(text)
-    const isPlain = !ESCAPED.test(text)
-    this.#put(`"${isPlain ? text : text.replace(new RegExp(ESCAPED, 'g'), escaped)}"`)
+    const isPlain = !NEEDS_ESCAPE.test(text)
+    const content = isPlain ? text : text.replace(new RegExp(NEEDS_ESCAPE, 'g'), escapeChar)
+    this.#put(`"${content}"`)
   }
 
   #number(number: number): void {
-    if (!Number.isFinite(number)) throw this.#refusal('number', 'must not be NaN or Inf')
+    if (!Number.isFinite(number)) throw this.#serializeError('number', 'must not be NaN or Inf')
     this.#put(this.#numberText(number))
   }
 
@@ -56,32 +57,34 @@ export class JsonWriter {
     }
     this.#run.enter(TABLE_LEVELS)
     const length = this.#listLength(table)
-    // An empty table could be either.
+    // An empty table is written as an object.
     if (length > 0) this.#list(table, length, depth)
     else this.#object(table, depth)
     this.#run.leave(TABLE_LEVELS)
   }
 
-  /** 0 if it is no list. */
+  /** Returns the table's length if it is written as an array, and otherwise 0. */
   #listLength(table: Table): number {
     this.#run.spend(table.places)
-    let [length, count] = [0, 0]
-    for (let place = table.nextPlace(0); place > 0; place = table.nextPlace(place)) {
-      const key = table.keyAt(place)
+    let length = 0
+    let count = 0
+    for (let position = table.nextPlace(0); position > 0; position = table.nextPlace(position)) {
+      const key = table.keyAt(position)
       if (typeof key !== 'number' || key < 1 || !Number.isInteger(key)) return 0
       length = Math.max(length, key)
       count++
     }
     const { sparseRatio, sparseSafe, convertsSparse } = this.#settings
-    if (sparseRatio <= 0 || length <= count * sparseRatio || length <= sparseSafe) return length
+    const isDenseEnough = sparseRatio <= 0 || length <= count * sparseRatio || length <= sparseSafe
+    if (isDenseEnough) return length
     if (convertsSparse) return 0
-    throw this.#refusal('table', 'excessively sparse array')
+    throw this.#serializeError('table', 'excessively sparse array')
   }
 
   #list(table: Table, length: number, depth: number): void {
-    for (let place = 1; place <= length; place++) {
-      this.#put(place === 1 ? '[' : ',')
-      this.write(table.get(place), depth)
+    for (let position = 1; position <= length; position++) {
+      this.#put(position === 1 ? '[' : ',')
+      this.write(table.get(position), depth)
     }
     this.#put(']')
   }
@@ -89,32 +92,32 @@ export class JsonWriter {
   #object(table: Table, depth: number): void {
     this.#put('{')
     const first = table.nextPlace(0)
-    for (let place = first; place > 0; place = table.nextPlace(place)) {
-      if (place !== first) this.#put(',')
-      const key = table.keyAt(place)
+    for (let position = first; position > 0; position = table.nextPlace(position)) {
+      if (position !== first) this.#put(',')
+      const key = table.keyAt(position)
       if (typeof key === 'number') this.#put(`"${this.#numberText(key)}"`)
       else if (typeof key === 'string') this.#string(key)
-      else throw this.#refusal('table', 'table key must be a number or string')
+      else throw this.#serializeError('table', 'table key must be a number or string')
       this.#put(':')
-      this.write(table.valueAt(place), depth)
+      this.write(table.valueAt(position), depth)
     }
     this.#put('}')
   }
 }
 
 const VALUE_STEPS = 8
-/** What a table in another takes of the stack. */
+/** Stack levels used by one nested table. */
 const TABLE_LEVELS = 4
-/** Signs, and what is no letter. */
-const ESCAPED = /["\\/]|[^ -~\x80-\xff]/
+/** Characters to escape: quotes, backslashes, slashes and control characters. */
+const NEEDS_ESCAPE = /["\\/]|[^ -~\x80-\xff]/
 
-function escaped(letter: string): string {
-  const short = SHORT.get(letter)
-  return short ?? `\\u${letter.charCodeAt(0).toString(16).padStart(4, '0')}`
+function escapeChar(char: string): string {
+  const short = SHORT_ESCAPES.get(char)
+  return short ?? `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`
 }
 
-const SHORT = new Map([
-  ...['"', '\\', '/'].map((letter) => [letter, `\\${letter}`] as const),
+const SHORT_ESCAPES = new Map([
+  ...['"', '\\', '/'].map((char) => [char, `\\${char}`] as const),
   ...([
     ['\b', '\\b'],
     ['\t', '\\t'],

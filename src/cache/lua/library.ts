@@ -9,27 +9,27 @@ import { Table } from './table.ts'
 import { TABLE } from './table-library.ts'
 import type { Value } from './values.ts'
 
-/** A table that scripts cannot change. */
+/** Returns a table that scripts cannot modify. */
 export function frozen(entries: Readonly<Record<string, Value>>): Table {
   const table = Table.of(entries)
   table.isFrozen = true
   return table
 }
 
-const TEXTS = frozen(STRING)
+const STRING_TABLE = frozen(STRING)
 
-/** The metatable of texts, which gives them their methods. */
-export const TEXT_METATABLE = frozen({ __index: TEXTS })
+/** The metatable of strings, which makes the `string` functions available as methods. */
+export const STRING_METATABLE = frozen({ __index: STRING_TABLE })
 
-/** What scripts have besides `redis`. */
+/** The globals that every script has, apart from `redis`. */
 export const LIBRARY = frozen({
   ...BASE,
   bit: frozen(BIT),
   cjson: frozen(JSON_LIBRARY),
   cmsgpack: frozen(MESSAGE_LIBRARY),
   math: frozen(MATH),
-  string: TEXTS,
+  string: STRING_TABLE,
   struct: frozen(STRUCT),
-  // Later versions of Lua have `unpack` here.
+  // Lua 5.2 and later have `table.unpack`.
   table: frozen({ ...TABLE, unpack: BASE['unpack'] }),
 })

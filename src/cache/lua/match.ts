@@ -3,70 +3,72 @@ import type { Run } from './run.ts'
 import type { Value } from './values.ts'
 
 /**
- * Finds a pattern in a text. Takes no more memory than there are captures, and pays for each step.
+ * Matches a Lua pattern against a string by backtracking. It allocates memory only for captures,
+ * and charges the run for each step.
  */
 export class Match {
-  /** Where the captures begin; they end at `#ends`, if they have ended. */
+  /** Start and end offset of each capture. An end may also be `OPEN` or `POSITION`. */
   readonly #starts: number[] = []
   readonly #ends: number[] = []
   readonly #run: Run
   readonly #text: string
   readonly #parts: readonly Part[]
-  /** What the parts that a search can come back to take of the stack. */
+  /** Stack levels used by the pattern's parts that can backtrack. */
   readonly #levels: number
 
   constructor(run: Run, text: string, parts: readonly Part[]) {
     this.#run = run
     this.#text = text
     this.#parts = parts
-    const isReturned = (part: Part) => part.kind !== 'letters' || part.repeat !== ''
-    this.#levels = parts.filter(isReturned).length * PART_LEVELS
+    const canBacktrack = (part: Part) => part.kind !== 'letters' || part.repeat !== ''
+    this.#levels = parts.filter(canBacktrack).length * PART_LEVELS
   }
 
-  /** The end of what the pattern matches from `start` on, or -1. */
+  /** Matches the pattern at `start`. Returns the end of the match, or -1. */
   endFrom(start: number): number {
     this.#starts.length = 0
     this.#ends.length = 0
     this.#run.enter(this.#levels)
-    const end = this.#go(0, start)
+    const end = this.#matchParts(0, start)
     this.#run.leave(this.#levels)
     return end
   }
 
-  /** What the parentheses have captured. */
+  /** Returns the captures of the last match. */
   captures(): Value[] {
     return this.#starts.map((_, at) => this.#capture(at))
   }
 
-  /** By its number. The first is all that was found, if there are no parentheses, as is 0. */
+  /** Returns a capture by its number. 0 is the whole match, as is 1 if there are no captures. */
   capture(number: number, start: number, end: number): Value {
     const isWhole = number === 0 || (number === 1 && this.#starts.length === 0)
     return isWhole ? this.#text.slice(start, end) : this.#capture(number - 1)
   }
 
   #capture(at: number): Value {
-    const [from, to] = [this.#starts[at], this.#ends[at]]
+    const from = this.#starts[at]
+    const to = this.#ends[at]
     if (from === undefined || to === undefined) throw this.#run.fault('invalid capture index')
     if (to === OPEN) throw this.#run.fault('unfinished capture')
     return to === POSITION ? from + 1 : this.#text.slice(from, to)
   }
 
-  /** Matches the parts from this one on. */
-  #go(first: number, start: number): number {
+  /** Matches the parts from index `first` on. Returns the end of the match, or -1. */
+  #matchParts(first: number, start: number): number {
     let at = start
-    for (let place = first; place < this.#parts.length; place++) {
-      const part = this.#parts[place] as Part
+    for (let index = first; index < this.#parts.length; index++) {
+      const part = this.#parts[index] as Part
       this.#run.spend(PART_STEPS)
       if (part.kind === 'letters') {
-        if (part.repeat !== '') return this.#repeat(part.set, part.repeat, place + 1, at)
+        if (part.repeat !== '') return this.#repeat(part.set, part.repeat, index + 1, at)
         if (!this.#isIn(part.set, at)) return -1
         at++
       } else if (part.kind === 'open' || part.kind === 'position') {
-        return this.#open(part.kind === 'open' ? OPEN : POSITION, place + 1, at)
+        return this.#open(part.kind === 'open' ? OPEN : POSITION, index + 1, at)
       } else if (part.kind === 'close') {
-        return this.#close(place + 1, at)
+        return this.#close(index + 1, at)
       } else {
-        at = this.#special(part, at)
+        at = this.#matchSpecial(part, at)
         if (at < 0) return -1
       }
     }
@@ -80,18 +82,18 @@ export class Match {
   #repeat(set: Uint8Array, repeat: string, next: number, start: number): number {
     if (repeat === '-') {
       for (let at = start; ; at++) {
-        const end = this.#go(next, at)
+        const end = this.#matchParts(next, at)
         if (end >= 0 || !this.#isIn(set, at)) return end
       }
     }
-    const least = repeat === '+' ? start + 1 : start
+    const minEnd = repeat === '+' ? start + 1 : start
     let at = start
     while (this.#isIn(set, at) && (repeat !== '?' || at === start)) at++
-    this.#run.spend((at - start) / LETTERS_PER_STEP)
-    // Nothing can fail behind the last part.
-    if (next === this.#parts.length) return at < least ? -1 : at
-    for (; at >= least; at--) {
-      const end = this.#go(next, at)
+    this.#run.spend((at - start) / CHARS_PER_STEP)
+    // The last part needs no backtracking, since nothing after it can fail.
+    if (next === this.#parts.length) return at < minEnd ? -1 : at
+    for (; at >= minEnd; at--) {
+      const end = this.#matchParts(next, at)
       if (end >= 0) return end
     }
     return -1
@@ -102,8 +104,11 @@ export class Match {
     const { length } = this.#starts
     this.#starts.push(at)
     this.#ends.push(end)
-    const found = this.#go(next, at)
-    if (found < 0) this.#starts.length = this.#ends.length = length
+    const found = this.#matchParts(next, at)
+    if (found < 0) {
+      this.#starts.length = length
+      this.#ends.length = length
+    }
     return found
   }
 
@@ -111,13 +116,13 @@ export class Match {
     const capture = this.#ends.lastIndexOf(OPEN)
     if (capture < 0) throw this.#run.fault('invalid pattern capture')
     this.#ends[capture] = at
-    const found = this.#go(next, at)
+    const found = this.#matchParts(next, at)
     if (found < 0) this.#ends[capture] = OPEN
     return found
   }
 
-  /** Where it ends, or -1. */
-  #special(part: Part, at: number): number {
+  /** Matches `$`, a frontier, a back-reference or `%b`. Returns the end of the match, or -1. */
+  #matchSpecial(part: Part, at: number): number {
     const text = this.#text
     if (part.kind === 'end') return at === text.length ? at : -1
     if (part.kind === 'frontier') {
@@ -126,10 +131,11 @@ export class Match {
       return part.set[before] === 0 && part.set[after] === 1 ? at : -1
     }
     if (part.kind === 'again') {
-      const [from, to = OPEN] = [this.#starts[part.capture], this.#ends[part.capture]]
+      const from = this.#starts[part.capture]
+      const to = this.#ends[part.capture] ?? OPEN
       if (to === POSITION) return -1
       if (from === undefined || to === OPEN) throw this.#run.fault('invalid capture index')
-      this.#run.spend((to - from) / LETTERS_PER_STEP)
+      this.#run.spend((to - from) / CHARS_PER_STEP)
       return text.startsWith(text.slice(from, to), at) ? at + to - from : -1
     }
     return part.kind === 'balance' ? this.#balance(part.open, part.close, at) : -1
@@ -144,19 +150,19 @@ export class Match {
       if (code === close) depth--
       else if (code === open) depth++
       if (depth > 0) continue
-      this.#run.spend((at - start) / LETTERS_PER_STEP)
+      this.#run.spend((at - start) / CHARS_PER_STEP)
       return at + 1
     }
-    this.#run.spend((text.length - start) / LETTERS_PER_STEP)
+    this.#run.spend((text.length - start) / CHARS_PER_STEP)
     return -1
   }
 }
 
-/** Instead of an end. */
+/** Markers in `#ends`: a capture that is still open, and a position capture `()`. */
 const OPEN = -1
 const POSITION = -2
-/** As in Lua. */
+/** The same limit as in Lua. */
 const CAPTURES_MAX = 32
-const LETTERS_PER_STEP = 4
+const CHARS_PER_STEP = 4
 const PART_STEPS = 3
 const PART_LEVELS = 3

@@ -1,7 +1,7 @@
-/** A number as the language writes it: with 14 digits, if it needs so many. */
+/** Formats a number as Lua does, with up to 14 significant digits. */
 export function textOfNumber(number: number): string {
-  const size = Math.abs(number)
-  if (size >= PLAIN_FROM && size < PLAIN_BELOW) {
+  const magnitude = Math.abs(number)
+  if (magnitude >= PLAIN_FROM && magnitude < PLAIN_BELOW) {
     const text = `${number}`
     if (text.length <= DIGITS || Number.isInteger(number)) return text
   }
@@ -9,19 +9,21 @@ export function textOfNumber(number: number): string {
 }
 
 const DIGITS = 14
-/** Between these, JavaScript writes short numbers in the same way. */
+/** Range in which JavaScript formats short numbers in the same way as Lua. */
 const PLAIN_FROM = 1e-4
 const PLAIN_BELOW = 1e14
 
-/** The number that a text is; undefined if it is none. */
+/** Parses a Lua number. Returns undefined if the text is not a number. */
 export function numberIn(text: string): number | undefined {
-  if (text.length > LETTERS_MAX) return undefined
+  if (text.length > TEXT_LENGTH_MAX) return undefined
   const found = NUMBER.exec(text)
   if (found === null) return undefined
-  const [, sign, whole, fraction, power, decimal, other] = found
+  const [, sign, whole, fraction, power, decimal, nonFinite] = found
   const factor = sign === '-' ? -1 : 1
   if (decimal !== undefined) return factor * Number(decimal)
-  if (other !== undefined) return /^i/i.test(other) ? factor * Number.POSITIVE_INFINITY : Number.NaN
+  if (nonFinite !== undefined) {
+    return /^i/i.test(nonFinite) ? factor * Number.POSITIVE_INFINITY : Number.NaN
+  }
   const digits = `${whole}${fraction ?? ''}`
   const shift = 4 * (fraction?.length ?? 0)
   return digits === ''
@@ -30,8 +32,8 @@ export function numberIn(text: string): number | undefined {
 }
 
 /**
- * The syntax of a number in C, from which Lua takes it. Each part can match in one way only, so
- * there is no backtracking.
+ * The number syntax of C, which Lua uses. Each part can match in only one way, so there is no
+ * backtracking.
  */
 const NUMBER = new RegExp(
   [
@@ -43,51 +45,53 @@ const NUMBER = new RegExp(
   'i',
 )
 
-/** No real script has a longer number. */
-const LETTERS_MAX = 1_000
+/** Maximum length of a number's text. No real script has a longer number. */
+const TEXT_LENGTH_MAX = 1_000
 
 function hexadecimal(digits: string): number {
   return Number(`0x${digits}`)
 }
 
-/** As `%g` writes it: plain or with an exponent, whichever suits. */
+/** Formats a number like C's `%g`: in fixed or scientific notation, depending on the exponent. */
 export function generalText(number: number, precision: number, keepsZeros = false): string {
-  if (!Number.isFinite(number)) return infiniteText(number)
+  if (!Number.isFinite(number)) return nonFiniteText(number)
   const digits = Math.max(precision, 1)
   const [mantissa = '', power = ''] = exponential(number, digits - 1).split('e')
   const exponent = Number(power)
   const isPlain = exponent >= -4 && exponent < digits
-  const text = isPlain ? shifted(mantissa, exponent) : mantissa
-  const short = keepsZeros || !text.includes('.') ? text : text.replace(/\.?0+$/, '')
-  return isPlain ? short : `${short}e${exponentText(exponent)}`
+  const text = isPlain ? shiftPoint(mantissa, exponent) : mantissa
+  const trimmed = keepsZeros || !text.includes('.') ? text : text.replace(/\.?0+$/, '')
+  return isPlain ? trimmed : `${trimmed}e${exponentText(exponent)}`
 }
 
-/** As `%e` writes it. */
+/** Formats a number like C's `%e`. */
 export function scientificText(number: number, places: number): string {
-  if (!Number.isFinite(number)) return infiniteText(number)
+  if (!Number.isFinite(number)) return nonFiniteText(number)
   const [mantissa = '', power = ''] = exponential(number, places).split('e')
   return `${mantissa}e${exponentText(Number(power))}`
 }
 
-/** As `%f` writes it. */
+/** Formats a number like C's `%f`. */
 export function fixedText(number: number, places: number): string {
-  if (!Number.isFinite(number)) return infiniteText(number)
+  if (!Number.isFinite(number)) return nonFiniteText(number)
   if (Math.abs(number) >= 1e21) {
-    return `${BigInt(number)}${places > 0 ? `.${'0'.repeat(places)}` : ''}`
+    const decimals = places > 0 ? `.${'0'.repeat(places)}` : ''
+    return `${BigInt(number)}${decimals}`
   }
-  const size = Math.abs(number)
-  const text = toEven(size, (digits) => size.toFixed(digits), places)
+  const magnitude = Math.abs(number)
+  const text = roundHalfEven(magnitude, (digits) => magnitude.toFixed(digits), places)
   return isNegative(number) ? `-${text}` : text
 }
 
-/** JavaScript hides the sign of a NaN; this is the usual one. */
-function infiniteText(number: number): string {
+/** Formats infinity or NaN. JavaScript hides the sign of a NaN, so this uses the usual `-nan`. */
+function nonFiniteText(number: number): string {
   if (Number.isNaN(number)) return '-nan'
   return number > 0 ? 'inf' : '-inf'
 }
 
 function exponentText(exponent: number): string {
-  return `${exponent < 0 ? '-' : '+'}${`${Math.abs(exponent)}`.padStart(2, '0')}`
+  const sign = exponent < 0 ? '-' : '+'
+  return sign + `${Math.abs(exponent)}`.padStart(2, '0')
 }
 
 function isNegative(number: number): boolean {
@@ -95,29 +99,32 @@ function isNegative(number: number): boolean {
 }
 
 function exponential(number: number, places: number): string {
-  const size = Math.abs(number)
-  const text = toEven(size, (digits) => size.toExponential(digits), places)
+  const magnitude = Math.abs(number)
+  const text = roundHalfEven(magnitude, (digits) => magnitude.toExponential(digits), places)
   return isNegative(number) ? `-${text}` : text
 }
 
-/** Moves the point of `d.ddd` by so many places. */
-function shifted(mantissa: string, exponent: number): string {
+/** Moves the decimal point of `d.ddd` to the right by `exponent` places. */
+function shiftPoint(mantissa: string, exponent: number): string {
   const sign = mantissa.startsWith('-') ? '-' : ''
   const digits = mantissa.replace(/[-.]/g, '')
   if (exponent < 0) return `${sign}0.${'0'.repeat(-exponent - 1)}${digits}`
   const fraction = digits.slice(exponent + 1)
-  return `${sign}${digits.slice(0, exponent + 1)}${fraction === '' ? '' : `.${fraction}`}`
+  const whole = digits.slice(0, exponent + 1)
+  return fraction === '' ? `${sign}${whole}` : `${sign}${whole}.${fraction}`
 }
 
-/** JavaScript rounds up what lies in the middle, C to the even digit. */
-function toEven(number: number, written: (places: number) => string, places: number): string {
-  if (!/5(?:e|$)/.test(`${number}`)) return written(places)
-  const [digits = '', power] = written(Math.min(places + MIDDLE_DIGITS, 100)).split('e')
+/** Formats a number with `format`, but rounds ties to even as C does. JavaScript rounds them up. */
+function roundHalfEven(number: number, format: (places: number) => string, places: number): string {
+  if (!/5(?:e|$)/.test(`${number}`)) return format(places)
+  const [digits = '', power] = format(Math.min(places + TIE_DIGITS, 100)).split('e')
   const end = digits.indexOf('.') + 1 + places
-  const cut = digits.slice(0, places === 0 ? end - 1 : end)
-  if (!/^50*$/.test(digits.slice(end)) || !/[02468]$/.test(cut)) return written(places)
-  return power === undefined ? cut : `${cut}e${power}`
+  const truncated = digits.slice(0, places === 0 ? end - 1 : end)
+  const isTie = /^50*$/.test(digits.slice(end))
+  const roundsDown = isTie && /[02468]$/.test(truncated)
+  if (!roundsDown) return format(places)
+  return power === undefined ? truncated : `${truncated}e${power}`
 }
 
-/** If so many digits show the middle, it is the middle. */
-const MIDDLE_DIGITS = 25
+/** Number of extra digits that are examined to decide whether a value is an exact tie. */
+const TIE_DIGITS = 25

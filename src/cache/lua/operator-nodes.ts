@@ -1,47 +1,47 @@
 import type { Evaluate } from './closure.ts'
 import {
+  ARITHMETIC_OPERATIONS,
+  type ArithmeticOperation,
+  applyArithmetic,
   areEqual,
-  COMPUTATIONS,
-  type Computation,
-  computed,
+  concatenate,
   isAtMost,
   isLess,
-  joined,
   lengthOf,
-  negated,
+  negate,
   type OperandSite,
   remainder,
 } from './operators.ts'
 import { isTrue } from './values.ts'
 
-/** What evaluates an operator with two operands. */
+/** Returns a node that evaluates a binary operator. */
 export function binaryNode(
-  sign: string,
+  operator: string,
   left: Evaluate,
   right: Evaluate,
-  place: OperandSite,
+  site: OperandSite,
 ): Evaluate {
-  if (sign === 'and') {
+  if (operator === 'and') {
     return (frame) => {
       const value = left(frame)
       return value === undefined || value === false ? value : right(frame)
     }
   }
-  if (sign === 'or') {
+  if (operator === 'or') {
     return (frame) => {
       const value = left(frame)
       return value === undefined || value === false ? right(frame) : value
     }
   }
-  if (sign === '..') return (frame) => joined(frame.run, left(frame), right(frame), place)
-  const computation = COMPUTATIONS.get(sign)
-  return computation === undefined
-    ? comparison(sign, left, right, place.line)
-    : arithmetic(sign, computation, left, right, place)
+  if (operator === '..') return (frame) => concatenate(frame.run, left(frame), right(frame), site)
+  const operation = ARITHMETIC_OPERATIONS.get(operator)
+  return operation === undefined
+    ? comparison(operator, left, right, site.line)
+    : arithmetic(operator, operation, left, right, site)
 }
 
-function comparison(sign: string, left: Evaluate, right: Evaluate, line: number): Evaluate {
-  switch (sign) {
+function comparison(operator: string, left: Evaluate, right: Evaluate, line: number): Evaluate {
+  switch (operator) {
     case '==':
       return (frame) => areEqual(frame.run, left(frame), right(frame))
     case '~=':
@@ -63,50 +63,53 @@ function comparison(sign: string, left: Evaluate, right: Evaluate, line: number)
   }
 }
 
-/** Each operator has its own function, optimised for numbers. */
+/**
+ * Returns a node for an arithmetic operator. Common operators have their own closure, so that their
+ * fast path for numbers is optimized separately.
+ */
 function arithmetic(
-  sign: string,
-  computation: Computation,
+  operator: string,
+  operation: ArithmeticOperation,
   left: Evaluate,
   right: Evaluate,
-  place: OperandSite,
+  site: OperandSite,
 ): Evaluate {
-  switch (sign) {
+  switch (operator) {
     case '+':
       return (frame) => {
         const a = left(frame)
         const b = right(frame)
         if (typeof a === 'number' && typeof b === 'number') return a + b
-        return computed(frame.run, computation, a, b, place)
+        return applyArithmetic(frame.run, operation, a, b, site)
       }
     case '-':
       return (frame) => {
         const a = left(frame)
         const b = right(frame)
         if (typeof a === 'number' && typeof b === 'number') return a - b
-        return computed(frame.run, computation, a, b, place)
+        return applyArithmetic(frame.run, operation, a, b, site)
       }
     case '%':
       return (frame) => {
         const a = left(frame)
         const b = right(frame)
         if (typeof a === 'number' && typeof b === 'number') return remainder(a, b)
-        return computed(frame.run, computation, a, b, place)
+        return applyArithmetic(frame.run, operation, a, b, site)
       }
     default:
       return (frame) => {
         const a = left(frame)
         const b = right(frame)
         if (typeof a !== 'number' || typeof b !== 'number') {
-          return computed(frame.run, computation, a, b, place)
+          return applyArithmetic(frame.run, operation, a, b, site)
         }
-        return computation.compute(a, b)
+        return operation.compute(a, b)
       }
   }
 }
 
-export function unaryNode(sign: string, of: Evaluate, place: OperandSite): Evaluate {
-  if (sign === 'not') return (frame) => !isTrue(of(frame))
-  if (sign === '#') return (frame) => lengthOf(frame.run, of(frame), place)
-  return (frame) => negated(frame.run, of(frame), place)
+export function unaryNode(operator: string, operand: Evaluate, site: OperandSite): Evaluate {
+  if (operator === 'not') return (frame) => !isTrue(operand(frame))
+  if (operator === '#') return (frame) => lengthOf(frame.run, operand(frame), site)
+  return (frame) => negate(frame.run, operand(frame), site)
 }

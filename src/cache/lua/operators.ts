@@ -1,63 +1,69 @@
-import { call, metamethod, refusal } from './calls.ts'
+import { call, metamethod, typeError } from './calls.ts'
 import { numberIn, textOfNumber } from './number-text.ts'
 import type { Run } from './run.ts'
 import { Table } from './table.ts'
 import { firstOf, isTrue, typeOf, type Value } from './values.ts'
 
-/** Where an operator is, and what its operands are called there: `local 'a'`, or nothing. */
+/** An operator's line, and the names of its operands for error messages: `local 'a'`, or ''. */
 export type OperandSite = { readonly line: number; readonly left: string; readonly right: string }
 
-export function index(run: Run, of: Value, key: Value, place: OperandSite): Value {
-  let from = of
-  for (let round = 0; round < CHAIN_MAX; round++) {
+export function index(run: Run, object: Value, key: Value, site: OperandSite): Value {
+  let current = object
+  for (let depth = 0; depth < CHAIN_MAX; depth++) {
     let handler: Value
-    if (from instanceof Table) {
-      const value = from.get(key)
-      if (value !== undefined || from.metatable === undefined) return value
-      handler = from.metatable.get('__index')
+    if (current instanceof Table) {
+      const value = current.get(key)
+      if (value !== undefined || current.metatable === undefined) return value
+      handler = current.metatable.get('__index')
       if (handler === undefined) return undefined
     } else {
-      handler = metamethod(run, from, '__index')
-      if (handler === undefined) throw refusal(run, 'index', from, place.left, place.line)
+      handler = metamethod(run, current, '__index')
+      if (handler === undefined) throw typeError(run, 'index', current, site.left, site.line)
     }
-    if (!(handler instanceof Table)) return firstOf(call(run, handler, [from, key]))
-    from = handler
+    if (!(handler instanceof Table)) return firstOf(call(run, handler, [current, key]))
+    current = handler
   }
-  throw run.fault('loop in gettable', place.line)
+  throw run.fault('loop in gettable', site.line)
 }
 
-export function setIndex(run: Run, of: Value, key: Value, value: Value, place: OperandSite): void {
-  let into = of
-  for (let round = 0; round < CHAIN_MAX; round++) {
+export function setIndex(
+  run: Run,
+  object: Value,
+  key: Value,
+  value: Value,
+  site: OperandSite,
+): void {
+  let target = object
+  for (let depth = 0; depth < CHAIN_MAX; depth++) {
     let handler: Value
-    if (into instanceof Table) {
-      const { metatable } = into
-      if (metatable !== undefined && into.get(key) === undefined) {
+    if (target instanceof Table) {
+      const { metatable } = target
+      if (metatable !== undefined && target.get(key) === undefined) {
         handler = metatable.get('__newindex')
       }
       if (handler === undefined) {
-        store(run, into, key, value, place.line)
+        store(run, target, key, value, site.line)
         return
       }
     } else {
-      handler = metamethod(run, into, '__newindex')
-      if (handler === undefined) throw refusal(run, 'index', into, place.left, place.line)
+      handler = metamethod(run, target, '__newindex')
+      if (handler === undefined) throw typeError(run, 'index', target, site.left, site.line)
     }
     if (!(handler instanceof Table)) {
-      call(run, handler, [into, key, value])
+      call(run, handler, [target, key, value])
       return
     }
-    into = handler
+    target = handler
   }
-  throw run.fault('loop in settable', place.line)
+  throw run.fault('loop in settable', site.line)
 }
 
-/** Where metatables refer to each other in a circle. */
+/** Maximum length of an `__index` or `__newindex` chain. It stops cycles of metatables. */
 const CHAIN_MAX = 100
 
 /**
- * Sets an entry, whatever the metatable says. Here and below the line is missing for the library,
- * whose faults then name none.
+ * Sets an entry without consulting the metatable. Library functions omit `line`, here and in the
+ * comparisons below, so their errors name no line.
  */
 export function store(run: Run, table: Table, key: Value, value: Value, line = 0): void {
   if (table.isFrozen) throw run.fault('Attempt to modify a readonly table', line)
@@ -66,62 +72,62 @@ export function store(run: Run, table: Table, key: Value, value: Value, line = 0
   table.set(key, value)
 }
 
-/** The number that a value is, or that it writes as a text. */
+/** Converts a number or a numeric string to a number. Returns undefined for other values. */
 export function numberOf(value: Value): number | undefined {
   if (typeof value === 'number') return value
   return typeof value === 'string' ? numberIn(value) : undefined
 }
 
-export type Computation = {
+export type ArithmeticOperation = {
   readonly handler: string
   compute(left: number, right: number): number
 }
 
-export const COMPUTATIONS: ReadonlyMap<string, Computation> = new Map([
+export const ARITHMETIC_OPERATIONS: ReadonlyMap<string, ArithmeticOperation> = new Map([
   ['+', { handler: '__add', compute: (a, b) => a + b }],
   ['-', { handler: '__sub', compute: (a, b) => a - b }],
   ['*', { handler: '__mul', compute: (a, b) => a * b }],
   ['/', { handler: '__div', compute: (a, b) => a / b }],
   ['%', { handler: '__mod', compute: remainder }],
   ['^', { handler: '__pow', compute: (a, b) => a ** b }],
-] satisfies [string, Computation][])
+] satisfies [string, ArithmeticOperation][])
 
-/** The result has the sign of the divisor. */
+/** Computes Lua's `%`, whose result has the sign of the divisor. */
 export function remainder(left: number, right: number): number {
   return left - Math.floor(left / right) * right
 }
 
-/** An operator whose operands are not both numbers. */
-export function computed(
+/** Applies an arithmetic operator whose operands are not both numbers. */
+export function applyArithmetic(
   run: Run,
-  { handler, compute }: Computation,
+  { handler, compute }: ArithmeticOperation,
   left: Value,
   right: Value,
-  place: OperandSite,
+  site: OperandSite,
 ): Value {
   const a = numberOf(left)
   const b = numberOf(right)
   if (a !== undefined && b !== undefined) return compute(a, b)
   const callee = metamethod(run, left, handler) ?? metamethod(run, right, handler)
   if (callee !== undefined) return firstOf(call(run, callee, [left, right]))
-  const [wrong, subject] = a === undefined ? [left, place.left] : [right, place.right]
-  throw refusal(run, 'perform arithmetic on', wrong, subject, place.line)
+  const [invalid, subject] = a === undefined ? [left, site.left] : [right, site.right]
+  throw typeError(run, 'perform arithmetic on', invalid, subject, site.line)
 }
 
-export function joined(run: Run, left: Value, right: Value, place: OperandSite): Value {
-  const a = joinable(left)
-  const b = joinable(right)
+export function concatenate(run: Run, left: Value, right: Value, site: OperandSite): Value {
+  const a = concatOperand(left)
+  const b = concatOperand(right)
   if (a !== undefined && b !== undefined) {
-    run.size(a.length + b.length, place.line)
+    run.size(a.length + b.length, site.line)
     return a + b
   }
   const callee = metamethod(run, left, '__concat') ?? metamethod(run, right, '__concat')
   if (callee !== undefined) return firstOf(call(run, callee, [left, right]))
-  const [wrong, subject] = a === undefined ? [left, place.left] : [right, place.right]
-  throw refusal(run, 'concatenate', wrong, subject, place.line)
+  const [invalid, subject] = a === undefined ? [left, site.left] : [right, site.right]
+  throw typeError(run, 'concatenate', invalid, subject, site.line)
 }
 
-function joinable(value: Value): string | undefined {
+function concatOperand(value: Value): string | undefined {
   if (typeof value === 'string') return value
   return typeof value === 'number' ? textOfNumber(value) : undefined
 }
@@ -131,7 +137,8 @@ export function areEqual(run: Run, left: Value, right: Value): boolean {
     run.read(left)
     return left === right
   }
-  if (left === right || !(left instanceof Table) || !(right instanceof Table)) return left === right
+  if (left === right) return true
+  if (!(left instanceof Table) || !(right instanceof Table)) return false
   const handler = left.metatable?.get('__eq')
   if (handler === undefined || handler !== right.metatable?.get('__eq')) return false
   return isTrue(firstOf(call(run, handler, [left, right])))
@@ -143,7 +150,9 @@ export function isLess(run: Run, left: Value, right: Value, line = 0): boolean {
     run.read(left)
     return left < right
   }
-  return isTrue(compared(run, '__lt', left, right) ?? incomparable(run, left, right, line))
+  return isTrue(
+    callComparison(run, '__lt', left, right) ?? throwIncomparable(run, left, right, line),
+  )
 }
 
 export function isAtMost(run: Run, left: Value, right: Value, line = 0): boolean {
@@ -152,33 +161,35 @@ export function isAtMost(run: Run, left: Value, right: Value, line = 0): boolean
     run.read(left)
     return left <= right
   }
-  const answer = compared(run, '__le', left, right)
-  if (answer !== undefined) return isTrue(answer)
-  return !isTrue(compared(run, '__lt', right, left) ?? incomparable(run, left, right, line))
+  const result = callComparison(run, '__le', left, right)
+  if (result !== undefined) return isTrue(result)
+  return !isTrue(
+    callComparison(run, '__lt', right, left) ?? throwIncomparable(run, left, right, line),
+  )
 }
 
-/** What the handler says that both have; undefined without one. */
-function compared(run: Run, name: string, left: Value, right: Value): Value {
+/** Calls a comparison metamethod. Returns undefined unless both operands have the same one. */
+function callComparison(run: Run, name: string, left: Value, right: Value): Value {
   const handler = metamethod(run, left, name)
   const isShared = handler !== undefined && handler === metamethod(run, right, name)
   return isShared ? isTrue(firstOf(call(run, handler, [left, right]))) : undefined
 }
 
-function incomparable(run: Run, left: Value, right: Value, line = 0): never {
+function throwIncomparable(run: Run, left: Value, right: Value, line = 0): never {
   const [a, b] = [typeOf(left), typeOf(right)]
   const both = a === b ? `two ${a} values` : `${a} with ${b}`
   throw run.fault(`attempt to compare ${both}`, line)
 }
 
-export function lengthOf(run: Run, value: Value, place: OperandSite): Value {
+export function lengthOf(run: Run, value: Value, site: OperandSite): Value {
   if (typeof value === 'string' || value instanceof Table) return value.length
-  throw refusal(run, 'get length of', value, place.left, place.line)
+  throw typeError(run, 'get length of', value, site.left, site.line)
 }
 
-export function negated(run: Run, value: Value, place: OperandSite): Value {
+export function negate(run: Run, value: Value, site: OperandSite): Value {
   const number = numberOf(value)
   if (number !== undefined) return -number
   const handler = metamethod(run, value, '__unm')
   if (handler !== undefined) return firstOf(call(run, handler, [value, value]))
-  throw refusal(run, 'perform arithmetic on', value, place.left, place.line)
+  throw typeError(run, 'perform arithmetic on', value, site.left, site.line)
 }

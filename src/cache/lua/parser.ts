@@ -10,7 +10,7 @@ import type {
 } from './syntax.ts'
 import { TokenReader } from './token-reader.ts'
 
-/** Reads a script in Lua 5.1. Throws a `ScriptFault`. */
+/** Parses a Lua 5.1 script. Throws a `ScriptFault` on a syntax error. */
 export function parse(source: string): FunctionBody {
   return new Parser(source).script()
 }
@@ -36,27 +36,30 @@ class Parser extends TokenReader {
     while (!this.#isBlockEnd()) {
       const isLast = this.isNext('return') || this.isNext('break')
       statements.push(this.#statement())
-      this.takes(';')
+      this.accept(';')
       if (isLast) break
     }
     return statements
   }
 
   #isBlockEnd(): boolean {
-    return this.token.kind === 'end' || (this.token.kind === 'word' && ENDS.has(this.token.text))
+    return (
+      this.token.kind === 'end' ||
+      (this.token.kind === 'word' && BLOCK_END_KEYWORDS.has(this.token.text))
+    )
   }
 
-  /** Statements with variables of their own. */
+  /** Parses statements in a new variable scope. */
   #block(): Statements {
-    const end = this.#scope.begin()
+    const closeScope = this.#scope.begin()
     const statements = this.#statements()
-    end()
+    closeScope()
     return statements
   }
 
-  #body(beginning: string, line: number): Statements {
+  #body(opener: string, line: number): Statements {
     const body = this.#block()
-    this.expectEnd('end', beginning, line)
+    this.expectEnd('end', opener, line)
     return body
   }
 
@@ -77,22 +80,22 @@ class Parser extends TokenReader {
 
   #anyStatement(): Statement {
     const { line } = this.token
-    if (this.takes('if')) return this.#if(line)
-    if (this.takes('while')) {
+    if (this.accept('if')) return this.#if(line)
+    if (this.accept('while')) {
       const test = this.#expression()
       this.expect('do')
       return { kind: 'while', test, body: this.#loop(() => this.#body('while', line)) }
     }
-    if (this.takes('do')) return { kind: 'do', body: this.#body('do', line) }
-    if (this.takes('for')) return this.#for(line)
-    if (this.takes('repeat')) return this.#repeat(line)
-    if (this.takes('function')) return this.#functionStatement(line)
-    if (this.takes('local')) return this.#local()
-    if (this.takes('return')) {
+    if (this.accept('do')) return { kind: 'do', body: this.#body('do', line) }
+    if (this.accept('for')) return this.#for(line)
+    if (this.accept('repeat')) return this.#repeat(line)
+    if (this.accept('function')) return this.#functionStatement(line)
+    if (this.accept('local')) return this.#local()
+    if (this.accept('return')) {
       const isEmpty = this.#isBlockEnd() || this.isNext(';')
       return { kind: 'return', values: isEmpty ? [] : this.#expressions() }
     }
-    if (!this.takes('break')) return this.#assignment()
+    if (!this.accept('break')) return this.#assignment()
     if (this.#scope.loops === 0) throw this.fault('no loop to break')
     return { kind: 'break' }
   }
@@ -103,64 +106,64 @@ class Parser extends TokenReader {
       const test = this.#expression()
       this.expect('then')
       clauses.push({ test, body: this.#block() })
-    } while (this.takes('elseif'))
-    const otherwise = this.takes('else') ? this.#block() : []
+    } while (this.accept('elseif'))
+    const otherwise = this.accept('else') ? this.#block() : []
     this.expectEnd('end', 'if', line)
     return { kind: 'if', clauses, otherwise }
   }
 
   #for(line: number): Statement {
     const names = [this.name()]
-    const isRange = this.takes('=')
+    const isRange = this.accept('=')
     if (!isRange) {
-      while (this.takes(',')) names.push(this.name())
-      if (!this.takes('in')) throw this.fault("'=' or 'in' expected")
+      while (this.accept(',')) names.push(this.name())
+      if (!this.accept('in')) throw this.fault("'=' or 'in' expected")
     }
     const values = this.#expressions()
     if (isRange && values.length < 2) throw this.fault("',' expected")
     if (isRange && values.length > 3) throw this.fault("'do' expected")
     this.expect('do')
-    const end = this.#scope.begin()
+    const closeScope = this.#scope.begin()
     const variables = names.map((name) => this.#declare(name))
     const body = this.#loop(() => this.#body('for', line))
-    end()
+    closeScope()
     return isRange
       ? { kind: 'for', variable: variables[0] as Variable, range: values, body, line }
       : { kind: 'each', variables, values, body, line }
   }
 
-  /** The test sees the variables of the body. */
+  /** Parses `repeat ... until`. The condition can see the body's local variables. */
   #repeat(line: number): Statement {
-    const end = this.#scope.begin()
+    const closeScope = this.#scope.begin()
     const body = this.#loop(() => this.#statements())
     this.expectEnd('until', 'repeat', line)
     const test = this.#expression()
-    end()
+    closeScope()
     return { kind: 'repeat', test, body }
   }
 
-  /** `function a.b:c()` */
+  /** Parses a function statement such as `function a.b:c()`. */
   #functionStatement(line: number): Statement {
     let target = this.#scope.resolve(this.name(), line)
     let isMethod = false
     while (!isMethod && (this.isNext('.') || this.isNext(':'))) {
       isMethod = this.take().text === ':'
       const key: Expression = { kind: 'constant', value: this.name() }
-      target = { kind: 'index', of: target, key, line }
+      target = { kind: 'index', object: target, key, line }
     }
     return { kind: 'assign', targets: [target], values: [this.#function(isMethod, line)], line }
   }
 
   #local(): Statement {
     const { line } = this.token
-    if (this.takes('function')) {
+    if (this.accept('function')) {
       const variable = this.#declare(this.name())
       return { kind: 'local function', variable, value: this.#function(false, line) }
     }
     const names = [this.name()]
-    while (this.takes(',')) names.push(this.name())
+    while (this.accept(',')) names.push(this.name())
     // The new variables are not in scope in their own initialisers.
-    const values = this.takes('=') ? this.#expressions() : []
+    const values = this.accept('=') ? this.#expressions() : []
     return { kind: 'local', variables: names.map((name) => this.#declare(name)), values }
   }
 
@@ -168,9 +171,10 @@ class Parser extends TokenReader {
     const first = this.#suffixed()
     if (first.kind === 'call') return { kind: 'call', call: first }
     const targets: Expression[] = [first]
-    while (this.takes(',')) targets.push(this.#suffixed())
-    if (!this.isNext('=') || targets.some(({ kind }) => !TARGETS.has(kind))) {
-      throw this.fault(TARGETS.has(targets.at(-1)?.kind ?? '') ? "'=' expected" : 'syntax error')
+    while (this.accept(',')) targets.push(this.#suffixed())
+    if (!this.isNext('=') || targets.some(({ kind }) => !ASSIGNABLE_KINDS.has(kind))) {
+      const isLastAssignable = ASSIGNABLE_KINDS.has(targets.at(-1)?.kind ?? '')
+      throw this.fault(isLastAssignable ? "'=' expected" : 'syntax error')
     }
     this.take()
     const values = this.#expressions()
@@ -182,10 +186,10 @@ class Parser extends TokenReader {
     const names = isMethod ? ['self'] : []
     let isVariadic = false
     while (!this.isNext(')')) {
-      isVariadic = this.takes('...')
+      isVariadic = this.accept('...')
       if (isVariadic) break
       names.push(this.name())
-      if (!this.takes(',')) break
+      if (!this.accept(',')) break
       if (this.isNext(')')) throw this.fault("<name> or '...' expected")
     }
     this.expect(')')
@@ -201,23 +205,25 @@ class Parser extends TokenReader {
 
   #expressions(): Expression[] {
     const values = [this.#expression()]
-    while (this.takes(',')) values.push(this.#expression())
+    while (this.accept(',')) values.push(this.#expression())
     return values
   }
 
-  /** As long as signs bind more strongly than `least`. */
-  #expression(least = 0): Expression {
+  /** Parses an expression, including all operators with a precedence above `minPrecedence`. */
+  #expression(minPrecedence = 0): Expression {
     const levels = this.levels
     this.deepen()
     let left = this.#operand()
     for (;;) {
-      const sign = this.token
-      const [rank, rightRank] = (sign.kind === 'text' ? undefined : RANKS.get(sign.text)) ?? [0, 0]
-      if (rank <= least) break
+      const { kind, text: operator } = this.token
+      const precedences = kind === 'text' ? undefined : PRECEDENCES.get(operator)
+      if (precedences === undefined) break
+      const [leftPrecedence, rightPrecedence] = precedences
+      if (leftPrecedence <= minPrecedence) break
       this.take()
       this.deepen()
-      const right = this.#expression(rightRank)
-      left = { kind: 'binary', sign: sign.text, left, right, line: this.line }
+      const right = this.#expression(rightPrecedence)
+      left = { kind: 'binary', operator, left, right, line: this.line }
     }
     this.levels = levels
     return left
@@ -225,13 +231,14 @@ class Parser extends TokenReader {
 
   #operand(): Expression {
     const { kind, text } = this.token
-    if ((kind !== 'sign' && kind !== 'word') || !UNARY.has(text)) return this.#simple()
+    const isUnary = (kind === 'sign' || kind === 'word') && UNARY_OPERATORS.has(text)
+    if (!isUnary) return this.#simple()
     this.take()
-    const of = this.#expression(UNARY_RANK)
-    if (text === '-' && of.kind === 'constant' && typeof of.value === 'number') {
-      return { kind: 'constant', value: -of.value }
+    const operand = this.#expression(UNARY_PRECEDENCE)
+    if (text === '-' && operand.kind === 'constant' && typeof operand.value === 'number') {
+      return { kind: 'constant', value: -operand.value }
     }
-    return { kind: 'unary', sign: text, of, line: this.line }
+    return { kind: 'unary', operator: text, operand, line: this.line }
   }
 
   #simple(): Expression {
@@ -244,7 +251,7 @@ class Parser extends TokenReader {
       this.take()
       return { kind: 'constant', value: CONSTANTS.get(text) }
     }
-    if (this.takes('function')) return this.#function(false, line)
+    if (this.accept('function')) return this.#function(false, line)
     if (this.isNext('{')) return this.#table()
     if (!this.isNext('...')) return this.#suffixed()
     if (!this.#scope.isVariadic) {
@@ -259,14 +266,14 @@ class Parser extends TokenReader {
     const items: Item[] = []
     while (!this.isNext('}')) {
       items.push(this.#item())
-      if (!this.takes(',') && !this.takes(';')) break
+      if (!this.accept(',') && !this.accept(';')) break
     }
     this.expectEnd('}', '{', line)
     return { kind: 'table', items, line }
   }
 
   #item(): Item {
-    if (this.takes('[')) {
+    if (this.accept('[')) {
       const key = this.#expression()
       this.expect(']')
       this.expect('=')
@@ -280,20 +287,20 @@ class Parser extends TokenReader {
     return { value: this.#expression() }
   }
 
-  /** A variable or something in parentheses, with all the keys and calls behind it. */
+  /** Parses a variable or a parenthesized expression, with all indexes and calls that follow it. */
   #suffixed(): Expression {
     const levels = this.levels
     let value = this.#prefix()
     for (;;) {
       this.deepen()
-      if (this.takes('.')) {
+      if (this.accept('.')) {
         const key: Expression = { kind: 'constant', value: this.name() }
-        value = { kind: 'index', of: value, key, line: this.line }
-      } else if (this.takes('[')) {
+        value = { kind: 'index', object: value, key, line: this.line }
+      } else if (this.accept('[')) {
         const key = this.#expression()
         this.expect(']')
-        value = { kind: 'index', of: value, key, line: this.line }
-      } else if (this.takes(':')) {
+        value = { kind: 'index', object: value, key, line: this.line }
+      } else if (this.accept(':')) {
         const method = this.name()
         value = this.#call(value, method)
       } else if (this.#isCall()) {
@@ -308,46 +315,46 @@ class Parser extends TokenReader {
   #prefix(): Expression {
     const { line, kind } = this.token
     if (kind === 'name') return this.#scope.resolve(this.take().text, line)
-    if (!this.takes('(')) throw this.fault('unexpected symbol')
-    const of = this.#expression()
+    if (!this.accept('(')) throw this.fault('unexpected symbol')
+    const inner = this.#expression()
     this.expectEnd(')', '(', line)
-    return { kind: 'single', of }
+    return { kind: 'single', inner }
   }
 
   #isCall(): boolean {
     return this.token.kind === 'text' || this.isNext('(') || this.isNext('{')
   }
 
-  #call(of: Expression, method?: string): Call {
+  #call(callee: Expression, method?: string): Call {
     const { line } = this.token
     if (!this.#isCall()) throw this.fault('function arguments expected')
-    if (!this.isNext('(')) return { kind: 'call', of, method, args: [this.#simple()], line }
+    if (!this.isNext('(')) return { kind: 'call', callee, method, args: [this.#simple()], line }
     if (line !== this.line) {
       throw this.fault('ambiguous syntax (function call x new statement)')
     }
     this.take()
     const args = this.isNext(')') ? [] : this.#expressions()
     this.expectEnd(')', '(', line)
-    return { kind: 'call', of, method, args, line }
+    return { kind: 'call', callee, method, args, line }
   }
 }
 
-const ENDS = new Set(['end', 'else', 'elseif', 'until'])
-const TARGETS = new Set(['local', 'outer', 'global', 'index'])
+const BLOCK_END_KEYWORDS = new Set(['end', 'else', 'elseif', 'until'])
+const ASSIGNABLE_KINDS = new Set(['local', 'outer', 'global', 'index'])
 const CONSTANTS = new Map([
   ['nil', undefined],
   ['true', true],
   ['false', false],
 ])
-const UNARY = new Set(['not', '#', '-'])
-const UNARY_RANK = 8
-/** How strongly a sign binds to its left, and to its right. */
-const RANKS = new Map<string, readonly [left: number, right: number]>([
+const UNARY_OPERATORS = new Set(['not', '#', '-'])
+const UNARY_PRECEDENCE = 8
+/** Left and right precedence of each binary operator. */
+const PRECEDENCES = new Map<string, readonly [left: number, right: number]>([
   ['or', [1, 1]],
   ['and', [2, 2]],
-  ...['<', '>', '<=', '>=', '~=', '=='].map((sign) => [sign, [3, 3]] as const),
+  ...['<', '>', '<=', '>=', '~=', '=='].map((operator) => [operator, [3, 3]] as const),
   ['..', [5, 4]],
-  ...['+', '-'].map((sign) => [sign, [6, 6]] as const),
-  ...['*', '/', '%'].map((sign) => [sign, [7, 7]] as const),
+  ...['+', '-'].map((operator) => [operator, [6, 6]] as const),
+  ...['*', '/', '%'].map((operator) => [operator, [7, 7]] as const),
   ['^', [10, 9]],
 ])

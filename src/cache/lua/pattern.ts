@@ -1,30 +1,30 @@
-/** A part of a pattern. Sets have a 1 for each letter that they contain. */
+/** One element of a Lua pattern. A set has 256 entries, with a 1 for each byte that it contains. */
 export type Part =
   | { readonly kind: 'letters'; readonly set: Uint8Array; readonly repeat: string }
   | { readonly kind: 'open' | 'position' | 'close' | 'end' }
-  /** What a capture has found, once more. */
+  /** `%1` to `%9`: a back-reference to a capture. */
   | { readonly kind: 'again'; readonly capture: number }
-  /** `%b()`: from the first letter to the second one that belongs to it. */
+  /** `%b()`: text from an opening character to its matching closing character. */
   | { readonly kind: 'balance'; readonly open: number; readonly close: number }
-  /** `%f[set]`: between a letter that is not in it and one that is. */
+  /** `%f[set]`: the position between a character outside the set and a character in the set. */
   | { readonly kind: 'frontier'; readonly set: Uint8Array }
 
-/** The parts of a pattern without its `^`, or what is wrong with it. */
-export function partsOf(pattern: string): readonly Part[] | string {
+/** Parses a pattern without its leading `^`. Returns an error message if it is malformed. */
+export function parsePattern(pattern: string): readonly Part[] | string {
   const parts: Part[] = []
   let at = 0
-  /** The set that begins at `at`, which moves behind it; a text says what is wrong. */
-  const set = (): Uint8Array | string => {
-    const letter = pattern[at++]
-    if (letter === '.') return ANY
-    if (letter === '%') {
+  /** Parses the character set at `at` and advances past it. Returns a message on error. */
+  const readSet = (): Uint8Array | string => {
+    const char = pattern[at++]
+    if (char === '.') return ANY
+    if (char === '%') {
       const name = pattern[at++]
       return name === undefined ? "malformed pattern (ends with '%')" : classOf(name)
     }
-    if (letter !== '[') return only(letter ?? '')
+    if (char !== '[') return singleCharSet(char ?? '')
     const end = endOfSet(pattern, at)
     if (end < 0) return "malformed pattern (missing ']')"
-    const found = setIn(pattern.slice(at, end))
+    const found = parseSet(pattern.slice(at, end))
     at = end + 1
     return found
   }
@@ -39,7 +39,7 @@ export function partsOf(pattern: string): readonly Part[] | string {
     const isFrontier = pattern.startsWith('%f', at)
     if (isFrontier) at += 2
     if (isFrontier && pattern[at] !== '[') return "missing '[' after '%f' in pattern"
-    const found = set()
+    const found = readSet()
     if (typeof found === 'string') return found
     if (isFrontier) {
       parts.push({ kind: 'frontier', set: found })
@@ -52,26 +52,30 @@ export function partsOf(pattern: string): readonly Part[] | string {
   return parts
 }
 
-/** What is no set of letters. */
+/**
+ * Parses an element that is not a character set. Returns undefined for any other element, and a
+ * message on error.
+ */
 function specialAt(
   pattern: string,
   at: number,
 ): { readonly part: Part; readonly length: number } | string | undefined {
-  const letter = pattern[at]
+  const char = pattern[at]
   const next = pattern[at + 1] ?? ''
-  if (letter === '(' && next === ')') return { part: { kind: 'position' }, length: 2 }
-  if (letter === '(') return { part: { kind: 'open' }, length: 1 }
-  if (letter === ')') return { part: { kind: 'close' }, length: 1 }
-  if (letter === '$' && at === pattern.length - 1) return { part: { kind: 'end' }, length: 1 }
-  if (letter !== '%') return undefined
+  if (char === '(' && next === ')') return { part: { kind: 'position' }, length: 2 }
+  if (char === '(') return { part: { kind: 'open' }, length: 1 }
+  if (char === ')') return { part: { kind: 'close' }, length: 1 }
+  if (char === '$' && at === pattern.length - 1) return { part: { kind: 'end' }, length: 1 }
+  if (char !== '%') return undefined
   if (/\d/.test(next)) return { part: { kind: 'again', capture: Number(next) - 1 }, length: 2 }
   if (next !== 'b') return undefined
   if (at + 4 > pattern.length) return 'unbalanced pattern'
-  const [open, close] = [pattern.charCodeAt(at + 2), pattern.charCodeAt(at + 3)]
+  const open = pattern.charCodeAt(at + 2)
+  const close = pattern.charCodeAt(at + 3)
   return { part: { kind: 'balance', open, close }, length: 4 }
 }
 
-/** Where the `]` of a set is, in which the first letter may be one too. */
+/** Returns the offset of the `]` that closes a set, or -1. A leading `]` is a member of the set. */
 function endOfSet(pattern: string, start: number): number {
   let at = pattern[start] === '^' ? start + 1 : start
   do {
@@ -81,14 +85,14 @@ function endOfSet(pattern: string, start: number): number {
   return at < pattern.length ? at : -1
 }
 
-/** The letters of `[...]`. */
-function setIn(text: string): Uint8Array {
+/** Parses the content of `[...]` into a set. */
+function parseSet(text: string): Uint8Array {
   const isNegated = text.startsWith('^')
   const set = new Uint8Array(256)
   for (let at = isNegated ? 1 : 0; at < text.length; at++) {
     if (text[at] === '%') {
-      const named = classOf(text[++at] ?? '')
-      for (let code = 0; code < 256; code++) set[code] = (set[code] ?? 0) | (named[code] ?? 0)
+      const classSet = classOf(text[++at] ?? '')
+      for (let code = 0; code < 256; code++) set[code] = (set[code] ?? 0) | (classSet[code] ?? 0)
     } else if (text[at + 1] === '-' && at + 2 < text.length) {
       set.fill(1, text.charCodeAt(at), text.charCodeAt(at + 2) + 1)
       at += 2
@@ -103,17 +107,17 @@ function setOf(has: (code: number) => boolean): Uint8Array {
   return Uint8Array.from({ length: 256 }, (_, code) => (has(code) ? 1 : 0))
 }
 
-/** `%a` and the others; every other letter stands for itself. */
+/** Returns the set for a class such as `%a`. Any other escaped character matches itself. */
 function classOf(name: string): Uint8Array {
-  return CLASSES.get(name) ?? only(name)
+  return CLASSES.get(name) ?? singleCharSet(name)
 }
 
-function only(letter: string): Uint8Array {
-  return SINGLES[letter.charCodeAt(0)] ?? NONE
+function singleCharSet(char: string): Uint8Array {
+  return SINGLE_CHAR_SETS[char.charCodeAt(0)] ?? NONE
 }
 
 const NONE = new Uint8Array(256)
-const SINGLES = Array.from(NONE, (_, letter) => setOf((code) => code === letter))
+const SINGLE_CHAR_SETS = Array.from(NONE, (_, char) => setOf((code) => code === char))
 const ANY = setOf(() => true)
 const CLASSES = new Map(
   Object.entries({
@@ -127,8 +131,8 @@ const CLASSES = new Map(
     w: /[A-Za-z0-9]/,
     x: /[A-Fa-f0-9]/,
     z: /\0/,
-  }).flatMap(([name, letters]) => {
-    const set = setOf((code) => letters.test(String.fromCharCode(code)))
+  }).flatMap(([name, regex]) => {
+    const set = setOf((code) => regex.test(String.fromCharCode(code)))
     return [[name, set] as const, [name.toUpperCase(), set.map((has) => 1 - has)] as const]
   }),
 )

@@ -8,34 +8,36 @@ import type { Run } from './run.ts'
 import { Table } from './table.ts'
 import { type Native, NOTHING, type Value } from './values.ts'
 
-/** What `redis` reaches outside of the script. */
+/** The server behind a script's `redis` table. */
 export type Host = {
-  /** As clients see it: `7.2.0` */
+  /** Redis version that clients see, such as `7.2.0`. */
   readonly version: string
-  /** Runs a command; an error is a table with it as `err`. */
+  /** Runs a command. An error is returned as a table with an `err` field. */
   request(run: Run, args: readonly string[]): Value
 }
 
-/** The table `redis` of a script. */
+/** Creates the `redis` table for scripts. */
 export function redisLibrary(host: Host): Table {
   const [major = 0, minor = 0, patch = 0] = host.version.split('.').map(Number)
   return frozen({
     call: (run, args) => {
-      const value = requested(host, run, args)
+      const value = runCommand(host, run, args)
       const isError = value instanceof Table && value.get('err') !== undefined
       if (isError) throw new ScriptFault(value, run.site.line)
       return value
     },
-    pcall: (run, args) => requested(host, run, args),
+    pcall: (run, args) => runCommand(host, run, args),
     error_reply: (_, args) => {
       const [text] = args
-      if (typeof text !== 'string' || args.length > 1) return WRONG_REPLY()
+      if (typeof text !== 'string' || args.length > 1) return wrongArgumentsError()
       const message = text.replace(/^-/, '')
       return errorTable(message.includes(' ') ? message : `ERR ${message}`)
     },
     status_reply: (_, args) => {
       const [text] = args
-      return typeof text === 'string' && args.length === 1 ? Table.of({ ok: text }) : WRONG_REPLY()
+      return typeof text === 'string' && args.length === 1
+        ? Table.of({ ok: text })
+        : wrongArgumentsError()
     },
     sha1hex: (run, args) => {
       if (args.length !== 1) throw errorFault(run, 'wrong number of arguments')
@@ -76,22 +78,22 @@ export function redisLibrary(host: Host): Table {
   } satisfies Record<string, Value | Native>)
 }
 
-function requested(host: Host, run: Run, args: readonly Value[]): Value {
+function runCommand(host: Host, run: Run, args: readonly Value[]): Value {
   if (args.length === 0) {
     return errorTable('ERR Please specify at least one argument for this redis lib call')
   }
-  const texts: string[] = []
+  const commandArgs: string[] = []
   for (const arg of args) {
-    if (typeof arg === 'string') texts.push(arg)
-    else if (typeof arg === 'number') texts.push(exactText(arg))
+    if (typeof arg === 'string') commandArgs.push(arg)
+    else if (typeof arg === 'number') commandArgs.push(exactText(arg))
     else return errorTable('ERR Lua redis lib command arguments must be strings or integers')
   }
-  return host.request(run, texts)
+  return host.request(run, commandArgs)
 }
 
 const HASH_STEPS = 200
 
-/** With all digits, where `tostring` leaves some out. */
+/** Formats a number with full precision, unlike `tostring`, which rounds to 14 digits. */
 function exactText(number: number): string {
   return Number.isSafeInteger(number) ? `${number}` : generalText(number, 17)
 }
@@ -104,4 +106,4 @@ function errorFault(run: Run, message: string): ScriptFault {
   return new ScriptFault(errorTable(`ERR ${message}`), run.site.line)
 }
 
-const WRONG_REPLY = () => errorTable('ERR wrong number or type of arguments')
+const wrongArgumentsError = () => errorTable('ERR wrong number or type of arguments')

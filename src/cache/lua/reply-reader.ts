@@ -5,8 +5,8 @@ import { Table } from './table.ts'
 import type { Value } from './values.ts'
 
 /**
- * Makes of a reply what a script gets. Null is false in RESP2 and nil in RESP3; words, errors,
- * maps, sets and doubles are tables that name their kind.
+ * Converts a RESP reply to a Lua value. Null becomes false in RESP2 and nil in RESP3. Simple
+ * strings, errors, maps, sets and doubles become tables with one field that names the type.
  */
 export class ReplyReader {
   readonly #run: Run
@@ -47,19 +47,19 @@ export class ReplyReader {
   #pairs(count: number, value: () => Value): Table {
     this.#run.spend(TABLE_STEPS + count * ENTRY_STEPS)
     const table = new Table()
-    for (let left = count; left > 0; left--) table.set(this.value(), value())
+    for (let remaining = count; remaining > 0; remaining--) table.set(this.value(), value())
     return table
   }
 
   #list(count: number): Table {
     this.#run.spend(TABLE_STEPS)
     const list: Value[] = []
-    for (let left = count; left > 0; left--) list.push(this.value())
+    for (let remaining = count; remaining > 0; remaining--) list.push(this.value())
     return new Table(list)
   }
 }
 
-/** A short text with its place in a list takes some 40 bytes. */
+/** Cost of a reply item. A short string and its list slot take about 40 bytes. */
 const ITEM_STEPS = 4
 
 const CR = 0x0d

@@ -2,34 +2,34 @@ import { ExhaustionFault, LimitFault, ScriptFault } from './fault.ts'
 import type { Part } from './pattern.ts'
 import type { Table } from './table.ts'
 
-/** A place in a script from which something is called, and by which name. */
+/** A call site in a script: its line, and the name of the called function. */
 export type Site = {
   readonly line: number
   readonly name: string
-  /** With a colon, so that the first argument is not counted. */
+  /** True for a call with a colon, whose first argument is not counted in error messages. */
   readonly isMethod: boolean
 }
 
-/** For functions that the library calls. */
-export const NOWHERE: Site = { line: 0, name: '?', isMethod: false }
+/** Call site of the calls that library functions make. */
+export const UNKNOWN_SITE: Site = { line: 0, name: '?', isMethod: false }
 
-/** Stops a script that takes too much. Each method returns why it has to end, if it has to. */
+/** Stops a script that uses too many resources. Each method returns the reason to stop, if any. */
 export type Guard = {
-  /** Asked after each command, so it has to be quick. */
+  /** Called after each command, so it must be fast. */
   checkTime(): string | undefined
-  /** Asked every few milliseconds. */
+  /** Called every few milliseconds. */
   checkAll(): string | undefined
 }
 
-/** One execution of a script: where it is, and what it may still do. */
+/** The state of one script execution: its call sites, settings and remaining budget. */
 export class Run {
   readonly globals: Table
-  /** The metatable of all texts. */
+  /** The metatable of all strings. */
   readonly texts: Table
-  /** Where the last call was made. */
-  site = NOWHERE
-  /** Where the function that runs was called. */
-  caller = NOWHERE
+  /** Site of the most recent call. */
+  site = UNKNOWN_SITE
+  /** Site from which the running function was called. */
+  caller = UNKNOWN_SITE
   /** Compiled patterns, by their source text. */
   readonly patterns = new Map<string, readonly Part[]>()
   seed = 0
@@ -41,66 +41,66 @@ export class Run {
     sparseSafe: 10,
     convertsSparse: false,
   }
-  /** The version of the protocol in which commands answer the script. */
+  /** RESP version of the command replies that the script receives. */
   protocol: 2 | 3 = 2
   readonly #guard: Guard | undefined
-  /** Until the guard is asked. */
-  #steps: number
+  /** Steps that remain until the next guard check. */
+  #stepsUntilCheck: number
   #depth = 0
   readonly #addresses = new Map<object, number>()
 
-  constructor(globals: Table, texts: Table, guard: Guard | undefined) {
+  constructor(globals: Table, stringMetatable: Table, guard: Guard | undefined) {
     this.#guard = guard
-    this.#steps = guard === undefined ? UNGUARDED_STEPS_MAX : CHECK_STEPS
+    this.#stepsUntilCheck = guard === undefined ? UNGUARDED_STEPS_MAX : CHECK_STEPS
     this.globals = globals
-    this.texts = texts
+    this.texts = stringMetatable
   }
 
-  /** Pays for work. */
+  /** Charges `steps` of work to the script, and checks the guard when a check is due. */
   spend(steps: number): void {
-    this.#steps -= steps
-    if (this.#steps < 0) this.#check(steps)
+    this.#stepsUntilCheck -= steps
+    if (this.#stepsUntilCheck < 0) this.#check(steps)
   }
 
-  /** Call it after work whose cost is not known. */
+  /** Checks the time limit. Call it after work of unknown cost. */
   checkTime(): void {
     this.#stopFor(this.#guard?.checkTime())
   }
 
   #check(steps: number): void {
-    // What is paid for at once may be allocated at once, before the guard could see it.
+    // A single large charge may precede one large allocation, which the guard would see too late.
     if (this.#guard === undefined || steps > UNGUARDED_STEPS_MAX) {
       this.#stopFor('the script exceeded its execution limit')
     }
     this.#stopFor(this.#guard?.checkAll())
-    this.#steps = CHECK_STEPS
+    this.#stepsUntilCheck = CHECK_STEPS
   }
 
   #stopFor(reason: string | undefined): void {
     if (reason !== undefined) throw new ExhaustionFault(reason, this.site.line)
   }
 
-  /** Pays for reading a text as a whole, if it is long. */
+  /** Charges for reading an entire string. Short strings are free. */
   read(text: string): void {
-    if (text.length > SHORT) this.spend(text.length / TEXT_PER_STEP)
+    if (text.length > FREE_READ_LENGTH_MAX) this.spend(text.length / BYTES_PER_STEP)
   }
 
-  /** Refuses a text of this length before it is made, or pays for it. */
+  /** Charges for a string that is about to be created. Throws if it would be too long. */
   size(length: number, line?: number): void {
-    if (length > TEXT_MAX) throw this.limit('a string is too long', line)
-    this.spend(length / TEXT_PER_STEP)
+    if (length > STRING_LENGTH_MAX) throw this.limit('a string is too long', line)
+    this.spend(length / BYTES_PER_STEP)
   }
 
-  /** A text with something at its end; pays for that only. */
-  append(text: string, end: string): string {
-    if (text.length + end.length > TEXT_MAX) throw this.limit('a string is too long')
-    this.spend(1 + end.length / TEXT_PER_STEP)
-    return text + end
+  /** Concatenates two strings, and charges only for the appended part. */
+  append(text: string, suffix: string): string {
+    if (text.length + suffix.length > STRING_LENGTH_MAX) throw this.limit('a string is too long')
+    this.spend(1 + suffix.length / BYTES_PER_STEP)
+    return text + suffix
   }
 
   /**
-   * Begins something that nests. Whoever begins it ends it with `leave`, but for faults: who
-   * catches them resets the depth.
+   * Enters a nested construct that uses `levels` of stack. The caller must call `leave` afterwards,
+   * unless an error is thrown: the code that catches the error resets the depth.
    */
   enter(levels: number): void {
     this.#depth += levels
@@ -119,54 +119,57 @@ export class Run {
   }
 
   /**
-   * From 0 up to 1. The same numbers in each run, as in Redis: scripts that need others get a seed
-   * as an argument.
+   * Returns a pseudo-random number in [0, 1). As in Redis, every run gets the same sequence, so a
+   * script that needs different numbers takes a seed as an argument.
    */
   random(): number {
     this.seed = (Math.imul(this.seed, 1_664_525) + 1_013_904_223) >>> 0
     return this.seed / 2 ** 32
   }
 
-  /** A stand-in address, by which a script distinguishes tables and functions. */
+  /** Returns a fake address, by which a script can distinguish tables and functions. */
   addressOf(value: object): string {
     const number = this.#addresses.get(value) ?? this.#addresses.size + 1
     this.#addresses.set(value, number)
     return `0x${(number * ADDRESS_STEP).toString(16).padStart(12, '0')}`
   }
 
-  /** What a function of the library says about its call, or an operator in this line. */
+  /** Returns a script error for `line`, which defaults to the line of the current call. */
   fault(message: string, line = this.site.line): ScriptFault {
-    return new ScriptFault(placed(message, line), line || this.site.line)
+    return new ScriptFault(withLinePrefix(message, line), line || this.site.line)
   }
 
-  /** The same for a limit of ours. */
+  /** Returns an error like `fault`, for a limit that Redis does not have. */
   limit(message: string, line = this.site.line): ScriptFault {
-    return new LimitFault(placed(message, line), line || this.site.line)
+    return new LimitFault(withLinePrefix(message, line), line || this.site.line)
   }
 }
 
-/** A message as Lua has it, with the line if that is known. */
-export function placed(message: string, line: number): string {
+/** Prefixes a message with the script line as Lua does, if the line is known. */
+export function withLinePrefix(message: string, line: number): string {
   return line === 0 ? message : `user_script:${line}: ${message}`
 }
 
-/** Some 100 ms, and at most 200 MB, since a step is also what is paid for 12 bytes of memory. */
+/** Step budget without a guard: about 100 ms, and at most 200 MB at 12 bytes per step. */
 const UNGUARDED_STEPS_MAX = 16_000_000
-/** Some milliseconds, and 6 MB at most. What queues usually do takes a tenth of it. */
-const CHECK_STEPS = 500_000
-const TEXT_PER_STEP = 12
-/** Reading them costs less than counting it. */
-const SHORT = 256
-/** As large as the values of a cache. */
-const TEXT_MAX = 16 * 1_024 ** 2
 /**
- * A level takes up to 100 bytes of the stack, of which Node has 984 KB. Commands need some of it
- * too.
+ * Steps between guard checks: a few milliseconds, and at most 6 MB. A typical job queue script uses
+ * a tenth of this.
+ */
+const CHECK_STEPS = 500_000
+const BYTES_PER_STEP = 12
+/** Length up to which reading a string costs less than accounting for it. */
+const FREE_READ_LENGTH_MAX = 256
+/** Maximum string length, equal to the maximum size of a cache value. */
+const STRING_LENGTH_MAX = 16 * 1_024 ** 2
+/**
+ * Maximum nesting depth. A level takes up to 100 bytes of Node's 984 KB stack, and commands need
+ * some of the stack too.
  */
 const DEPTH_MAX = 6_000
-/** For a new table with some entries. */
+/** Cost of creating a table with a few entries. */
 export const TABLE_STEPS = 32
-/** For an entry, which may be the first of its key. */
+/** Cost of setting a table entry, whose key may be new. */
 export const ENTRY_STEPS = 16
 const ADDRESS_STEP = 32
 
@@ -175,9 +178,12 @@ export type JsonSettings = {
   encodeDepth: number
   decodeDepth: number
   digits: number
-  /** How many times longer than its number of items a list may be, unless it is short. */
+  /**
+   * An array is too sparse if its length exceeds both `sparseSafe` and this multiple of its item
+   * count.
+   */
   sparseRatio: number
   sparseSafe: number
-  /** A list with too many gaps becomes an object instead of a fault. */
+  /** If true, an array that is too sparse is encoded as an object instead of raising an error. */
   convertsSparse: boolean
 }

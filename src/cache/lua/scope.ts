@@ -1,12 +1,12 @@
 import type { Capture, Expression, Variable } from './syntax.ts'
 
-/** The local variables that can be seen at one place of a function. */
+/** Tracks the local variables that are in scope while a function is parsed. */
 export class Scope {
   readonly isVariadic: boolean
   readonly captures: Capture[] = []
-  /** How many there are at once, at most. */
+  /** Maximum number of variables that are in scope at the same time. */
   slotCount = 0
-  /** How many loops are around this place. */
+  /** Number of loops that enclose the current position. */
   loops = 0
   readonly #outer: Scope | undefined
   readonly #visible: Variable[] = []
@@ -16,7 +16,10 @@ export class Scope {
     this.#outer = outer
   }
 
-  /** The variable's slot becomes free when its block ends. Undefined when there are too many. */
+  /**
+   * Declares a variable, whose slot is freed when its block ends. Returns undefined if there are
+   * too many variables.
+   */
   declare(name: string): Variable | undefined {
     const slot = this.#visible.length
     if (slot >= VARIABLES_MAX) return undefined
@@ -26,7 +29,7 @@ export class Scope {
     return variable
   }
 
-  /** What is declared from here on can be seen until the returned function is called. */
+  /** Opens a block. The returned function closes it, which ends the scope of its variables. */
   begin(): () => void {
     const { length } = this.#visible
     return () => {
@@ -34,30 +37,36 @@ export class Scope {
     }
   }
 
-  /** The variable that a name means here. */
+  /** Resolves a name to a local variable, a captured variable or a global. */
   resolve(name: string, line: number): Expression {
     const variable = this.#find(name)
     if (variable !== undefined) return { kind: 'local', variable }
-    const place = this.#capture(name)
-    return place === undefined ? { kind: 'global', name, line } : { kind: 'outer', name, place }
+    const upvalueIndex = this.#capture(name)
+    if (upvalueIndex === undefined) return { kind: 'global', name, line }
+    return { kind: 'outer', name, upvalueIndex }
   }
 
   #find(name: string): Variable | undefined {
     return this.#visible.findLast((variable) => variable.name === name)
   }
 
-  /** While a function is read, a name outside of it means the same variable. */
+  /**
+   * Captures a variable of an enclosing function, and returns its index in `captures`. Captures are
+   * found by name, since outer scopes do not change while this function is parsed.
+   */
   #capture(name: string): number | undefined {
-    const known = this.captures.findIndex((capture) => capture.name === name)
-    if (known >= 0) return known
+    const existing = this.captures.findIndex((capture) => capture.name === name)
+    if (existing >= 0) return existing
     const outer = this.#outer
     if (outer === undefined) return undefined
     const variable = outer.#find(name)
     if (variable !== undefined) variable.isCaptured = true
     const from = variable ?? outer.#capture(name)
-    return from === undefined ? undefined : this.captures.push({ name, from }) - 1
+    if (from === undefined) return undefined
+    this.captures.push({ name, from })
+    return this.captures.length - 1
   }
 }
 
-/** As in Lua. */
+/** Maximum number of local variables in a function, the same as in Lua. */
 export const VARIABLES_MAX = 200

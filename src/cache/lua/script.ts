@@ -1,26 +1,26 @@
 import { Closure, type Code } from './closure.ts'
 import { compile } from './compiler.ts'
-import { LIBRARY, TEXT_METATABLE } from './library.ts'
+import { LIBRARY, STRING_METATABLE } from './library.ts'
 import { parse } from './parser.ts'
 import { type Guard, Run } from './run.ts'
 import type { Table } from './table.ts'
 import { firstOf, type Value } from './values.ts'
 
-/** A script that is ready to run. */
+/** A compiled script, and the length of its source. */
 export type Script = { readonly code: Code; readonly letters: number }
 
-/** Throws a `ScriptFault` if it is not in the language. */
+/** Compiles a script. Throws a `ScriptFault` on a syntax error. */
 export function compileScript(source: string): Script {
-  const body = parse(source.replace(ENGINE, ''))
+  const body = parse(source.replace(SHEBANG, ''))
   return { code: compile(body, LIBRARY), letters: source.length }
 }
 
-/** The first line may name the language. */
-const ENGINE = /^#!lua[^\n]*/
+/** Optional first line that names the script's language. */
+const SHEBANG = /^#!lua[^\n]*/
 
-/** With these global variables besides those of the library. */
+/** Creates the state for one execution. `globals` are available in addition to the library. */
 export function newRun(globals: Table, guard?: Guard): Run {
-  return new Run(globals, TEXT_METATABLE, guard)
+  return new Run(globals, STRING_METATABLE, guard)
 }
 
 /** Runs a script, and returns its first value. Throws a `ScriptFault`. */

@@ -1,6 +1,6 @@
 import type { List } from './call-nodes.ts'
 import { callAt } from './calls.ts'
-import { BREAK, type Ending, type Evaluate, type Execute, type Frame, NEXT } from './closure.ts'
+import { BREAK, type Completion, type Evaluate, type Execute, type Frame, NEXT } from './closure.ts'
 import { nextEntry } from './iterators.ts'
 import { numberOf } from './operators.ts'
 import type { Site } from './run.ts'
@@ -8,7 +8,9 @@ import { Table } from './table.ts'
 import { isTrue, listOf } from './values.ts'
 import type { Setter } from './variable-nodes.ts'
 
-/** Pays for its statements each time, so that every loop comes to an end. */
+/**
+ * Returns a node for a block. Every execution is charged, so an endless loop exhausts its budget.
+ */
 export function blockNode(statements: readonly Execute[], steps: number): Execute {
   const [first, second] = statements
   if (first !== undefined && second === undefined) {
@@ -19,9 +21,9 @@ export function blockNode(statements: readonly Execute[], steps: number): Execut
   }
   return (frame) => {
     frame.run.spend(steps)
-    for (let at = 0; at < statements.length; at++) {
-      const ending = (statements[at] as Execute)(frame)
-      if (ending !== NEXT) return ending
+    for (let index = 0; index < statements.length; index++) {
+      const completion = (statements[index] as Execute)(frame)
+      if (completion !== NEXT) return completion
     }
     return NEXT
   }
@@ -36,7 +38,9 @@ export function ifNode(clauses: readonly Clause[], otherwise: Execute): Execute 
     return (frame) => (isTrue(test(frame)) ? body(frame) : otherwise(frame))
   }
   return (frame) => {
-    for (const { test, body } of clauses) if (isTrue(test(frame))) return body(frame)
+    for (const { test, body } of clauses) {
+      if (isTrue(test(frame))) return body(frame)
+    }
     return otherwise(frame)
   }
 }
@@ -44,9 +48,9 @@ export function ifNode(clauses: readonly Clause[], otherwise: Execute): Execute 
 export function whileNode(test: Evaluate, body: Execute): Execute {
   return (frame) => {
     while (isTrue(test(frame))) {
-      const ending = body(frame)
-      if (ending === BREAK) break
-      if (ending !== NEXT) return ending
+      const completion = body(frame)
+      if (completion === BREAK) break
+      if (completion !== NEXT) return completion
     }
     return NEXT
   }
@@ -55,9 +59,9 @@ export function whileNode(test: Evaluate, body: Execute): Execute {
 export function repeatNode(test: Evaluate, body: Execute): Execute {
   return (frame) => {
     do {
-      const ending = body(frame)
-      if (ending === BREAK) break
-      if (ending !== NEXT) return ending
+      const completion = body(frame)
+      if (completion === BREAK) break
+      if (completion !== NEXT) return completion
     } while (!isTrue(test(frame)))
     return NEXT
   }
@@ -65,26 +69,26 @@ export function repeatNode(test: Evaluate, body: Execute): Execute {
 
 export function forNode(declare: Setter, range: List, body: Execute, line: number): Execute {
   return (frame) => {
-    const given = range(frame)
-    const bound = (at: number, name: string) => {
-      const number = numberOf(given[at])
+    const bounds = range(frame)
+    const bound = (index: number, name: string) => {
+      const number = numberOf(bounds[index])
       if (number !== undefined) return number
       throw frame.run.fault(`'for' ${name} must be a number`, line)
     }
     const first = bound(0, 'initial value')
     const last = bound(1, 'limit')
-    const step = given.length > 2 ? bound(2, 'step') : 1
-    for (let at = first; step > 0 ? at <= last : at >= last; at += step) {
-      declare(frame, at)
-      const ending = body(frame)
-      if (ending === BREAK) break
-      if (ending !== NEXT) return ending
+    const step = bounds.length > 2 ? bound(2, 'step') : 1
+    for (let counter = first; step > 0 ? counter <= last : counter >= last; counter += step) {
+      declare(frame, counter)
+      const completion = body(frame)
+      if (completion === BREAK) break
+      if (completion !== NEXT) return completion
     }
     return NEXT
   }
 }
 
-/** `for a, b in iterator, state, first do` */
+/** Returns a node for a generic loop: `for a, b in iterator, state, first do`. */
 export function eachNode(
   declares: readonly Setter[],
   values: List,
@@ -102,27 +106,27 @@ export function eachNode(
       const result = listOf(callAt(run, iterator, [state, control], ''))
       control = result[0]
       if (control === undefined) return NEXT
-      for (let at = 0; at < declares.length; at++) declares[at]?.(frame, result[at])
-      const ending = body(frame)
-      if (ending === BREAK) return NEXT
-      if (ending !== NEXT) return ending
+      for (let index = 0; index < declares.length; index++) declares[index]?.(frame, result[index])
+      const completion = body(frame)
+      if (completion === BREAK) return NEXT
+      if (completion !== NEXT) return completion
     }
   }
 }
 
-/** What `next` would do, without calling it. */
+/** Iterates over a table directly. This is the fast path for loops over `next` or `pairs`. */
 function eachEntry(
   frame: Frame,
   table: Table,
   [declareKey, declareValue]: readonly Setter[],
   body: Execute,
-): Ending {
-  for (let place = table.nextPlace(0); place > 0; place = table.nextPlace(place)) {
-    declareKey?.(frame, table.keyAt(place))
-    declareValue?.(frame, table.valueAt(place))
-    const ending = body(frame)
-    if (ending === BREAK) return NEXT
-    if (ending !== NEXT) return ending
+): Completion {
+  for (let position = table.nextPlace(0); position > 0; position = table.nextPlace(position)) {
+    declareKey?.(frame, table.keyAt(position))
+    declareValue?.(frame, table.valueAt(position))
+    const completion = body(frame)
+    if (completion === BREAK) return NEXT
+    if (completion !== NEXT) return completion
   }
   return NEXT
 }

@@ -2,20 +2,20 @@ import { bytesOfText, textOfBytes } from '../byte-text.ts'
 import { badArgument, integerArg, textArg } from './arguments.ts'
 import { format } from './string-format.ts'
 import { PATTERN_FUNCTIONS } from './string-patterns.ts'
-import { type Native, Several } from './values.ts'
+import { MultiValue, type Native } from './values.ts'
 
-/** `string`, which texts have as methods too. */
+/** The `string` library. Its functions are also available as methods of strings. */
 export const STRING: Readonly<Record<string, Native>> = {
   ...PATTERN_FUNCTIONS,
   format,
   byte: (run, args) => {
     const text = textArg(run, args, 0)
-    const first = placeIn(text, integerArg(run, args, 1, 1))
-    const last = args[2] === undefined ? first : placeIn(text, integerArg(run, args, 2))
-    const letters = text.slice(Math.max(first, 1) - 1, Math.max(last, 0))
-    if (letters.length === 1) return letters.charCodeAt(0)
-    run.spend(letters.length)
-    return new Several(Array.from(letters, (letter) => letter.charCodeAt(0)))
+    const first = absolutePosition(text, integerArg(run, args, 1, 1))
+    const last = args[2] === undefined ? first : absolutePosition(text, integerArg(run, args, 2))
+    const chars = text.slice(Math.max(first, 1) - 1, Math.max(last, 0))
+    if (chars.length === 1) return chars.charCodeAt(0)
+    run.spend(chars.length)
+    return new MultiValue(Array.from(chars, (char) => char.charCodeAt(0)))
   },
   char: (run, args) => {
     run.spend(args.length)
@@ -31,7 +31,7 @@ export const STRING: Readonly<Record<string, Native>> = {
   lower: (run, args) => {
     const text = textArg(run, args, 0)
     run.size(text.length)
-    return text.replace(/[A-Z]+/g, (letters) => letters.toLowerCase())
+    return text.replace(/[A-Z]+/g, (chars) => chars.toLowerCase())
   },
   rep: (run, args) => {
     const text = textArg(run, args, 0)
@@ -46,8 +46,8 @@ export const STRING: Readonly<Record<string, Native>> = {
   },
   sub: (run, args) => {
     const text = textArg(run, args, 0)
-    const first = placeIn(text, integerArg(run, args, 1))
-    const last = placeIn(text, integerArg(run, args, 2, -1))
+    const first = absolutePosition(text, integerArg(run, args, 1))
+    const last = absolutePosition(text, integerArg(run, args, 2, -1))
     const part = text.slice(Math.max(first, 1) - 1, Math.max(last, 0))
     run.size(part.length)
     return part
@@ -55,11 +55,11 @@ export const STRING: Readonly<Record<string, Native>> = {
   upper: (run, args) => {
     const text = textArg(run, args, 0)
     run.size(text.length)
-    return text.replace(/[a-z]+/g, (letters) => letters.toUpperCase())
+    return text.replace(/[a-z]+/g, (chars) => chars.toUpperCase())
   },
 }
 
-/** Negative ones count from the end. */
-function placeIn(text: string, place: number): number {
-  return place < 0 ? text.length + place + 1 : place
+/** Resolves a one-based position. A negative position counts from the end. */
+function absolutePosition(text: string, position: number): number {
+  return position < 0 ? text.length + position + 1 : position
 }

@@ -1,28 +1,29 @@
-/** A local variable: its place among those of its function. */
+/** A local variable. `slot` is its index among the variables of its function. */
 export type Variable = {
   readonly name: string
   readonly slot: number
   /**
-   * A function inside uses it too, so that it has to outlive the call. Known when the script is
-   * parsed.
+   * True if an inner function uses the variable, so that it must outlive the call. Set during
+   * parsing.
    */
   isCaptured: boolean
 }
 
 /**
- * A variable of a function around this one: one of its own, or one that it has from further out.
+ * A variable captured from the enclosing function. `from` is a local variable of that function, or
+ * an index into that function's own captures.
  */
 export type Capture = { readonly name: string; readonly from: Variable | number }
 
 export type Expression =
   | { readonly kind: 'constant'; readonly value: undefined | boolean | number | string }
   | { readonly kind: 'local'; readonly variable: Variable }
-  /** A variable from outside, by its place among the captures. */
-  | { readonly kind: 'outer'; readonly name: string; readonly place: number }
+  /** A variable of an enclosing function, by its index in `captures`. */
+  | { readonly kind: 'outer'; readonly name: string; readonly upvalueIndex: number }
   | { readonly kind: 'global'; readonly name: string; readonly line: number }
   | { readonly kind: 'rest' }
-  /** In parentheses, which leave one value of several. */
-  | { readonly kind: 'single'; readonly of: Expression }
+  /** A parenthesized expression, which truncates multiple values to one. */
+  | { readonly kind: 'single'; readonly inner: Expression }
   | Index
   | Call
   | { readonly kind: 'function'; readonly body: FunctionBody }
@@ -32,15 +33,16 @@ export type Expression =
 
 export type Index = {
   readonly kind: 'index'
-  readonly of: Expression
+  readonly object: Expression
   readonly key: Expression
   readonly line: number
 }
 
 export type Call = {
   readonly kind: 'call'
-  readonly of: Expression
-  /** Called with a colon. */
+  /** The function, or the receiver of a method call. */
+  readonly callee: Expression
+  /** Method name, for a call with a colon. */
   readonly method?: string | undefined
   readonly args: readonly Expression[]
   readonly line: number
@@ -56,14 +58,14 @@ export type Item = { readonly key?: Expression | undefined; readonly value: Expr
 
 export type Unary = {
   readonly kind: 'unary'
-  readonly sign: string
-  readonly of: Expression
+  readonly operator: string
+  readonly operand: Expression
   readonly line: number
 }
 
 export type Binary = {
   readonly kind: 'binary'
-  readonly sign: string
+  readonly operator: string
   readonly left: Expression
   readonly right: Expression
   readonly line: number
@@ -83,7 +85,7 @@ export type Statement =
       readonly variables: readonly Variable[]
       readonly values: readonly Expression[]
     }
-  /** A function that can call itself. */
+  /** `local function`, whose name is in scope in its own body. */
   | { readonly kind: 'local function'; readonly variable: Variable; readonly value: Expression }
   | {
       readonly kind: 'assign'

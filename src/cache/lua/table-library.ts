@@ -5,17 +5,17 @@ import { isLess, store } from './operators.ts'
 import type { Run } from './run.ts'
 import { firstOf, isTrue, type Native, NOTHING, typeOf, type Value } from './values.ts'
 
-/** `table` */
+/** The `table` library. */
 export const TABLE: Readonly<Record<string, Native>> = {
   concat: (run, args) => {
     const table = tableArg(run, args, 0)
-    const between = args[1] === undefined ? '' : textArg(run, args, 1)
+    const separator = args[1] === undefined ? '' : textArg(run, args, 1)
     const first = integerArg(run, args, 2, 1)
     const last = args[3] === undefined ? table.length : integerArg(run, args, 3)
     let text = ''
-    for (let place = first; place <= last; place++) {
-      text = run.append(text, itemText(run, table.get(place), place))
-      if (place < last) text = run.append(text, between)
+    for (let position = first; position <= last; position++) {
+      text = run.append(text, itemText(run, table.get(position), position))
+      if (position < last) text = run.append(text, separator)
     }
     return text
   },
@@ -28,30 +28,32 @@ export const TABLE: Readonly<Record<string, Native>> = {
       return NOTHING
     }
     if (args.length !== 3) throw run.fault("wrong number of arguments to 'insert'")
-    const place = integerArg(run, args, 1)
-    run.spend(Math.max(0, end - place))
-    for (let at = Math.max(end, place); at > place; at--) store(run, table, at, table.get(at - 1))
-    store(run, table, place, args[2])
+    const position = integerArg(run, args, 1)
+    run.spend(Math.max(0, end - position))
+    for (let at = Math.max(end, position); at > position; at--) {
+      store(run, table, at, table.get(at - 1))
+    }
+    store(run, table, position, args[2])
     return NOTHING
   },
   maxn: (run, args) => {
     const table = tableArg(run, args, 0)
     run.spend(table.places)
-    let most = 0
-    for (let place = table.nextPlace(0); place > 0; place = table.nextPlace(place)) {
-      const key = table.keyAt(place)
-      if (typeof key === 'number') most = Math.max(most, key)
+    let max = 0
+    for (let position = table.nextPlace(0); position > 0; position = table.nextPlace(position)) {
+      const key = table.keyAt(position)
+      if (typeof key === 'number') max = Math.max(max, key)
     }
-    return most
+    return max
   },
   remove: (run, args) => {
     const table = tableArg(run, args, 0)
     const end = table.length
-    const place = integerArg(run, args, 1, end)
-    if (place < 1 || place > end) return NOTHING
-    const removed = table.get(place)
-    run.spend(end - place)
-    for (let at = place; at < end; at++) store(run, table, at, table.get(at + 1))
+    const position = integerArg(run, args, 1, end)
+    if (position < 1 || position > end) return NOTHING
+    const removed = table.get(position)
+    run.spend(end - position)
+    for (let at = position; at < end; at++) store(run, table, at, table.get(at + 1))
     store(run, table, end, undefined)
     return removed
   },
@@ -60,8 +62,8 @@ export const TABLE: Readonly<Record<string, Native>> = {
     const count = table.length
     run.spend(count)
     const items = Array.from({ length: count }, (_, at) => table.get(at + 1))
-    const order = orderOf(run, args[1])
-    // JavaScript would put these to the end without asking.
+    const order = comparatorOf(run, args[1])
+    // Raise Lua's comparison error for nil items, which JavaScript would silently sort last.
     if (items.includes(undefined)) isLess(run, undefined, items[0])
     const sorted = items.sort(order)
     for (let at = 0; at < count; at++) store(run, table, at + 1, sorted[at])
@@ -69,15 +71,15 @@ export const TABLE: Readonly<Record<string, Native>> = {
   },
 }
 
-function itemText(run: Run, item: Value, place: number): string {
+function itemText(run: Run, item: Value, position: number): string {
   if (typeof item === 'string') return item
   if (typeof item === 'number') return textOfNumber(item)
-  const why = `invalid value (${typeOf(item)}) at index ${place} in table for 'concat'`
-  throw run.fault(why)
+  const message = `invalid value (${typeOf(item)}) at index ${position} in table for 'concat'`
+  throw run.fault(message)
 }
 
-/** Compares by the function of the script, or ascending. */
-function orderOf(run: Run, order: Value): (a: Value, b: Value) => number {
+/** Returns a sort comparator that uses the script's function, or `<` if there is none. */
+function comparatorOf(run: Run, order: Value): (a: Value, b: Value) => number {
   const isBefore = (a: Value, b: Value) => {
     run.spend(1)
     return order === undefined ? isLess(run, a, b) : isTrue(firstOf(call(run, order, [a, b])))
@@ -85,5 +87,8 @@ function orderOf(run: Run, order: Value): (a: Value, b: Value) => number {
   if (order !== undefined && typeOf(order) !== 'function') {
     throw badArgument(run, 1, `function expected, got ${typeOf(order)}`)
   }
-  return (a, b) => (isBefore(a, b) ? -1 : isBefore(b, a) ? 1 : 0)
+  return (a, b) => {
+    if (isBefore(a, b)) return -1
+    return isBefore(b, a) ? 1 : 0
+  }
 }

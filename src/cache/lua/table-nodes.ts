@@ -5,39 +5,39 @@ import { index, type OperandSite, setIndex, store } from './operators.ts'
 import { Table } from './table.ts'
 import type { Value } from './values.ts'
 
-export function indexNode(of: Evaluate, key: Evaluate, place: OperandSite): Evaluate {
+export function indexNode(object: Evaluate, key: Evaluate, site: OperandSite): Evaluate {
   return (frame) => {
-    const table = of(frame)
+    const table = object(frame)
     const name = key(frame)
     if (typeof name === 'string') frame.run.read(name)
-    return index(frame.run, table, name, place)
+    return index(frame.run, table, name, site)
   }
 }
 
-/** With a name, as in `a.b`. */
-export function fieldNode(of: Evaluate, name: Value, place: OperandSite): Evaluate {
-  return (frame) => index(frame.run, of(frame), name, place)
+/** Returns a node that reads a field with a constant key, as in `a.b`. */
+export function fieldNode(object: Evaluate, name: Value, site: OperandSite): Evaluate {
+  return (frame) => index(frame.run, object(frame), name, site)
 }
 
 export function setIndexNode(
-  of: Evaluate,
+  object: Evaluate,
   key: Evaluate,
   value: Evaluate,
-  place: OperandSite,
+  site: OperandSite,
 ): Execute {
   return (frame) => {
-    const table = of(frame)
+    const table = object(frame)
     const name = key(frame)
     if (typeof name === 'string') frame.run.read(name)
-    setIndex(frame.run, table, name, value(frame), place)
+    setIndex(frame.run, table, name, value(frame), site)
     return NEXT
   }
 }
 
-/** `key` is missing for what gets the next place of the list. */
+/** An item of a table constructor. `key` is undefined for a positional item. */
 export type ItemNode = { readonly key: Evaluate | undefined; readonly value: Evaluate }
 
-/** `last` are the values that end the list. */
+/** Returns a node for a table constructor. `last` yields the values of a trailing call or `...`. */
 export function tableNode(
   items: readonly ItemNode[],
   last: List | undefined,
@@ -59,10 +59,10 @@ export function tableNode(
     }
     const table = new Table(last === undefined ? list : list.concat(last(frame)))
     for (const [key, value] of entries) {
-      // What has no key comes later in Lua.
-      const isGiven =
+      // In Lua, a positional item overrides an explicit key with the same index.
+      const isOverridden =
         typeof key === 'number' && Number.isInteger(key) && key > 0 && key <= list.length
-      if (!isGiven) store(frame.run, table, key, value, line)
+      if (!isOverridden) store(frame.run, table, key, value, line)
     }
     return table
   }

@@ -1,11 +1,11 @@
 import { LimitFault } from './fault.ts'
 import type { Value } from './values.ts'
 
-/** A list that begins at 1, and entries under all other keys in the order in which they came. */
+/** A Lua table: a list for the keys from 1 on, and the other entries in insertion order. */
 export class Table {
-  /** Says what operators do with it. */
+  /** Defines how operators treat this table. */
   metatable: Table | undefined
-  /** Scripts may not change it. */
+  /** If true, scripts cannot modify this table. */
   isFrozen = false
   readonly #list: Value[]
   #entries: Entries | undefined
@@ -20,7 +20,10 @@ export class Table {
     return table
   }
 
-  /** A place behind which nothing follows, as in Lua any of them if there are gaps. */
+  /**
+   * The result of `#`: an index that is followed by nil. As in Lua, any such index if there are
+   * gaps.
+   */
   get length(): number {
     const list = this.#list
     let high = list.length
@@ -42,7 +45,7 @@ export class Table {
     return this.#entries?.get(key)
   }
 
-  /** The key is neither nil nor NaN. */
+  /** Sets an entry. The key must not be nil or NaN. */
   set(key: Value, value: Value): void {
     if (typeof key === 'number') {
       const list = this.#list
@@ -60,41 +63,43 @@ export class Table {
     this.#entries.set(key, value)
   }
 
-  /** How many places there are, also of removed entries: from 1 on. */
+  /** Number of iteration positions, including those of removed entries. Positions start at 1. */
   get places(): number {
     return this.#list.length + (this.#entries?.values.length ?? 0)
   }
 
-  /** Undefined for an unknown key. */
+  /** Returns a key's iteration position, or undefined for an unknown key. */
   placeOf(key: Value): number | undefined {
     const isInList = typeof key === 'number' && key >= 1 && key <= this.#list.length
     if (isInList && Number.isInteger(key)) return key
-    const place = this.#entries?.placeOf(key) ?? -1
-    return place < 0 ? undefined : this.#list.length + place + 1
+    const position = this.#entries?.placeOf(key) ?? -1
+    return position < 0 ? undefined : this.#list.length + position + 1
   }
 
-  /** The first place after this one that has a value; 0 if there is none. */
+  /** Returns the next position after `after` that has a value, or 0 if there is none. */
   nextPlace(after: number): number {
-    const { places } = this
-    for (let place = after + 1; place <= places; place++) {
-      if (this.valueAt(place) !== undefined) return place
+    const { places: positionCount } = this
+    for (let position = after + 1; position <= positionCount; position++) {
+      if (this.valueAt(position) !== undefined) return position
     }
     return 0
   }
 
-  keyAt(place: number): Value {
+  keyAt(position: number): Value {
     const { length } = this.#list
-    return place <= length ? place : this.#entries?.keys[place - length - 1]
+    return position <= length ? position : this.#entries?.keys[position - length - 1]
   }
 
-  valueAt(place: number): Value {
+  valueAt(position: number): Value {
     const { length } = this.#list
-    return place <= length ? this.#list[place - 1] : this.#entries?.values[place - length - 1]
+    return position <= length
+      ? this.#list[position - 1]
+      : this.#entries?.values[position - length - 1]
   }
 
   /**
-   * Adds to the end of the list, and what was waiting to come after that. False when the list ends
-   * before.
+   * Appends a value to the list, and moves the following keys over from `#entries`. If the list
+   * ends with nil, trims it and returns false instead.
    */
   #extend(value: Value): boolean {
     const list = this.#list
@@ -116,53 +121,58 @@ export class Table {
 }
 
 /**
- * Keys and values in two lists. Removed ones leave their place until room is needed, so that loops
- * may remove entries.
+ * Keys and values in parallel arrays. A removed entry keeps its position until the arrays are
+ * compacted, so that a loop may remove entries while it iterates.
  */
 class Entries {
   keys: Value[] = []
   values: Value[] = []
-  /** Few are found faster without it. */
-  #places: Map<Value, number> | undefined
-  /** How many places there are before removed ones are given up. */
-  #room = FEW
+  /** Index by key. Undefined for small tables, where a linear search is faster. */
+  #positions: Map<Value, number> | undefined
+  /** Array length at which removed entries are dropped. */
+  #capacity = LINEAR_SEARCH_MAX
 
   placeOf(key: Value): number {
-    return this.#places === undefined ? this.keys.indexOf(key) : (this.#places.get(key) ?? -1)
+    return this.#positions === undefined ? this.keys.indexOf(key) : (this.#positions.get(key) ?? -1)
   }
 
   get(key: Value): Value {
-    const place = this.placeOf(key)
-    return place < 0 ? undefined : this.values[place]
+    const position = this.placeOf(key)
+    return position < 0 ? undefined : this.values[position]
   }
 
   set(key: Value, value: Value): void {
-    const place = this.placeOf(key)
-    if (place >= 0) {
-      this.values[place] = value
+    const position = this.placeOf(key)
+    if (position >= 0) {
+      this.values[position] = value
       return
     }
     if (value === undefined) return
-    if (this.keys.length >= this.#room) this.#tidy()
-    this.#places?.set(key, this.keys.length)
+    if (this.keys.length >= this.#capacity) this.#compact()
+    this.#positions?.set(key, this.keys.length)
     this.keys.push(key)
     this.values.push(value)
   }
 
-  /** Makes as few copies as it can: a large table has no room for them. */
-  #tidy(): void {
+  /**
+   * Drops removed entries and builds the index. Avoids copies, since a large table has no memory to
+   * spare.
+   */
+  #compact(): void {
     if (this.values.includes(undefined)) {
-      this.keys = this.keys.filter((_, place) => this.values[place] !== undefined)
+      this.keys = this.keys.filter((_, position) => this.values[position] !== undefined)
       this.values = this.values.filter((value) => value !== undefined)
-      this.#places = undefined
+      this.#positions = undefined
     }
-    this.#room = Math.max(FEW, this.keys.length * 2)
-    if (this.#room === FEW || this.#places !== undefined) return
-    this.#places = new Map()
-    for (const [place, key] of this.keys.entries()) this.#places.set(key, place)
+    this.#capacity = Math.max(LINEAR_SEARCH_MAX, this.keys.length * 2)
+    if (this.#capacity === LINEAR_SEARCH_MAX || this.#positions !== undefined) return
+    this.#positions = new Map()
+    for (const [position, key] of this.keys.entries()) this.#positions.set(key, position)
   }
 }
 
-const FEW = 8
-/** 64 MB. A list that grows is copied in one step, before anything could stop the script. */
+const LINEAR_SEARCH_MAX = 8
+/**
+ * Maximum list length (64 MB). A growing list is copied in one step, which no guard can interrupt.
+ */
 const LIST_MAX = 8_000_000

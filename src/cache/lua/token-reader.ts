@@ -1,16 +1,16 @@
 import type { ScriptFault } from './fault.ts'
 import { Scanner, type Token } from './tokens.ts'
 
-/** The tokens of a script one after the other, and what a parser asks about them. */
+/** A token stream with one token of look-ahead, and the basic operations of a parser. */
 export class TokenReader {
   readonly #scanner: Scanner
-  /** The next one. */
+  /** The next token, which has not been consumed yet. */
   protected token: Token
-  /** The look-ahead token, if it was read. */
-  #ahead: Token | undefined
-  /** The line of the last token that was taken. */
+  /** The token after `token`, if it was already scanned. */
+  #lookAhead: Token | undefined
+  /** Line of the last consumed token. */
   protected line = 1
-  /** How deeply this place is nested. */
+  /** Current nesting depth. */
   protected levels = 0
 
   constructor(source: string) {
@@ -26,35 +26,36 @@ export class TokenReader {
   protected take(): Token {
     const { token } = this
     this.line = token.line
-    this.token = this.#ahead ?? this.#scanner.next()
-    this.#ahead = undefined
+    this.token = this.#lookAhead ?? this.#scanner.next()
+    this.#lookAhead = undefined
     return token
   }
 
   protected isNext(text: string): boolean {
-    return isWritten(this.token, text)
+    return isKeywordOrSymbol(this.token, text)
   }
 
-  /** Whether this follows on the next token. */
+  /** Reports whether the token after the next token is `text`. */
   protected isBefore(text: string): boolean {
-    this.#ahead ??= this.#scanner.next()
-    return isWritten(this.#ahead, text)
+    this.#lookAhead ??= this.#scanner.next()
+    return isKeywordOrSymbol(this.#lookAhead, text)
   }
 
-  protected takes(text: string): boolean {
+  /** Consumes the next token if it is `text`, and reports whether it was. */
+  protected accept(text: string): boolean {
     const isNext = this.isNext(text)
     if (isNext) this.take()
     return isNext
   }
 
   protected expect(text: string): void {
-    if (!this.takes(text)) throw this.fault(`'${text}' expected`)
+    if (!this.accept(text)) throw this.fault(`'${text}' expected`)
   }
 
-  /** The end of what began in another line. */
-  protected expectEnd(text: string, beginning: string, line: number): void {
-    if (this.takes(text)) return
-    const where = line === this.token.line ? '' : ` (to close '${beginning}' at line ${line})`
+  /** Consumes the closing token of the construct that `opener` started in `line`. */
+  protected expectEnd(text: string, opener: string, line: number): void {
+    if (this.accept(text)) return
+    const where = line === this.token.line ? '' : ` (to close '${opener}' at line ${line})`
     throw this.fault(`'${text}' expected${where}`)
   }
 
@@ -63,15 +64,16 @@ export class TokenReader {
     return this.take().text
   }
 
-  /** Goes one level deeper. Whoever calls it sets `levels` back in the end. */
+  /** Increments the nesting depth. The caller must restore `levels` afterwards. */
   protected deepen(): void {
-    if (++this.levels > LEVELS_MAX) throw this.fault('chunk has too many syntax levels')
+    this.levels++
+    if (this.levels > LEVELS_MAX) throw this.fault('chunk has too many syntax levels')
   }
 }
 
-function isWritten({ kind, text }: Token, expected: string): boolean {
+function isKeywordOrSymbol({ kind, text }: Token, expected: string): boolean {
   return text === expected && (kind === 'sign' || kind === 'word')
 }
 
-/** Operators in a row count too. Parentheses can be as deep as in Lua. */
+/** Maximum nesting depth. Chained operators count too. Parentheses can nest as deeply as in Lua. */
 const LEVELS_MAX = 400

@@ -1,8 +1,8 @@
 import { ScriptFault } from './fault.ts'
 import { numberIn } from './number-text.ts'
-import { placed } from './run.ts'
+import { withLinePrefix } from './run.ts'
 
-/** A word, name, sign, number or text of a script. */
+/** A token: a keyword (`word`), identifier (`name`), symbol (`sign`), number or string (`text`). */
 export type Token = {
   readonly kind: 'word' | 'name' | 'sign' | 'number' | 'text' | 'end'
   /** The value of a string literal; the source text of any other token. */
@@ -12,8 +12,8 @@ export type Token = {
 }
 
 /**
- * Cuts a script into tokens. Texts have a letter for each byte. Throws a `ScriptFault` where it
- * finds none.
+ * Splits a script into tokens. Strings have one character per byte. Throws a `ScriptFault` on
+ * invalid input.
  */
 export class Scanner {
   readonly #source: string
@@ -29,27 +29,28 @@ export class Scanner {
     const source = this.#source
     const start = this.#at
     if (start >= source.length) return this.#token('end', '<eof>')
-    const letter = source[start] as string
-    if (letter === '"' || letter === "'") return this.#token('text', this.#quoted(letter))
-    const long = this.#longText()
+    const char = source[start] as string
+    if (char === '"' || char === "'") return this.#token('text', this.#quotedString(char))
+    const long = this.#longString()
     if (long !== undefined) return this.#token('text', long)
-    if (/[\d.]/.test(letter) && /^\.?\d/.test(source.slice(start, start + 2))) return this.#number()
+    const isNumber = /[\d.]/.test(char) && /^\.?\d/.test(source.slice(start, start + 2))
+    if (isNumber) return this.#number()
     const name = this.#match(NAME)
-    if (name !== '') return this.#token(WORDS.has(name) ? 'word' : 'name', name)
-    const sign = this.#match(SIGN)
-    if (sign !== '') return this.#token('sign', sign)
-    throw this.fault('unexpected symbol', letter)
+    if (name !== '') return this.#token(KEYWORDS.has(name) ? 'word' : 'name', name)
+    const symbol = this.#match(SYMBOL)
+    if (symbol !== '') return this.#token('sign', symbol)
+    throw this.fault('unexpected symbol', char)
   }
 
   fault(message: string, near: string): ScriptFault {
-    return new ScriptFault(placed(`${message} near '${near}'`, this.#line), this.#line)
+    return new ScriptFault(withLinePrefix(`${message} near '${near}'`, this.#line), this.#line)
   }
 
   #token(kind: Token['kind'], text: string, number = 0): Token {
     return { kind, text, number, line: this.#line }
   }
 
-  /** What the expression finds here; empty if nothing. */
+  /** Consumes and returns the text that the expression matches here, or '' if it does not match. */
   #match(expression: RegExp): string {
     expression.lastIndex = this.#at
     const found = expression.exec(this.#source)?.[0] ?? ''
@@ -57,13 +58,13 @@ export class Scanner {
     return found
   }
 
-  /** Spaces and comments. */
+  /** Skips whitespace and comments. */
   #skip(): void {
     for (;;) {
       this.#countLines(this.#match(SPACE))
       if (!this.#source.startsWith('--', this.#at)) return
       this.#at += 2
-      if (this.#longText('comment') === undefined) this.#match(REST_OF_LINE)
+      if (this.#longString('comment') === undefined) this.#match(REST_OF_LINE)
     }
   }
 
@@ -78,14 +79,14 @@ export class Scanner {
     return this.#token('number', text, number)
   }
 
-  /** A text in brackets, `[==[` to `]==]`; undefined if there is none here. */
-  #longText(what: 'string' | 'comment' = 'string'): string | undefined {
-    const opening = this.#match(LONG)
+  /** Reads a long string, from `[==[` to `]==]`. Returns undefined if none starts here. */
+  #longString(construct: 'string' | 'comment' = 'string'): string | undefined {
+    const opening = this.#match(LONG_BRACKET)
     if (opening === '') return undefined
     const end = this.#source.indexOf(opening.replaceAll('[', ']'), this.#at)
     if (end < 0) {
       this.#countLines(this.#source.slice(this.#at))
-      throw this.fault(`unfinished long ${what}`, '<eof>')
+      throw this.fault(`unfinished long ${construct}`, '<eof>')
     }
     const text = this.#source.slice(this.#at, end)
     this.#at = end + opening.length
@@ -93,18 +94,18 @@ export class Scanner {
     return text.replace(/^(?:\r\n|\n\r|\n|\r)/, '').replace(LINE_END, '\n')
   }
 
-  #quoted(quote: string): string {
+  #quotedString(quote: string): string {
     const start = this.#at++
     let text = ''
     for (;;) {
-      text += this.#match(quote === '"' ? IN_DOUBLE : IN_SINGLE)
-      const letter = this.#source[this.#at]
-      if (letter === '\\') {
-        text += this.#escaped(start)
+      text += this.#match(quote === '"' ? DOUBLE_QUOTED_TEXT : SINGLE_QUOTED_TEXT)
+      const char = this.#source[this.#at]
+      if (char === '\\') {
+        text += this.#escapeSequence(start)
         continue
       }
-      if (letter === undefined) throw this.fault('unfinished string', '<eof>')
-      if (letter !== quote) {
+      if (char === undefined) throw this.fault('unfinished string', '<eof>')
+      if (char !== quote) {
         throw this.fault('unfinished string', this.#source.slice(start, this.#at))
       }
       this.#at++
@@ -112,8 +113,8 @@ export class Scanner {
     }
   }
 
-  /** What follows a backslash. */
-  #escaped(start: number): string {
+  /** Reads an escape sequence, and returns the character that it represents. */
+  #escapeSequence(start: number): string {
     this.#at++
     const digits = this.#match(/\d{1,3}/y)
     if (digits !== '') {
@@ -125,22 +126,22 @@ export class Scanner {
       this.#line++
       return '\n'
     }
-    const letter = this.#source[this.#at] ?? ''
-    this.#at += letter.length
-    return ESCAPES.get(letter) ?? letter
+    const char = this.#source[this.#at] ?? ''
+    this.#at += char.length
+    return ESCAPES.get(char) ?? char
   }
 }
 
 const SPACE = /[ \t\r\n\v\f]*/y
 const REST_OF_LINE = /[^\r\n]*/y
 const LINE_END = /\r\n|\n\r|\n|\r/g
-const LONG = /\[=*\[/y
+const LONG_BRACKET = /\[=*\[/y
 const NAME = /[A-Za-z_]\w*/y
-/** As much as could be meant as one. */
+/** Everything that could be part of a number. It is validated afterwards. */
 const NUMBER = /[\d.]+(?:[eE][+-]?)?\w*/y
-const SIGN = /\.{1,3}|[=~<>]=|[-+*/%^#<>=(){}[\];:,]/y
-const IN_DOUBLE = /[^"\\\r\n]*/y
-const IN_SINGLE = /[^'\\\r\n]*/y
+const SYMBOL = /\.{1,3}|[=~<>]=|[-+*/%^#<>=(){}[\];:,]/y
+const DOUBLE_QUOTED_TEXT = /[^"\\\r\n]*/y
+const SINGLE_QUOTED_TEXT = /[^'\\\r\n]*/y
 
 const ESCAPES = new Map<string, string>([
   ...([
@@ -154,7 +155,7 @@ const ESCAPES = new Map<string, string>([
   ] as const),
 ])
 
-const WORDS = new Set([
+const KEYWORDS = new Set([
   'and',
   'break',
   'do',

@@ -2,17 +2,17 @@ import type { Closure } from './closure.ts'
 import type { Run } from './run.ts'
 import { Table } from './table.ts'
 
-/** What a script computes with. Texts have a letter for each byte, nil is undefined. */
+/** A Lua value. Nil is undefined, and strings have one character per byte. */
 export type Value = undefined | boolean | number | string | Table | Closure | Native | typeof NULL
 
-/** A function of the library. */
+/** A library function, implemented in JavaScript. */
 export type Native = (run: Run, args: readonly Value[]) => Result
 
-/** The null of JSON, which a table can hold. */
+/** JSON's null (`cjson.null`). Unlike nil, it can be stored in a table. */
 export const NULL = { kind: 'null' } as const
 
-/** The result of a call that returns none or several values. */
-export class Several {
+/** The result of a call that returns any number of values. */
+export class MultiValue {
   readonly values: readonly Value[]
 
   constructor(values: readonly Value[]) {
@@ -20,16 +20,16 @@ export class Several {
   }
 }
 
-export type Result = Value | Several
+export type Result = Value | MultiValue
 
-export const NOTHING = new Several([])
+export const NOTHING = new MultiValue([])
 
 export function firstOf(result: Result): Value {
-  return result instanceof Several ? result.values[0] : result
+  return result instanceof MultiValue ? result.values[0] : result
 }
 
 export function listOf(result: Result): readonly Value[] {
-  return result instanceof Several ? result.values : [result]
+  return result instanceof MultiValue ? result.values : [result]
 }
 
 export function isTrue(value: Value): boolean {

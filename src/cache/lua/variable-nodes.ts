@@ -11,40 +11,43 @@ export function localNode({ isCaptured, slot }: Variable): Evaluate {
   return (frame) => frame.slots[slot]
 }
 
-export function outerNode(place: number): Evaluate {
-  return (frame) => (frame.outer[place] as Cell).value
+export function outerNode(upvalueIndex: number): Evaluate {
+  return (frame) => (frame.upvalues[upvalueIndex] as Cell).value
 }
 
-/** A global name that is not the library's. */
+/** Returns a node that reads a global variable that the library does not define. */
 export function globalNode(name: string, line: number): Evaluate {
-  return ({ run }) => run.globals.get(name) ?? missing(run, name, line)
+  return ({ run }) => run.globals.get(name) ?? throwUndefinedGlobal(run, name, line)
 }
 
-function missing(run: Run, name: Value, line: number): never {
+function throwUndefinedGlobal(run: Run, name: Value, line: number): never {
   const shown = typeof name === 'string' ? name : typeOf(name)
   throw run.fault(`Script attempted to access nonexistent global variable '${shown}'`, line)
 }
 
-/** `_G`, made for the few scripts that use it. */
+/** Returns a node for `_G`. The table is built on first use, since few scripts need it. */
 export function allGlobalsNode(library: Table, line: number): Evaluate {
   return ({ run }) => {
-    const known = run.globals.get('_G')
-    if (known !== undefined) return known
+    const existing = run.globals.get('_G')
+    if (existing !== undefined) return existing
     const all = new Table()
-    for (const part of [library, run.globals]) {
-      for (let place = part.nextPlace(0); place > 0; place = part.nextPlace(place)) {
-        all.set(part.keyAt(place), part.valueAt(place))
+    for (const source of [library, run.globals]) {
+      for (let at = source.nextPlace(0); at > 0; at = source.nextPlace(at)) {
+        all.set(source.keyAt(at), source.valueAt(at))
       }
     }
     all.set('_G', all)
-    all.metatable = Table.of({ __index: (_, args) => missing(run, args[1], line) })
+    all.metatable = Table.of({ __index: (_, args) => throwUndefinedGlobal(run, args[1], line) })
     all.isFrozen = true
     run.globals.set('_G', all)
     return all
   }
 }
 
-/** Begins a variable. Each round of a loop has its own, which functions keep. */
+/**
+ * Returns a setter that declares a variable. A captured variable gets a new cell each time, so
+ * closures from different loop iterations do not share it.
+ */
 export function declaration({ isCaptured, slot }: Variable): Setter {
   if (isCaptured) {
     return (frame, value) => {
@@ -68,27 +71,27 @@ export function localSetter({ isCaptured, slot }: Variable): Setter {
   }
 }
 
-export function outerSetter(place: number): Setter {
+export function outerSetter(upvalueIndex: number): Setter {
   return (frame, value) => {
-    const cell = frame.outer[place] as Cell
+    const cell = frame.upvalues[upvalueIndex] as Cell
     cell.value = value
   }
 }
 
-/** No script makes or changes global variables. */
+/** Returns a setter that always throws: scripts cannot create or change global variables. */
 export function globalSetter(line: number): Setter {
   return (frame) => {
     throw frame.run.fault('Attempt to modify a readonly table', line)
   }
 }
 
-/** A function with the variables that it uses of those around it. */
+/** Returns a node that creates a closure, capturing variables from the enclosing function. */
 export function functionNode(code: Code, captures: readonly Capture[]): Evaluate {
   const sources = captures.map(({ from }) => from)
   return (frame) => {
-    const outer = sources.map((from) =>
-      typeof from === 'number' ? frame.outer[from] : frame.cells[from.slot],
+    const upvalues = sources.map((from) =>
+      typeof from === 'number' ? frame.upvalues[from] : frame.cells[from.slot],
     )
-    return new Closure(code, outer as Cell[])
+    return new Closure(code, upvalues as Cell[])
   }
 }

@@ -1,59 +1,60 @@
 /**
- * One buffer that never grows, in which all caches of this process keep everything they need: the
- * cap holds because there is nothing else. Blocks are found by size class in constant time and
- * joined with free neighbours (two-level segregated fit, Masmano et al., ECRTS '04).
+ * A fixed-size buffer with an allocator. All caches of this process store everything in it, which
+ * enforces the memory limit. Free blocks are found by size class in constant time, and are merged
+ * with free neighbors (two-level segregated fit, Masmano et al., ECRTS '04).
  *
- * A block is named by the place of its first word, the tag: twice its size, and in the two lowest
- * bits whether it and the block before it are free. A free block goes on with its neighbours in the
- * list of its class, and ends with its size.
+ * A block is addressed by the index of its first word, the tag. The tag holds twice the block's
+ * size, and its two lowest bits say whether the block and the preceding block are free. In a free
+ * block, the next two words link the free list of its size class, and the last word repeats its
+ * size.
  */
 export class Arena {
-  /** The same memory in words of four bytes and in bytes. Places are those of words. */
+  /** Views of the buffer as four-byte words and as bytes. Addresses are word indexes. */
   readonly words: Int32Array
   readonly bytes: Uint8Array
-  /** In all free blocks together. */
+  /** Total size of all free blocks. */
   freeWords = 0
-  readonly #heads = new Int32Array(LEVELS * PARTS)
-  /** Which levels, and which parts of each level, have free blocks. */
-  #levels = 0
-  readonly #parts = new Int32Array(LEVELS)
+  readonly #heads = new Int32Array(LEVELS * CLASSES_PER_LEVEL)
+  /** Bitmaps of the levels, and of the size classes within each level, that have free blocks. */
+  #levelBitmap = 0
+  readonly #classBitmaps = new Int32Array(LEVELS)
 
-  /** The system gives the memory page by page when it is used. */
+  /** The operating system commits the buffer's pages only when they are first used. */
   constructor(sizeBytes: number) {
     const size = Math.floor(sizeBytes / 8) * 2
     const buffer = new ArrayBuffer(size * 4)
     this.words = new Int32Array(buffer)
     this.bytes = new Uint8Array(buffer)
-    // The first and the last two words are no block: place 0 means none, and the end has no
-    // neighbour.
+    // The first and the last two words are reserved: address 0 means "no block", and the end marker
+    // stops blocks from merging past the end.
     this.#set(size - 2, 0)
     this.#insert(2, size - 4)
   }
 
-  /** A block for at least this many words besides its tag; 0 when no free one is that large. */
+  /** Allocates a block with at least `wordCount` words after its tag. Returns 0 if none fits. */
   allocate(wordCount: number): number {
     const size = Math.max(BLOCK_WORDS_MIN, (wordCount + 2) & ~1)
     const block = this.#find(size)
     if (block === 0) return 0
     this.#remove(block)
-    const rest = this.sizeOf(block) - size
-    const before = this.#at(block) & IS_AFTER_FREE
-    if (rest >= BLOCK_WORDS_MIN) {
-      this.#set(block, size * 2 + before)
-      this.#insert(block + size, rest)
+    const remainder = this.sizeOf(block) - size
+    const afterFreeFlag = this.#word(block) & IS_AFTER_FREE
+    if (remainder >= BLOCK_WORDS_MIN) {
+      this.#set(block, size * 2 + afterFreeFlag)
+      this.#insert(block + size, remainder)
     } else {
-      this.#set(block, (size + rest) * 2 + before)
-      this.#set(block + size + rest, this.#at(block + size + rest) & ~IS_AFTER_FREE)
+      this.#set(block, (size + remainder) * 2 + afterFreeFlag)
+      this.#set(block + size + remainder, this.#word(block + size + remainder) & ~IS_AFTER_FREE)
     }
     return block
   }
 
-  /** The whole of the largest free block, or one of its class; 0 when there is none. */
+  /** Allocates an entire free block from the largest size class. Returns 0 if none is free. */
   allocateLargest(): number {
-    if (this.#levels === 0) return 0
-    const level = topBit(this.#levels)
-    const part = topBit(this.#at32(this.#parts, level))
-    const block = this.#at32(this.#heads, level * PARTS + part)
+    if (this.#levelBitmap === 0) return 0
+    const level = topBit(this.#levelBitmap)
+    const classIndex = topBit(this.#element(this.#classBitmaps, level))
+    const block = this.#element(this.#heads, level * CLASSES_PER_LEVEL + classIndex)
     return this.allocate(this.sizeOf(block) - 1)
   }
 
@@ -61,12 +62,12 @@ export class Arena {
     let first = block
     let size = this.sizeOf(block)
     const next = block + size
-    if ((this.#at(next) & IS_FREE) !== 0) {
+    if ((this.#word(next) & IS_FREE) !== 0) {
       this.#remove(next)
       size += this.sizeOf(next)
     }
-    if ((this.#at(block) & IS_AFTER_FREE) !== 0) {
-      const sizeBefore = this.#at(block - 1)
+    if ((this.#word(block) & IS_AFTER_FREE) !== 0) {
+      const sizeBefore = this.#word(block - 1)
       first = block - sizeBefore
       this.#remove(first)
       size += sizeBefore
@@ -74,103 +75,109 @@ export class Arena {
     this.#insert(first, size)
   }
 
-  /** In words, with the tag. */
+  /** Returns a block's size in words, including its tag. */
   sizeOf(block: number): number {
-    return (this.#at(block) & ~3) / 2
+    return (this.#word(block) & ~3) / 2
   }
 
   #find(size: number): number {
-    const own = classOf(size)
-    const fitting = this.#at32(this.#heads, own)
-    // Blocks of a class differ a little. Most allocations repeat a size that was freed.
-    if (fitting !== 0 && this.sizeOf(fitting) >= size) return fitting
-    let level = Math.floor(own / PARTS)
-    const part = own % PARTS
-    // Shifts take the lowest five bits of their distance, so that 32 would be 0.
-    let parts = part === PARTS - 1 ? 0 : this.#at32(this.#parts, level) & (-1 << (part + 1))
-    if (parts === 0) {
-      const above = this.#levels & (-1 << (level + 1))
-      if (above === 0) return 0
-      level = lowBit(above)
-      parts = this.#at32(this.#parts, level)
+    const exactClass = classOf(size)
+    const candidate = this.#element(this.#heads, exactClass)
+    // Sizes within a class vary slightly, but most allocations repeat a size that was freed.
+    if (candidate !== 0 && this.sizeOf(candidate) >= size) return candidate
+    let level = Math.floor(exactClass / CLASSES_PER_LEVEL)
+    const classIndex = exactClass % CLASSES_PER_LEVEL
+    // The last class is a special case, because a shift by 32 bits is a shift by 0.
+    let classBits =
+      classIndex === CLASSES_PER_LEVEL - 1
+        ? 0
+        : this.#element(this.#classBitmaps, level) & (-1 << (classIndex + 1))
+    if (classBits === 0) {
+      const higherLevels = this.#levelBitmap & (-1 << (level + 1))
+      if (higherLevels === 0) return 0
+      level = lowBit(higherLevels)
+      classBits = this.#element(this.#classBitmaps, level)
     }
-    return this.#at32(this.#heads, level * PARTS + lowBit(parts))
+    return this.#element(this.#heads, level * CLASSES_PER_LEVEL + lowBit(classBits))
   }
 
   /**
-   * Makes it a free block of this size. The block before it is never free: the two would be one.
+   * Marks a block as free and adds it to its free list. The preceding block must not be free, since
+   * adjacent free blocks are always merged.
    */
   #insert(block: number, size: number): void {
-    const place = classOf(size)
-    const head = this.#at32(this.#heads, place)
+    const sizeClass = classOf(size)
+    const head = this.#element(this.#heads, sizeClass)
     this.#set(block, size * 2 + IS_FREE)
     this.#set(block + NEXT, head)
     this.#set(block + PREVIOUS, 0)
     this.#set(block + size - 1, size)
-    this.#set(block + size, this.#at(block + size) | IS_AFTER_FREE)
+    this.#set(block + size, this.#word(block + size) | IS_AFTER_FREE)
     if (head !== 0) this.#set(head + PREVIOUS, block)
-    this.#heads[place] = block
-    const level = Math.floor(place / PARTS)
-    this.#parts[level] = this.#at32(this.#parts, level) | (1 << (place % PARTS))
-    this.#levels |= 1 << level
+    this.#heads[sizeClass] = block
+    const level = Math.floor(sizeClass / CLASSES_PER_LEVEL)
+    this.#classBitmaps[level] =
+      this.#element(this.#classBitmaps, level) | (1 << (sizeClass % CLASSES_PER_LEVEL))
+    this.#levelBitmap |= 1 << level
     this.freeWords += size
   }
 
   #remove(block: number): void {
     const size = this.sizeOf(block)
-    const next = this.#at(block + NEXT)
-    const previous = this.#at(block + PREVIOUS)
+    const next = this.#word(block + NEXT)
+    const previous = this.#word(block + PREVIOUS)
     if (next !== 0) this.#set(next + PREVIOUS, previous)
     if (previous !== 0) this.#set(previous + NEXT, next)
-    else this.#behead(classOf(size), next)
+    else this.#setHead(classOf(size), next)
     this.freeWords -= size
   }
 
-  #behead(place: number, next: number): void {
-    this.#heads[place] = next
+  #setHead(sizeClass: number, next: number): void {
+    this.#heads[sizeClass] = next
     if (next !== 0) return
-    const level = Math.floor(place / PARTS)
-    const parts = this.#at32(this.#parts, level) & ~(1 << (place % PARTS))
-    this.#parts[level] = parts
-    if (parts === 0) this.#levels &= ~(1 << level)
+    const level = Math.floor(sizeClass / CLASSES_PER_LEVEL)
+    const classBits =
+      this.#element(this.#classBitmaps, level) & ~(1 << (sizeClass % CLASSES_PER_LEVEL))
+    this.#classBitmaps[level] = classBits
+    if (classBits === 0) this.#levelBitmap &= ~(1 << level)
   }
 
-  #at(place: number): number {
-    return this.words[place] as number
+  #word(address: number): number {
+    return this.words[address] as number
   }
 
-  #set(place: number, value: number): void {
-    this.words[place] = value
+  #set(address: number, value: number): void {
+    this.words[address] = value
   }
 
-  #at32(list: Int32Array, place: number): number {
-    return list[place] as number
+  #element(list: Int32Array, index: number): number {
+    return list[index] as number
   }
 }
 
 const IS_FREE = 1
 const IS_AFTER_FREE = 2
 
-/** In a free block. */
+/** Offsets of the free-list links in a free block. */
 const NEXT = 1
 const PREVIOUS = 2
 
-/** A tag, two neighbours and the size at the end. */
+/** Minimum block size: a tag, two free-list links and the trailing size. */
 const BLOCK_WORDS_MIN = 4
 
 /**
- * Blocks up to twice this many words have a class for each size, larger ones this many for each
- * doubling.
+ * Size classes per level, where each level doubles the size. Blocks below twice this many words
+ * have one class for each size.
  */
-const PARTS = 32
-/** Up to 2^30 words, which a tag can hold. */
+const CLASSES_PER_LEVEL = 32
+/** Number of levels. They cover blocks of up to 2^30 words, the most that a tag can hold. */
 const LEVELS = 26
 
-/** Sizes are even. */
+/** Returns the size class for a block size, which is always even. */
 function classOf(size: number): number {
-  if (size < 2 * PARTS) return size >> 1
+  if (size < 2 * CLASSES_PER_LEVEL) return size >> 1
   const top = topBit(size)
-  return (top - 5) * PARTS + ((size >> (top - 5)) & (PARTS - 1))
+  return (top - 5) * CLASSES_PER_LEVEL + ((size >> (top - 5)) & (CLASSES_PER_LEVEL - 1))
 }
 
 function topBit(bits: number): number {

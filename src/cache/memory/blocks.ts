@@ -1,43 +1,50 @@
 /**
- * Bytes in the arena behind a head of some words. Where no free block was large enough they go on
- * in further blocks. Word 0 of each is the arena's tag, word 1 leads to the next one.
+ * Stores bytes in the arena after a header of `headWords` words. If no single free block is large
+ * enough, the bytes continue in a chain of blocks. In each block, word 0 is the arena's tag and
+ * word 1 links to the next block.
  */
 import type { Span } from '../engine.ts'
 import type { Arena } from './arena.ts'
 
-const MORE = 1
+const NEXT_BLOCK = 1
 const LINK_WORDS = 2
 
-/** Smaller blocks would be nearly all links. */
+/** Minimum useful size of a chained block. Smaller blocks would consist mostly of links. */
 const PIECE_WORDS_MIN = 16
 
-/** Of free memory that lies in pieces, some is too small and some goes into links. */
-const SCATTERED_PART = 1.25
+/**
+ * Factor of free memory that a chained allocation needs, since some fragments are too small and
+ * links take space.
+ */
+const FRAGMENTATION_FACTOR = 1.25
 
 /**
- * Blocks for a head and so many bytes, chained in order; 0 when there is too little free memory in
- * useful pieces.
+ * Allocates one block, or a chain of blocks, for a header and `sizeBytes` bytes. Returns the first
+ * block, or 0 if there is not enough usable free memory.
  */
 export function allocateBlocks(arena: Arena, headWords: number, sizeBytes: number): number {
   const words = headWords - 1 + ((sizeBytes + 3) >> 2)
   const whole = arena.allocate(words)
-  if (whole !== 0) arena.words[whole + MORE] = 0
-  if (whole !== 0 || arena.freeWords < words * SCATTERED_PART) return whole
+  if (whole !== 0) {
+    arena.words[whole + NEXT_BLOCK] = 0
+    return whole
+  }
+  if (arena.freeWords < words * FRAGMENTATION_FACTOR) return 0
   const first = arena.allocateLargest()
   if (first === 0) return 0
-  arena.words[first + MORE] = 0
+  arena.words[first + NEXT_BLOCK] = 0
   let last = first
-  let left = sizeBytes - capacityOf(arena, first, headWords)
-  while (left > 0 && arena.sizeOf(last) >= PIECE_WORDS_MIN) {
-    const wanted = LINK_WORDS - 1 + ((left + 3) >> 2)
-    const next = arena.allocate(wanted) || arena.allocateLargest()
+  let remainingBytes = sizeBytes - capacityOf(arena, first, headWords)
+  while (remainingBytes > 0 && arena.sizeOf(last) >= PIECE_WORDS_MIN) {
+    const neededWords = LINK_WORDS - 1 + ((remainingBytes + 3) >> 2)
+    const next = arena.allocate(neededWords) || arena.allocateLargest()
     if (next === 0) break
-    arena.words[next + MORE] = 0
-    arena.words[last + MORE] = next
+    arena.words[next + NEXT_BLOCK] = 0
+    arena.words[last + NEXT_BLOCK] = next
     last = next
-    left -= capacityOf(arena, next, LINK_WORDS)
+    remainingBytes -= capacityOf(arena, next, LINK_WORDS)
   }
-  if (left <= 0 && arena.sizeOf(first) > headWords) return first
+  if (remainingBytes <= 0 && arena.sizeOf(first) > headWords) return first
   freeBlocks(arena, first)
   return 0
 }
@@ -45,7 +52,7 @@ export function allocateBlocks(arena: Arena, headWords: number, sizeBytes: numbe
 export function freeBlocks(arena: Arena, first: number): void {
   let block = first
   while (block !== 0) {
-    const next = arena.words[block + MORE] as number
+    const next = arena.words[block + NEXT_BLOCK] as number
     arena.free(block)
     block = next
   }
@@ -53,13 +60,13 @@ export function freeBlocks(arena: Arena, first: number): void {
 
 export function wordsOf(arena: Arena, first: number): number {
   let words = 0
-  for (let block = first; block !== 0; block = arena.words[block + MORE] as number) {
+  for (let block = first; block !== 0; block = arena.words[block + NEXT_BLOCK] as number) {
     words += arena.sizeOf(block)
   }
   return words
 }
 
-/** Whether there is one block, with room for so many bytes and little more. */
+/** Reports whether the allocation is a single block that fits `sizeBytes` with little waste. */
 export function isFitting(
   arena: Arena,
   first: number,
@@ -68,13 +75,13 @@ export function isFitting(
 ): boolean {
   const needed = headWords + ((sizeBytes + 3) >> 2)
   const size = arena.sizeOf(first)
-  return arena.words[first + MORE] === 0 && needed <= size && size - needed <= SPARE_WORDS
+  return arena.words[first + NEXT_BLOCK] === 0 && needed <= size && size - needed <= SPARE_WORDS
 }
 
-/** What the smallest entry takes would not be worth a block of its own. */
+/** Waste that is tolerated in a reused block. A remainder this small could not hold an entry. */
 const SPARE_WORDS = 8
 
-/** Copies `from` to `at` bytes after the head. */
+/** Copies `from` into the blocks, starting `at` bytes after the header. */
 export function writeInto(
   arena: Arena,
   first: number,
@@ -83,12 +90,12 @@ export function writeInto(
   from: Span,
 ): void {
   const { bytes, start, end } = from
-  walk(arena, first, headWords, at, end - start, (place, done, size) => {
-    copyBytes(bytes, start + done, arena.bytes, place, size)
+  walk(arena, first, headWords, at, end - start, (byteOffset, done, size) => {
+    copyBytes(bytes, start + done, arena.bytes, byteOffset, size)
   })
 }
 
-/** Copies `size` bytes, from `at` bytes after the head on. */
+/** Copies `size` bytes, starting `at` bytes after the header, into `target` at offset `to`. */
 export function readFrom(
   arena: Arena,
   first: number,
@@ -98,14 +105,14 @@ export function readFrom(
   target: Uint8Array,
   to: number,
 ): void {
-  walk(arena, first, headWords, at, size, (place, done, part) => {
-    copyBytes(arena.bytes, place, target, to + done, part)
+  walk(arena, first, headWords, at, size, (byteOffset, done, pieceBytes) => {
+    copyBytes(arena.bytes, byteOffset, target, to + done, pieceBytes)
   })
 }
 
 /**
- * Compares the key with the `size` bytes after the head, as texts are compared in a dictionary:
- * negative when it comes before them, 0 when they are the same.
+ * Compares `key` lexicographically with the `size` bytes after the header. Returns a negative
+ * number if `key` sorts first, 0 if they are equal, and otherwise a positive number.
  */
 export function compareKey(
   arena: Arena,
@@ -115,16 +122,16 @@ export function compareKey(
   key: Span,
 ): number {
   let bytes = arena.bytes
-  let place = (first + headWords) * 4
+  let byteOffset = (first + headWords) * 4
   if (size > capacityOf(arena, first, headWords)) {
     bytes = new Uint8Array(size)
-    place = 0
+    byteOffset = 0
     readFrom(arena, first, headWords, 0, size, bytes, 0)
   }
   const keySize = key.end - key.start
   const common = Math.min(size, keySize)
   for (let at = 0; at < common; at++) {
-    const difference = (key.bytes[key.start + at] as number) - (bytes[place + at] as number)
+    const difference = (key.bytes[key.start + at] as number) - (bytes[byteOffset + at] as number)
     if (difference !== 0) return difference
   }
   return keySize - size
@@ -134,14 +141,16 @@ function capacityOf(arena: Arena, block: number, headWords: number): number {
   return (arena.sizeOf(block) - headWords) * 4
 }
 
-/** Calls `visit` with each run of bytes, and how many came before it. */
+/**
+ * Calls `visit` for each contiguous piece of a range, with the number of bytes before that piece.
+ */
 function walk(
   arena: Arena,
   first: number,
   firstHeadWords: number,
   at: number,
   size: number,
-  visit: (place: number, done: number, size: number) => void,
+  visit: (byteOffset: number, done: number, size: number) => void,
 ): void {
   let block = first
   let headWords = firstHeadWords
@@ -150,20 +159,20 @@ function walk(
   while (done < size) {
     const capacity = capacityOf(arena, block, headWords)
     if (skip < capacity) {
-      const part = Math.min(capacity - skip, size - done)
-      visit((block + headWords) * 4 + skip, done, part)
-      done += part
+      const pieceBytes = Math.min(capacity - skip, size - done)
+      visit((block + headWords) * 4 + skip, done, pieceBytes)
+      done += pieceBytes
       skip = 0
     } else {
       skip -= capacity
     }
-    block = arena.words[block + MORE] as number
+    block = arena.words[block + NEXT_BLOCK] as number
     headWords = LINK_WORDS
   }
 }
 
-/** A view of the memory costs as much as copying this many bytes one by one. */
-const FEW_BYTES = 64
+/** Size up to which copying byte by byte is faster than creating a view. */
+const LOOP_COPY_BYTES_MAX = 64
 
 function copyBytes(
   from: Uint8Array,
@@ -172,6 +181,9 @@ function copyBytes(
   at: number,
   size: number,
 ): void {
-  if (size > FEW_BYTES) to.set(from.subarray(start, start + size), at)
-  else for (let place = 0; place < size; place++) to[at + place] = from[start + place] as number
+  if (size > LOOP_COPY_BYTES_MAX) {
+    to.set(from.subarray(start, start + size), at)
+    return
+  }
+  for (let index = 0; index < size; index++) to[at + index] = from[start + index] as number
 }

@@ -6,7 +6,7 @@ import type { ExpiryQueue } from './expiry-queue.ts'
 import { HIGH, HIGH_SHARE_MAX, LOW, NORMAL, type Priority } from './priority.ts'
 import { WindowTinyLfu } from './tiny-lfu.ts'
 
-/** What the contents of all caches share. */
+/** The state that the contents of all caches share. */
 type SharedMemory = {
   readonly arena: Arena
   readonly expiries: ExpiryQueue
@@ -18,26 +18,26 @@ type SharedMemory = {
 /** The entries of one priority. */
 type Tier = { eviction: Eviction; count: number; words: number }
 
-/** The entries that a cache has between two times that it is cleared. */
+/** The entries of one cache. Clearing a cache replaces its `Content` with a new one. */
 export class Content {
   readonly number: number
   readonly #memory: SharedMemory
   readonly #tiers: readonly [Tier, Tier, Tier]
   #bounds: Bounds
-  #removed: (why: Removal, entry: number) => void
+  #removed: (reason: Removal, entry: number) => void
   count = 0
   words = 0
-  /** How many entries expire, and the sum of their times, counted from `#originMs`. */
+  /** Number of entries with an expiry time, and the sum of those times relative to `#originMs`. */
   expiringCount = 0
   #expirySumMs = 0
   #originMs = 0
 
-  /** `removed` is called before an entry goes by itself. */
+  /** `removed` is called before an entry is evicted or expires. */
   constructor(
     memory: SharedMemory,
     bounds: Bounds,
     number: number,
-    removed: (why: Removal, entry: number) => void,
+    removed: (reason: Removal, entry: number) => void,
   ) {
     this.number = number
     this.#memory = memory
@@ -47,26 +47,28 @@ export class Content {
     this.#tiers = [tier(), tier(), tier()]
   }
 
-  /** The cache evicts nothing: entries go only when they are deleted or expire. */
+  /** True if the cache never evicts: entries are removed only when they are deleted or expire. */
   get isKept(): boolean {
     return this.#bounds.eviction === 'none'
   }
 
-  /** What its entries of high priority take. */
+  /** Size of the high-priority entries, in words. */
   get highWords(): number {
     return this.#tiers[HIGH].words
   }
 
-  /** The mean expiry of the entries that expire; 0 without any. */
+  /** Average expiry time of the entries that have one; 0 if there are none. */
   get averageExpiryMs(): number {
     return this.expiringCount === 0 ? 0 : this.#originMs + this.#expirySumMs / this.expiringCount
   }
 
-  /** Keeps its entries. Under another policy they are evicted in about the same order. */
+  /**
+   * Changes the bounds and keeps all entries. A new policy roughly preserves their eviction order.
+   */
   configure(bounds: Bounds): void {
-    const before = this.#bounds
+    const previous = this.#bounds
     this.#bounds = bounds
-    if (before.eviction === bounds.eviction && before.entriesMax === bounds.entriesMax) return
+    if (previous.eviction === bounds.eviction && previous.entriesMax === bounds.entriesMax) return
     for (const tier of this.#tiers) {
       const old = tier.eviction
       tier.eviction = this.#newEviction()
@@ -83,10 +85,10 @@ export class Content {
     return ((owner >>> PRIORITY_SHIFT) & PRIORITY_MASK) as Priority
   }
 
-  /** Takes a new entry of so many words, in the place of `old` unless that is 0. */
+  /** Adds a new entry of size `words`. It replaces `old`, unless that is 0. */
   add(entry: number, priority: Priority, words: number, old: number): void {
-    const all = this.#memory.arena.words
-    all[entry + OWNER] = (all[entry + OWNER] as number) | (priority << PRIORITY_SHIFT)
+    const arenaWords = this.#memory.arena.words
+    arenaWords[entry + OWNER] = (arenaWords[entry + OWNER] as number) | (priority << PRIORITY_SHIFT)
     const tier = this.#tiers[priority]
     if (old !== 0 && this.priorityOf(old) === priority) {
       tier.eviction.replaced(old, entry)
@@ -104,7 +106,7 @@ export class Content {
     this.#tierOf(entry).eviction.used(entry)
   }
 
-  /** The entry takes so many words more, or fewer. */
+  /** Accounts for a change of an entry's size by `words`, which may be negative. */
   grow(entry: number, words: number): void {
     if (words === 0) return
     this.#tierOf(entry).words += words
@@ -112,21 +114,22 @@ export class Content {
     this.#memory.countWords(words)
   }
 
-  /** `expiryMs` is 0 for never. */
+  /** Sets an entry's expiry time. 0 means that it never expires. */
   setExpiry(entry: number, expiryMs: number): void {
     const { expiries } = this.#memory
     this.#uncountExpiry(entry)
     expiries.remove(entry)
     expiries.add(entry, expiryMs)
     if (expiryMs === 0) return
-    if (this.expiringCount++ === 0) {
+    if (this.expiringCount === 0) {
       this.#originMs = this.#memory.nowMs
       this.#expirySumMs = 0
     }
+    this.expiringCount++
     this.#expirySumMs += expiries.timeOf(entry) - this.#originMs
   }
 
-  /** Evicts until it is within its own bounds, but not `kept`. */
+  /** Evicts entries other than `kept` until the cache is within its bounds. */
   keepBounds(kept: number): void {
     const { entriesMax = Number.POSITIVE_INFINITY, bytesMax = Number.POSITIVE_INFINITY } =
       this.#bounds
@@ -138,18 +141,19 @@ export class Content {
   }
 
   /**
-   * Evicts one entry: one of high priority last if `sparesHigh`, and otherwise first. False when
-   * there is nothing left to evict but `kept`.
+   * Evicts one entry other than `kept`, and returns false if there is none. High-priority entries
+   * are evicted last if `sparesHigh` is true, and otherwise first.
    */
   evict(kept: number, sparesHigh: boolean): boolean {
     if (this.isKept) return false
     const [low, normal, high] = this.#tiers
     const isLowFirst = low.words >= (low.words + normal.words) * LOW_SHARE_MIN
-    const entry =
-      (sparesHigh ? 0 : high.eviction.choose(kept)) ||
-      (isLowFirst ? low : normal).eviction.choose(kept) ||
-      (isLowFirst ? normal : low).eviction.choose(kept) ||
-      high.eviction.choose(kept)
+    const first = isLowFirst ? low : normal
+    const second = isLowFirst ? normal : low
+    let entry = sparesHigh ? 0 : high.eviction.choose(kept)
+    if (entry === 0) entry = first.eviction.choose(kept)
+    if (entry === 0) entry = second.eviction.choose(kept)
+    if (entry === 0) entry = high.eviction.choose(kept)
     if (entry === 0) return false
     this.#removed('evicted', entry)
     this.remove(entry)
@@ -161,17 +165,18 @@ export class Content {
     this.remove(entry)
   }
 
-  /** The cache was cleared: removals are no longer reported. */
+  /** Marks this content as cleared. Later removals are not reported. */
   retire(): void {
     for (const { eviction } of this.#tiers) eviction.release()
     this.#removed = () => {}
     this.#bounds = { eviction: 'lru' }
   }
 
-  /** Removes any entry. */
+  /** Removes an arbitrary entry. */
   drop(): void {
-    const tiers = this.#tiers
-    const tier = tiers[tiers[LOW].count > 0 ? LOW : tiers[NORMAL].count > 0 ? NORMAL : HIGH]
+    let tier = this.#tiers[LOW]
+    if (tier.count === 0) tier = this.#tiers[NORMAL]
+    if (tier.count === 0) tier = this.#tiers[HIGH]
     this.remove(tier.eviction.choose(0))
   }
 
@@ -213,5 +218,8 @@ export class Content {
 const PRIORITY_SHIFT = 24
 const PRIORITY_MASK = 3
 
-/** Values that nobody reads any more must not leave `@Cacheable` without room. */
+/**
+ * Share of the low and normal tiers that low-priority entries may keep, so that normal entries that
+ * nobody reads cannot crowd out `@Cacheable` values.
+ */
 const LOW_SHARE_MIN = 1 / 4

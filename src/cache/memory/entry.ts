@@ -1,24 +1,24 @@
 /**
- * How an entry lies in the arena: these words, its key and its value (`blocks.ts`). Word 0 is the
- * arena's tag, word 1 leads to the next block.
+ * The layout of an entry in the arena: a header with the words below, then its key and its value.
+ * Word 0 is the arena's tag, and word 1 links to the next block (see `blocks.ts`).
  */
 export const HASH = 2
-/** The next entry with the same place in the table of keys. */
+/** Next entry in the same bucket of the key table. */
 export const CHAIN = 3
-/** The neighbours in the order of use. */
+/** Links of the list that orders entries by last use. */
 export const OLDER = 4
 export const NEWER = 5
-/** The neighbours among those that expire at about the same time. */
+/** Links of the list of entries in the same slot of the expiry queue. */
 export const SOONER = 6
 export const LATER = 7
-/** The lower 30 bits of the time at which it expires; the others are in `KEY`. */
+/** Lower 30 bits of the expiry time. The upper 16 bits are in `KEY`. */
 export const EXPIRY = 8
-/** The length of the key in the lower 16 bits. */
+/** Key length in the lower 16 bits, and the upper bits of the expiry time in the upper 16. */
 export const KEY = 9
 export const VALUE_SIZE = 10
-/** From the lowest bit: its cache (16 bits), kind (8), priority (6) and region of LFU (2). */
+/** Bit fields, lowest first: cache number (16 bits), kind (8), priority (6) and LFU region (2). */
 export const OWNER = 11
 export const HEAD_WORDS = 12
 
-/** Keys are at most this long: it has to fit into 16 bits. */
+/** Maximum key length. It must fit into 16 bits. */
 export const KEY_BYTES_MAX = 32 * 1_024

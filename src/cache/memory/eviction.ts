@@ -1,19 +1,19 @@
 import { UseOrder } from './use-order.ts'
 
-/** Decides which entry a full cache gives up. */
+/** An eviction policy, which chooses the entry that a full cache removes. */
 export interface Eviction {
   added(entry: number): void
   used(entry: number): void
-  /** `entry` has taken the place of `before`, which counts as a use. */
-  replaced(before: number, entry: number): void
+  /** Records that `entry` has replaced `previous`. This counts as a use. */
+  replaced(previous: number, entry: number): void
   removed(entry: number): void
-  /** The entry to evict next, never `kept`; 0 when there is no other. */
+  /** Returns the next entry to evict, which is never `kept`, or 0 if there is none. */
   choose(kept: number): number
-  /** Frees what it has in the arena besides the entries. */
+  /** Frees the policy's own memory in the arena. */
   release(): void
 }
 
-/** The least recently used one. */
+/** Evicts the least recently used entry. */
 export class LeastRecentlyUsed implements Eviction {
   readonly #order: UseOrder
 
@@ -29,8 +29,8 @@ export class LeastRecentlyUsed implements Eviction {
     this.#order.use(entry)
   }
 
-  replaced(before: number, entry: number): void {
-    this.#order.remove(before)
+  replaced(previous: number, entry: number): void {
+    this.#order.remove(previous)
     this.#order.add(entry)
   }
 

@@ -1,77 +1,78 @@
 import { EXPIRY, KEY, LATER, SOONER } from './entry.ts'
 
 /**
- * Finds what has expired without looking at what has not (hierarchical timing wheels, Varghese and
- * Lauck, SOSP '87). A time is read as digits of five bits. An entry waits in the slot of the
- * highest digit in which its time differs from now; when that digit comes, it moves on to a slot of
- * a lower one, or has expired.
+ * Finds expired entries without visiting the others (hierarchical timing wheels, Varghese and
+ * Lauck, SOSP '87). A time is split into five-bit digits, one for each level. An entry is stored in
+ * the slot of the highest digit in which its expiry time differs from the current time. When the
+ * clock reaches that slot, the entry either expires or moves to a lower level.
  */
 export class ExpiryQueue {
   readonly #words: Int32Array
   readonly #heads = new Int32Array(LEVELS * SLOTS)
-  /** Which slots of each level have entries. */
+  /** Bitmap of the non-empty slots of each level. */
   readonly #slots = new Int32Array(LEVELS)
   #nowLow = 0
   #nowHigh = 0
-  /** The slot whose time has come, and which was not emptied yet; -1 without one. */
-  #due = -1
+  /** The slot that is due but not yet empty, or -1. */
+  #dueSlot = -1
 
-  /** `words` has the entries; times are at least `nowMs`. */
+  /** `words` is the arena that holds the entries. `nowMs` is the initial time of the clock. */
   constructor(words: Int32Array, nowMs: number) {
     this.#words = words
-    this.#turnTo(nowMs)
+    this.#setTime(nowMs)
   }
 
-  /** The time at which it expires; 0 for never. */
+  /** Returns an entry's expiry time, or 0 if it never expires. */
   timeOf(entry: number): number {
     const low = this.#at(entry + EXPIRY)
     const high = this.#at(entry + KEY) >>> 16
     return high * LOW_RANGE + low
   }
 
-  /** Adds an entry that is not waiting. `timeMs` is 0 for never. */
+  /** Sets the expiry time of an entry that is not in the queue. A `timeMs` of 0 means never. */
   add(entry: number, timeMs: number): void {
     const time = Math.min(timeMs, TIME_MAX)
     const high = Math.floor(time / LOW_RANGE)
     this.#words[entry + EXPIRY] = time % LOW_RANGE
     this.#words[entry + KEY] = (this.#at(entry + KEY) & 0xffff) | (high << 16)
-    if (time !== 0) this.#wait(entry)
+    if (time !== 0) this.#link(entry)
   }
 
-  /** Removes any entry, which then never expires. */
+  /** Removes an entry from the queue if it is there, so that it never expires. */
   remove(entry: number): void {
     if (this.#at(entry + EXPIRY) === 0 && this.#at(entry + KEY) >>> 16 === 0) return
-    this.#leave(entry)
+    this.#unlink(entry)
     this.#words[entry + EXPIRY] = 0
     this.#words[entry + KEY] = this.#at(entry + KEY) & 0xffff
   }
 
   /**
-   * Calls `expire`, which removes the entry, for what has expired by `nowMs`. Examines at most
-   * `most` entries, and returns true if more remain.
+   * Calls `expire` for each entry that has expired by `nowMs`; `expire` must remove the entry.
+   * Examines at most `limit` entries, and returns true if more remain.
    */
-  advance(nowMs: number, most: number, expire: (entry: number) => void): boolean {
-    let left = most
+  advance(nowMs: number, limit: number, expire: (entry: number) => void): boolean {
+    let remaining = limit
     for (;;) {
-      const slot = this.#due < 0 ? this.#nextSlot() : this.#due
+      const slot = this.#dueSlot < 0 ? this.#nextSlot() : this.#dueSlot
       const startMs = slot < 0 ? Number.POSITIVE_INFINITY : this.#startOf(slot)
       if (startMs > nowMs) {
-        if (nowMs > this.#nowMs) this.#turnTo(nowMs)
+        if (nowMs > this.#nowMs) this.#setTime(nowMs)
         return false
       }
-      if (startMs > this.#nowMs) this.#turnTo(startMs)
-      this.#due = slot
+      if (startMs > this.#nowMs) this.#setTime(startMs)
+      this.#dueSlot = slot
       while (this.#heads[slot] !== 0) {
-        if (left-- === 0) return true
+        if (remaining === 0) return true
+        remaining--
         const entry = this.#heads[slot] as number
         if (this.timeOf(entry) <= this.#nowMs) {
           expire(entry)
         } else {
-          this.#leave(entry)
-          this.#wait(entry)
+          this.#unlink(entry)
+          this.#link(entry)
         }
       }
-      this.#due = -1
+      this.#dueSlot = -1
     }
   }
 
@@ -79,12 +80,12 @@ export class ExpiryQueue {
     return this.#nowHigh * LOW_RANGE + this.#nowLow
   }
 
-  #turnTo(timeMs: number): void {
+  #setTime(timeMs: number): void {
     this.#nowHigh = Math.floor(timeMs / LOW_RANGE)
     this.#nowLow = timeMs % LOW_RANGE
   }
 
-  /** The next one in time, -1 without any. Lower levels come before higher ones. */
+  /** Returns the earliest non-empty slot, or -1. Lower levels are due before higher levels. */
   #nextSlot(): number {
     for (let level = 0; level < LEVELS; level++) {
       const slots = this.#slots[level] as number
@@ -98,14 +99,15 @@ export class ExpiryQueue {
     const isLow = level < LOW_LEVELS
     const shift = (isLow ? level : level - LOW_LEVELS) * 5
     const now = isLow ? this.#nowLow : this.#nowHigh
-    // The digits above stay, those below are zero.
+    // Keep the digits above this level, and zero the digits below it.
     const start = (((now >> shift) >> 5) * SLOTS + (slot & 31)) * 2 ** shift
     return isLow ? this.#nowHigh * LOW_RANGE + start : start * LOW_RANGE
   }
 
-  #wait(entry: number): void {
+  #link(entry: number): void {
     const slot = this.#slotFor(entry)
     const head = this.#heads[slot] as number
+    // The first entry of a slot has no predecessor, and stores the slot as a negative number.
     this.#words[entry + SOONER] = -1 - slot
     this.#words[entry + LATER] = head
     if (head !== 0) this.#words[head + SOONER] = entry
@@ -114,21 +116,21 @@ export class ExpiryQueue {
     this.#slots[level] = (this.#slots[level] as number) | (1 << (slot & 31))
   }
 
-  #leave(entry: number): void {
-    const before = this.#at(entry + SOONER)
+  #unlink(entry: number): void {
+    const previous = this.#at(entry + SOONER)
     const next = this.#at(entry + LATER)
-    if (next !== 0) this.#words[next + SOONER] = before
-    if (before > 0) {
-      this.#words[before + LATER] = next
+    if (next !== 0) this.#words[next + SOONER] = previous
+    if (previous > 0) {
+      this.#words[previous + LATER] = next
       return
     }
-    const slot = -1 - before
+    const slot = -1 - previous
     this.#heads[slot] = next
     const level = slot >> 5
     if (next === 0) this.#slots[level] = (this.#slots[level] as number) & ~(1 << (slot & 31))
   }
 
-  /** What has expired already waits at the current millisecond. */
+  /** Returns an entry's slot. An expired entry goes into the slot of the current millisecond. */
   #slotFor(entry: number): number {
     if (this.timeOf(entry) <= this.#nowMs) return this.#nowLow & 31
     const high = this.#at(entry + KEY) >>> 16
@@ -136,8 +138,8 @@ export class ExpiryQueue {
     return slotIn(this.#at(entry + EXPIRY), this.#nowLow)
   }
 
-  #at(place: number): number {
-    return this.#words[place] as number
+  #at(address: number): number {
+    return this.#words[address] as number
   }
 }
 
@@ -147,10 +149,10 @@ function slotIn(time: number, now: number): number {
 }
 
 const SLOTS = 32
-/** The levels of the lower 30 bits, and of the upper 16. */
+/** Number of levels for the lower 30 bits of a time. Four more levels cover the upper 16 bits. */
 const LOW_LEVELS = 6
 const LEVELS = LOW_LEVELS + 4
 const LOW_RANGE = 2 ** 30
 
-/** In the year 4199. */
+/** Latest supported time, in the year 4199. */
 const TIME_MAX = 2 ** 46 - 1

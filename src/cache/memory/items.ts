@@ -6,23 +6,24 @@ import { VALUE_SIZE } from './entry.ts'
 import { ITEM_HEAD_WORDS, ITEM_KEY_SIZE, ITEM_VALUE_SIZE, ItemTree } from './item-tree.ts'
 
 /**
- * An entry with items has a block with these words, whose place with a minus is in `VALUE_SIZE`.
+ * Word offsets in the header block of a collection. An entry with items stores the negated address
+ * of this block in `VALUE_SIZE`.
  */
 const ROOT = 1
-/** The size in words of all items and this block. */
+/** Total size of the items and the header block, in words. */
 const WORDS = 2
-/** The next one of those that are of no more use. */
+/** Next collection in the list of dropped collections. */
 const NEXT = 3
 
-/** Blocks for a head and so many bytes; 0 when there is no room. */
+/** Allocates blocks for a header and `sizeBytes` bytes. Returns 0 if there is no room. */
 export type Allocate = (headWords: number, sizeBytes: number) => number
 
-/** The items of the entries that have some. */
+/** Stores the items of the entries that are collections. */
 export class Items {
   readonly #arena: Arena
   readonly #words: Int32Array
   readonly #tree: ItemTree
-  /** The first collection whose items are still to be freed. */
+  /** Head of the list of dropped collections whose items still have to be freed. */
   #dropped = 0
 
   constructor(arena: Arena) {
@@ -35,7 +36,7 @@ export class Items {
     return this.#tree.countOf(this.#rootOf(entry))
   }
 
-  /** What the items of an entry take. */
+  /** Returns the size of an entry's items, in words. */
   wordsOf(entry: Entry): number {
     const head = this.#headOf(entry)
     return head === 0 ? 0 : (this.#words[head + WORDS] as number)
@@ -45,8 +46,8 @@ export class Items {
     return this.#tree.find(this.#rootOf(entry), key)
   }
 
-  at(entry: Entry, place: number): Item {
-    return this.#tree.at(this.#rootOf(entry), place)
+  at(entry: Entry, index: number): Item {
+    return this.#tree.at(this.#rootOf(entry), index)
   }
 
   placeOf(entry: Entry, key: Span): number {
@@ -63,22 +64,23 @@ export class Items {
   }
 
   /**
-   * Returns by how many words there is more now; undefined, with nothing changed, when there is no
-   * room.
+   * Stores an item, and returns the size change in words. Returns undefined and changes nothing if
+   * there is no room.
    */
   put(entry: Entry, key: Span, value: Span, allocate: Allocate): number | undefined {
-    const [keySize, valueSize] = [key.end - key.start, value.end - value.start]
-    const known = this.find(entry, key)
-    if (known !== 0 && isFitting(this.#arena, known, ITEM_HEAD_WORDS, keySize + valueSize)) {
-      this.#words[known + ITEM_VALUE_SIZE] = valueSize
-      writeInto(this.#arena, known, ITEM_HEAD_WORDS, keySize, value)
+    const keySize = key.end - key.start
+    const valueSize = value.end - value.start
+    const existing = this.find(entry, key)
+    if (existing !== 0 && isFitting(this.#arena, existing, ITEM_HEAD_WORDS, keySize + valueSize)) {
+      this.#words[existing + ITEM_VALUE_SIZE] = valueSize
+      writeInto(this.#arena, existing, ITEM_HEAD_WORDS, keySize, value)
       return 0
     }
-    const before = this.wordsOf(entry)
-    if (before === 0 && !this.#begin(entry, allocate)) return undefined
+    const wordsBefore = this.wordsOf(entry)
+    if (wordsBefore === 0 && !this.#createHead(entry, allocate)) return undefined
     const item = allocate(ITEM_HEAD_WORDS, keySize + valueSize)
     if (item === 0) {
-      if (before === 0) this.drop(entry)
+      if (wordsBefore === 0) this.drop(entry)
       return undefined
     }
     this.#words[item + ITEM_KEY_SIZE] = keySize
@@ -88,24 +90,24 @@ export class Items {
     const head = this.#headOf(entry)
     this.#words[head + ROOT] = this.#tree.add(this.#rootOf(entry), item, key)
     this.#grow(head, wordsOf(this.#arena, item))
-    if (known !== 0) this.#free(head, known)
-    return this.wordsOf(entry) - before
+    if (existing !== 0) this.#freeItem(head, existing)
+    return this.wordsOf(entry) - wordsBefore
   }
 
-  /** Returns how many words are free now; 0 without such an item. */
+  /** Deletes an item, and returns the number of freed words; 0 if the item does not exist. */
   delete(entry: Entry, key: Span): number {
     const item = this.find(entry, key)
     if (item === 0) return 0
     const head = this.#headOf(entry)
-    const before = this.wordsOf(entry)
+    const wordsBefore = this.wordsOf(entry)
     this.#words[head + ROOT] = this.#tree.remove(this.#rootOf(entry), key)
-    this.#free(head, item)
-    return before - this.wordsOf(entry)
+    this.#freeItem(head, item)
+    return wordsBefore - this.wordsOf(entry)
   }
 
   /**
-   * Takes all items from an entry, and returns how many words they have had. They are freed bit by
-   * bit.
+   * Detaches all items from an entry, and returns their size in words. `free` releases them
+   * incrementally.
    */
   drop(entry: Entry): number {
     const head = this.#headOf(entry)
@@ -117,7 +119,7 @@ export class Items {
     return words
   }
 
-  /** Gives an entry without a value the items of another one. */
+  /** Moves the items of `from` to `to`, which must have no value. */
   move(from: Entry, to: Entry): void {
     const head = this.#headOf(from)
     if (head === 0) return
@@ -125,11 +127,11 @@ export class Items {
     this.#words[to + VALUE_SIZE] = -head
   }
 
-  /** Frees so many items that nobody has any more. False when there was nothing. */
-  free(most: number): boolean {
-    for (let left = most; left > 0; left--) {
+  /** Frees up to `limit` dropped items. Returns false if there was nothing to free. */
+  free(limit: number): boolean {
+    for (let remaining = limit; remaining > 0; remaining--) {
       const head = this.#dropped
-      if (head === 0) return left < most
+      if (head === 0) return remaining < limit
       const root = this.#words[head + ROOT] as number
       if (root !== 0) {
         this.#words[head + ROOT] = this.#tree.dismantle(root, (it) => freeBlocks(this.#arena, it))
@@ -141,7 +143,7 @@ export class Items {
     return true
   }
 
-  #begin(entry: Entry, allocate: Allocate): boolean {
+  #createHead(entry: Entry, allocate: Allocate): boolean {
     assert(
       this.#words[entry + VALUE_SIZE] === 0,
       'wrong type: cannot add collection elements to a cache key that holds a string',
@@ -154,7 +156,7 @@ export class Items {
     return true
   }
 
-  #free(head: number, item: Item): void {
+  #freeItem(head: number, item: Item): void {
     this.#grow(head, -wordsOf(this.#arena, item))
     freeBlocks(this.#arena, item)
   }
@@ -174,7 +176,7 @@ export class Items {
     return head === 0 ? 0 : (this.#words[head + ROOT] as number)
   }
 
-  /** 0 without one, also for no entry. */
+  /** Returns the address of the entry's header block, or 0 if it has none or `entry` is 0. */
   #headOf(entry: Entry): number {
     return entry === 0 ? 0 : Math.max(0, -(this.#words[entry + VALUE_SIZE] as number))
   }

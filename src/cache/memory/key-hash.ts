@@ -1,18 +1,18 @@
 import type { Span } from '../engine.ts'
 
 /**
- * HalfSipHash-1-3 (Aumasson and Bernstein) with a secret seed: whoever chooses the keys cannot make
- * them collide. The result has 32 bits, with a sign.
+ * Returns the HalfSipHash-1-3 (Aumasson and Bernstein) of a key as a signed 32-bit integer. The
+ * seed is secret, so clients cannot choose keys that collide.
  */
 export function hashOf({ bytes, start, end }: Span, seed: number, secret: number): number {
   let v0 = seed
   let v1 = secret
   let v2 = 0x6c796765 ^ seed
   let v3 = 0x74656462 ^ secret
-  const whole = start + ((end - start) & ~3)
+  const fullWordsEnd = start + ((end - start) & ~3)
   let word = (end - start) << 24
-  for (let at = start; at <= whole; at += 4) {
-    if (at < whole) {
+  for (let at = start; at <= fullWordsEnd; at += 4) {
+    if (at < fullWordsEnd) {
       word =
         (bytes[at] as number) |
         ((bytes[at + 1] as number) << 8) |

@@ -1,34 +1,34 @@
 import { CHAIN, HASH } from './entry.ts'
 
 /**
- * Finds entries by the hash of their keys. Grows by one place at a time (linear hashing, Litwin,
- * VLDB '80), so that no request waits until a table was copied. Its memory is taken when it is
+ * A hash table that finds entries by key hash. It grows by one bucket at a time (linear hashing,
+ * Litwin, VLDB '80), so no request waits for a full rehash. Its memory is committed only when it is
  * used.
  */
 export class KeyTable {
   readonly #words: Int32Array
   readonly #heads: Int32Array
   /** Buckets below `#split` use one more bit of the hash than `#mask` has. */
-  #mask = PLACES_MIN - 1
+  #mask = BUCKETS_MIN - 1
   #split = 0
   #count = 0
 
-  /** `words` has the entries. */
+  /** `words` is the arena that holds the entries. */
   constructor(words: Int32Array, sizeBytes: number) {
     this.#words = words
-    this.#heads = new Int32Array(Math.max(PLACES_MIN, Math.floor(sizeBytes / 4)))
+    this.#heads = new Int32Array(Math.max(BUCKETS_MIN, Math.floor(sizeBytes / 4)))
   }
 
-  /** The first entry at the place of this hash; the others follow by `CHAIN`. */
+  /** Returns the first entry in the hash's bucket. The other entries are linked by `CHAIN`. */
   first(hash: number): number {
-    return this.#heads[this.#placeOf(hash)] as number
+    return this.#heads[this.#bucketOf(hash)] as number
   }
 
   add(entry: number): void {
     this.#link(entry)
     this.#count++
-    const placeCount = this.#mask + 1 + this.#split
-    if (this.#count > placeCount && placeCount < this.#heads.length) this.#grow()
+    const bucketCount = this.#mask + 1 + this.#split
+    if (this.#count > bucketCount && bucketCount < this.#heads.length) this.#grow()
   }
 
   remove(entry: number): void {
@@ -36,45 +36,48 @@ export class KeyTable {
     this.#count--
   }
 
-  /** Puts what follows `entry` in its place. */
+  /** Replaces the link to `entry` in its bucket with a link to `next`. */
   replace(entry: number, next: number): void {
-    const place = this.#placeOf(this.#words[entry + HASH] as number)
-    let before = this.#heads[place] as number
-    if (before === entry) {
-      this.#heads[place] = next
+    const bucket = this.#bucketOf(this.#words[entry + HASH] as number)
+    let previous = this.#heads[bucket] as number
+    if (previous === entry) {
+      this.#heads[bucket] = next
       return
     }
-    while (this.#words[before + CHAIN] !== entry) before = this.#words[before + CHAIN] as number
-    this.#words[before + CHAIN] = next
+    while (this.#words[previous + CHAIN] !== entry) {
+      previous = this.#words[previous + CHAIN] as number
+    }
+    this.#words[previous + CHAIN] = next
   }
 
   /**
-   * Visits the entries of one bucket. Buckets are ordered by their reversed hash bits, which stays
-   * valid when the table grows: a bucket splits into two adjacent ones.
+   * Visits the entries of one bucket, and returns the next cursor, or 0 at the end. Buckets are
+   * visited in the order of their reversed hash bits. That order survives growth, because a bucket
+   * splits into two adjacent buckets.
    */
   scan(cursor: number, visit: (entry: number) => void): number {
-    const place = this.#placeOf(reversed(cursor))
-    let entry = this.#heads[place] as number
+    const bucket = this.#bucketOf(reverseBits(cursor))
+    let entry = this.#heads[bucket] as number
     while (entry !== 0) {
       const next = this.#words[entry + CHAIN] as number
-      if (reversed(this.#words[entry + HASH] as number) >= cursor) visit(entry)
+      if (reverseBits(this.#words[entry + HASH] as number) >= cursor) visit(entry)
       entry = next
     }
-    const isSplit = place < this.#split || place > this.#mask
+    const isSplit = bucket < this.#split || bucket > this.#mask
     const width = 2 ** (32 - topBit(this.#mask + 1) - (isSplit ? 1 : 0))
     const next = (Math.floor(cursor / width) + 1) * width
     return next >= 2 ** 32 ? 0 : next
   }
 
-  #placeOf(hash: number): number {
-    const place = hash & this.#mask
-    return place < this.#split ? hash & (this.#mask * 2 + 1) : place
+  #bucketOf(hash: number): number {
+    const bucket = hash & this.#mask
+    return bucket < this.#split ? hash & (this.#mask * 2 + 1) : bucket
   }
 
   #link(entry: number): void {
-    const place = this.#placeOf(this.#words[entry + HASH] as number)
-    this.#words[entry + CHAIN] = this.#heads[place] as number
-    this.#heads[place] = entry
+    const bucket = this.#bucketOf(this.#words[entry + HASH] as number)
+    this.#words[entry + CHAIN] = this.#heads[bucket] as number
+    this.#heads[bucket] = entry
   }
 
   #grow(): void {
@@ -92,17 +95,17 @@ export class KeyTable {
   }
 }
 
-const PLACES_MIN = 16
+const BUCKETS_MIN = 16
 
 function topBit(bits: number): number {
   return 31 - Math.clz32(bits)
 }
 
-/** The 32 bits in the opposite order, without a sign. */
-function reversed(bits: number): number {
-  let turned = ((bits >>> 1) & 0x55555555) | ((bits & 0x55555555) << 1)
-  turned = ((turned >>> 2) & 0x33333333) | ((turned & 0x33333333) << 2)
-  turned = ((turned >>> 4) & 0x0f0f0f0f) | ((turned & 0x0f0f0f0f) << 4)
-  turned = ((turned >>> 8) & 0x00ff00ff) | ((turned & 0x00ff00ff) << 8)
-  return ((turned >>> 16) | (turned << 16)) >>> 0
+/** Reverses the order of 32 bits, and returns an unsigned integer. */
+function reverseBits(bits: number): number {
+  let result = ((bits >>> 1) & 0x55555555) | ((bits & 0x55555555) << 1)
+  result = ((result >>> 2) & 0x33333333) | ((result & 0x33333333) << 2)
+  result = ((result >>> 4) & 0x0f0f0f0f) | ((result & 0x0f0f0f0f) << 4)
+  result = ((result >>> 8) & 0x00ff00ff) | ((result & 0x00ff00ff) << 8)
+  return ((result >>> 16) | (result << 16)) >>> 0
 }

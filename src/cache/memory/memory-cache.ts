@@ -18,7 +18,7 @@ import { hashOf } from './key-hash.ts'
 import type { Memory } from './memory.ts'
 import { NORMAL, priorityOf } from './priority.ts'
 
-/** A cache in memory that V8 does not know. */
+/** A cache that stores its entries outside the JavaScript heap. */
 export class MemoryCache implements Engine {
   readonly #memory: Memory
   readonly #words: Int32Array
@@ -28,7 +28,7 @@ export class MemoryCache implements Engine {
   readonly #counts = { hits: 0, misses: 0, evictions: 0, expirations: 0 }
   #content: Content
 
-  /** With `hasPriorities` sessions and locks are evicted after cached values. */
+  /** With `hasPriorities`, sessions and locks are evicted after cached values. */
   constructor(memory: Memory, bounds: Bounds, hasPriorities = false) {
     this.#hasPriorities = hasPriorities
     this.#memory = memory
@@ -121,7 +121,8 @@ export class MemoryCache implements Engine {
   }
 
   put(key: Span, value: Span, kind: Kind, expiryMs: number): boolean {
-    const [keySize, valueSize] = [key.end - key.start, value.end - value.start]
+    const keySize = key.end - key.start
+    const valueSize = value.end - value.start
     if (!this.canHold(keySize, valueSize)) return false
     if (this.#store(key, value, kind, expiryMs) === 0) return false
     this.#content.keepBounds(0)
@@ -153,8 +154,8 @@ export class MemoryCache implements Engine {
     return this.#memory.items.find(entry, key)
   }
 
-  itemAt(entry: Entry, place: number): Item {
-    return this.#memory.items.at(entry, place)
+  itemAt(entry: Entry, index: number): Item {
+    return this.#memory.items.at(entry, index)
   }
 
   placeOf(entry: Entry, key: Span): number {
@@ -173,12 +174,13 @@ export class MemoryCache implements Engine {
     if (!this.canHold(key.end - key.start, 0)) return 'none'
     const memory = this.#memory
     const { bytesMax = Number.POSITIVE_INFINITY } = this.#bounds
-    const now = memory.items.wordsOf(this.peek(key)) * 4
-    const more = count * (ITEM_HEAD_WORDS + SPARE_WORDS) * 4 + sizeBytes
-    if (now + more > Math.min(memory.itemsBytesMax, bytesMax / 2)) return 'none'
-    const unevictable = memory.keptBytes + (this.#content.isKept ? 0 : now) + more
-    if (unevictable > memory.bytesMax * UNEVICTABLE_SHARE_MAX) return 'none'
-    return unevictable > memory.bytesMax * UNFRAGMENTED_SHARE_MAX ? 'likely' : 'certain'
+    const currentBytes = memory.items.wordsOf(this.peek(key)) * 4
+    const addedBytes = count * (ITEM_HEAD_WORDS + SPARE_WORDS) * 4 + sizeBytes
+    if (currentBytes + addedBytes > Math.min(memory.itemsBytesMax, bytesMax / 2)) return 'none'
+    const unevictableBytes =
+      memory.keptBytes + (this.#content.isKept ? 0 : currentBytes) + addedBytes
+    if (unevictableBytes > memory.bytesMax * UNEVICTABLE_SHARE_MAX) return 'none'
+    return unevictableBytes > memory.bytesMax * UNFRAGMENTED_SHARE_MAX ? 'likely' : 'certain'
   }
 
   hasRoomFor(key: Span, count: number, sizeBytes: number): boolean {
@@ -221,9 +223,9 @@ export class MemoryCache implements Engine {
     })
   }
 
-  /** Called before an entry goes by itself. */
-  protected leave(why: Removal, entry: Entry): void {
-    this.removed?.(why, entry)
+  /** Called before an entry is evicted or expires. */
+  protected leave(reason: Removal, entry: Entry): void {
+    this.removed?.(reason, entry)
   }
 
   #newContent(): Content {
@@ -232,27 +234,31 @@ export class MemoryCache implements Engine {
     )
   }
 
-  readonly #removed = (why: Removal, entry: Entry): void => {
-    if (why === 'evicted') this.#counts.evictions++
+  readonly #removed = (reason: Removal, entry: Entry): void => {
+    if (reason === 'evicted') this.#counts.evictions++
     else this.#counts.expirations++
-    this.leave(why, entry)
+    this.leave(reason, entry)
   }
 
-  /** Evicts others for it if need be, but not `kept`. 0 when that does not help. */
+  /**
+   * Stores an entry, evicting entries other than `kept` if necessary. Returns 0 if there is no
+   * room.
+   */
   #store(key: Span, value: Span, kind: Kind, expiryMs: number, kept = 0): Entry {
-    const [keySize, valueSize] = [key.end - key.start, value.end - value.start]
+    const keySize = key.end - key.start
+    const valueSize = value.end - value.start
     const size = keySize + valueSize
     const hash = this.#hashOf(key)
-    const before = this.#lookUp(key, hash)
+    const existing = this.#lookUp(key, hash)
     const { arena, items, keys } = this.#memory
     const content = this.#content
     const priority = this.#hasPriorities ? priorityOf(key, valueSize, expiryMs) : NORMAL
-    const isAlike = before !== 0 && content.priorityOf(before) === priority
-    if (isAlike && isFitting(arena, before, HEAD_WORDS, size)) {
-      content.grow(before, -items.drop(before))
-      this.#fill(before, keySize, value, kind, expiryMs)
-      content.used(before)
-      return before
+    const hasSamePriority = existing !== 0 && content.priorityOf(existing) === priority
+    if (hasSamePriority && isFitting(arena, existing, HEAD_WORDS, size)) {
+      content.grow(existing, -items.drop(existing))
+      this.#fill(existing, keySize, value, kind, expiryMs)
+      content.used(existing)
+      return existing
     }
     const entry = this.#memory.allocate(HEAD_WORDS, size, kept)
     if (entry === 0) return 0
@@ -261,8 +267,8 @@ export class MemoryCache implements Engine {
     this.#words[entry + EXPIRY] = 0
     this.#words[entry + OWNER] = this.#content.number
     writeInto(arena, entry, HEAD_WORDS, 0, key)
-    // To make room for itself it may have been evicted.
-    const old = before === 0 ? 0 : this.#lookUp(key, hash)
+    // The allocation may have evicted the old entry, so look it up again.
+    const old = existing === 0 ? 0 : this.#lookUp(key, hash)
     this.#fill(entry, keySize, value, kind, expiryMs)
     content.add(entry, priority, wordsOf(arena, entry), old)
     keys.add(entry)
@@ -280,8 +286,8 @@ export class MemoryCache implements Engine {
     const size = key.end - key.start
     let entry = this.#memory.keys.first(hash)
     while (entry !== 0) {
-      const isLikely = words[entry + HASH] === hash && this.#keySizeOf(entry) === size
-      if (isLikely && this.#isOwn(entry) && this.#hasKey(entry, key)) break
+      const isCandidate = words[entry + HASH] === hash && this.#keySizeOf(entry) === size
+      if (isCandidate && this.#isOwn(entry) && this.#hasKey(entry, key)) break
       entry = words[entry + CHAIN] as number
     }
     if (entry === 0 || !this.#hasExpired(entry)) return entry
@@ -306,7 +312,7 @@ export class MemoryCache implements Engine {
     return compareKey(this.#memory.arena, entry, HEAD_WORDS, this.#keySizeOf(entry), key) === 0
   }
 
-  /** Gives an entry, which has its key, another value. */
+  /** Writes the value, kind and expiry time of an entry whose key is already stored. */
   #fill(entry: Entry, keySize: number, value: Span, kind: Kind, expiryMs: number): void {
     const owner = (this.#words[entry + OWNER] as number) & ~(KIND_MAX << 16)
     this.#words[entry + OWNER] = owner | (kind << 16)
@@ -317,9 +323,12 @@ export class MemoryCache implements Engine {
 }
 
 const KIND_MAX = 0xff
-/** How much larger than its bytes a block may be. */
+/** Maximum overhead of a block beyond its content, in words. */
 const SPARE_WORDS = 8
-/** The rest of the memory is for the table of keys, and for gaps between blocks. */
+/** Maximum share of memory for unevictable data. The rest is for the key table and for gaps. */
 const UNEVICTABLE_SHARE_MAX = 7 / 8
-/** Gaps too small to use take at most twice as much as the blocks between them. */
+/**
+ * Share of memory up to which an allocation certainly succeeds. Unusable gaps take at most twice as
+ * much as the blocks between them.
+ */
 const UNFRAGMENTED_SHARE_MAX = 1 / 4

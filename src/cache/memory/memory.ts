@@ -8,16 +8,16 @@ import { KeyTable } from './key-table.ts'
 import { HIGH_SHARE_MAX } from './priority.ts'
 
 export type MemoryOptions = {
-  /** For everything that all caches need together. */
+  /** Memory limit for all caches together, including their metadata. */
   readonly bytesMax: number
   readonly nowMs: number
-  /** 64 random bits, which keep anybody from making keys that collide. */
+  /** 64 random bits for the key hash, so that clients cannot construct colliding keys. */
   readonly seed: readonly [number, number]
 }
 
 /**
- * The memory that the caches of this process share. When it is full, the largest one gives up
- * entries.
+ * The memory that the caches of this process share. When it is full, entries are evicted from the
+ * largest cache.
  */
 export class Memory {
   readonly arena: Arena
@@ -25,77 +25,80 @@ export class Memory {
   readonly expiries: ExpiryQueue
   readonly items: Items
   readonly seed: readonly [number, number]
-  /** An entry can be this large with its key. */
+  /** Maximum size of an entry's key and value together. */
   readonly entryBytesMax: number
-  /** What the items of an entry can take. */
+  /** Maximum total size of one entry's items. */
   readonly itemsBytesMax: number
   readonly bytesMax: number
-  /** The most that entries have taken at one time. */
+  /** Peak memory use of all entries. */
   peakBytes = 0
   #usedBytes = 0
   nowMs: number
-  /** Changes when the name of an entry may not hold any more. */
+  /** Changes whenever entry handles may have become invalid. */
   generation = 0
-  /** The contents by their numbers, which entries have. */
+  /** Cache contents, indexed by the number that each entry stores in `OWNER`. */
   readonly #contents: (Content | undefined)[] = []
-  /** What caches had when they were cleared. */
+  /** Contents of cleared caches whose entries still have to be freed. */
   readonly #cleared: Content[] = []
 
   constructor({ bytesMax, nowMs, seed }: MemoryOptions) {
-    const tableBytes = bytesMax / TABLE_PART
+    const tableBytes = bytesMax / TABLE_DIVISOR
     this.arena = new Arena(bytesMax - tableBytes)
     this.keys = new KeyTable(this.arena.words, tableBytes)
     this.expiries = new ExpiryQueue(this.arena.words, nowMs)
     this.items = new Items(this.arena)
     this.seed = seed
     this.bytesMax = bytesMax
-    this.entryBytesMax = bytesMax / ENTRY_PART
-    this.itemsBytesMax = bytesMax / ITEMS_PART
+    this.entryBytesMax = bytesMax / ENTRY_DIVISOR
+    this.itemsBytesMax = bytesMax / ITEMS_DIVISOR
     this.nowMs = nowMs
   }
 
-  /** What the caches take that evict nothing. */
+  /** Memory used by the caches that never evict. */
   get keptBytes(): number {
     let words = 0
-    for (const content of this.#contents) if (content?.isKept) words += content.words
+    for (const content of this.#contents) {
+      if (content?.isKept) words += content.words
+    }
     return words * 4
   }
 
-  /** Whether the caches that give nothing up have their share. */
+  /** True if the caches that never evict have used up their share of the memory. */
   get isFull(): boolean {
     return this.keptBytes >= this.itemsBytesMax
   }
 
-  /** Entries take so many words more, or fewer. */
+  /** Accounts for a change in memory use by `words`, which may be negative. */
   countWords(words: number): void {
     this.#usedBytes += words * 4
     if (this.#usedBytes > this.peakBytes) this.peakBytes = this.#usedBytes
   }
 
-  /** Gives the content a number of its own. */
-  register(make: (number: number) => Content): Content {
+  /** Creates a content with an unused number, and registers it. */
+  register(create: (number: number) => Content): Content {
     const free = this.#contents.indexOf(undefined)
     const number = free < 0 ? this.#contents.length : free
-    const content = make(number)
+    const content = create(number)
     this.#contents[number] = content
     return content
   }
 
-  /** The content's entries are freed bit by bit, and never found again. */
+  /** Discards a content. Its entries can no longer be found, and are freed incrementally. */
   discard(content: Content): void {
     content.retire()
     this.#cleared.push(content)
   }
 
-  /** Sets the clock, and frees some expired or cleared entries. True when more remain. */
+  /** Advances the clock, and frees some expired or cleared entries. Returns true if more remain. */
   advance(nowMs: number): boolean {
     this.nowMs = Math.max(this.nowMs, nowMs)
     const isExpiring = this.expiries.advance(this.nowMs, STEP_ENTRIES, this.#expire)
     const isFreeing = this.items.free(STEP_ENTRIES)
-    return (this.#freeCleared(STEP_ENTRIES) && this.#cleared.length > 0) || isExpiring || isFreeing
+    const isClearing = this.#freeCleared(STEP_ENTRIES) && this.#cleared.length > 0
+    return isClearing || isExpiring || isFreeing
   }
 
-  /** Blocks, for which entries other than `kept` are evicted if need be. 0 when none is left. */
+  /** Allocates blocks, evicting entries other than `kept` if necessary. Returns 0 on failure. */
   allocate(headWords: number, sizeBytes: number, kept = 0): number {
     for (;;) {
       const blocks = allocateBlocks(this.arena, headWords, sizeBytes)
@@ -105,7 +108,7 @@ export class Memory {
     }
   }
 
-  /** Removes an entry from everything but the order of its cache. */
+  /** Frees an entry and returns its size in words. The caller updates the eviction order. */
   free(entry: number): number {
     const words = wordsOf(this.arena, entry) + this.items.drop(entry)
     this.generation++
@@ -120,32 +123,33 @@ export class Memory {
     this.#contents[number]?.expire(entry)
   }
 
-  /** Evicts from the cache that has most to give. False when there is nothing but `kept`. */
+  /** Evicts from the cache with the most evictable data. Returns false if only `kept` is left. */
   #evict(kept: number): boolean {
-    let [keptWords, highWords] = [0, 0]
+    let unevictableWords = 0
+    let highWords = 0
     for (const content of this.#contents) {
-      if (content?.isKept) keptWords += content.words
+      if (content?.isKept) unevictableWords += content.words
       else highWords += content?.highWords ?? 0
     }
-    const sparesHigh = highWords <= (this.arena.words.length - keptWords) * HIGH_SHARE_MAX
+    const sparesHigh = highWords <= (this.arena.words.length - unevictableWords) * HIGH_SHARE_MAX
     let largest: Content | undefined
-    let most = 0
+    let largestWords = 0
     for (const content of this.#contents) {
       if (content === undefined || content.isKept) continue
       const words = sparesHigh ? content.words - content.highWords : content.words
-      if (words <= most) continue
+      if (words <= largestWords) continue
       largest = content
-      most = words
+      largestWords = words
     }
     if (largest?.evict(kept, sparesHigh)) return true
     return this.#contents.some((content) => content?.evict(kept, sparesHigh))
   }
 
-  /** False when there was nothing. */
-  #freeCleared(most: number): boolean {
-    for (let left = most; left > 0; left--) {
+  /** Frees up to `limit` entries of cleared caches. Returns false if there was nothing to free. */
+  #freeCleared(limit: number): boolean {
+    for (let remaining = limit; remaining > 0; remaining--) {
       const content = this.#cleared.at(-1)
-      if (content === undefined) return left < most
+      if (content === undefined) return remaining < limit
       if (content.count > 0) {
         content.drop()
         continue
@@ -158,19 +162,19 @@ export class Memory {
 }
 
 /**
- * What the table of keys may take: a word for each entry of 128 bytes, the smallest that are
- * common. Smaller ones share places.
+ * The key table takes 1/32 of the memory: one word per 128 bytes, the smallest common entry size.
+ * Smaller entries share buckets.
  */
-const TABLE_PART = 32
-/** So that one entry never displaces nearly all others. */
-const ENTRY_PART = 8
+const TABLE_DIVISOR = 32
+/** An entry may take 1/8 of the memory, so that it never displaces nearly all other entries. */
+const ENTRY_DIVISOR = 8
 /**
- * So that there is always something else to evict. Caches that give nothing up have as much
- * together.
+ * One entry's items may take half of the memory, so that there is always something else to evict.
+ * The caches that never evict have the same limit together.
  */
-const ITEMS_PART = 2
+const ITEMS_DIVISOR = 2
 
-/** Some 100 µs of work, while requests wait. */
+/** Entries freed per cleanup step: about 100 µs of work, during which requests wait. */
 const STEP_ENTRIES = 1_000
-/** While somebody waits for memory. */
+/** Items freed per step while an allocation waits for memory. */
 const STEP_ITEMS = 10

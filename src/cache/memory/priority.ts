@@ -1,6 +1,7 @@
 /**
- * Applications keep cached values, sessions and locks in one database, and say nothing about which
- * is which. An entry's shape decides how late it is evicted, so that replicas come to the same.
+ * Eviction priorities. Applications keep cached values, sessions and locks in one database without
+ * labeling them. The priority is derived only from an entry's shape, so that all replicas compute
+ * the same priority.
  */
 import type { Span } from '../engine.ts'
 
@@ -12,10 +13,13 @@ export const HIGH = 2
 
 export type Priority = typeof LOW | typeof NORMAL | typeof HIGH
 
-/** Entries of high priority are evicted when they take more than this share of a limit. */
+/** High-priority entries lose their protection when they take more than this share of a limit. */
 export const HIGH_SHARE_MAX = 3 / 4
 
-/** `valueSize` is 0 for a collection, `expiryMs` for an entry that does not expire. */
+/**
+ * Returns an entry's priority. `valueSize` is 0 for a collection, and `expiryMs` is 0 for an entry
+ * that does not expire.
+ */
 export function priorityOf(key: Span, valueSize: number, expiryMs: number): Priority {
   if (valueSize === 0) return HIGH
   if (hasDoubleColon(key)) return LOW
@@ -31,5 +35,8 @@ function hasDoubleColon({ bytes, start, end }: Span): boolean {
 
 const COLON = 0x3a
 
-/** A lock's value names its owner: a UUID or a host and a time, perhaps serialised by Java. */
+/**
+ * Maximum size of a lock's value, which names its owner: a UUID, or a host and a time, possibly in
+ * Java serialization format.
+ */
 const LOCK_BYTES_MAX = 128

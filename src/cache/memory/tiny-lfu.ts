@@ -6,22 +6,22 @@ import { UseOrder } from './use-order.ts'
 import { WindowClimber } from './window-climber.ts'
 
 /**
- * W-TinyLFU (Einziger et al., ACM ToS 2017), as in Caffeine. New entries pass through a window.
- * What leaves it stays only if it is used more often than the entry that would go otherwise, so
- * that a scan does not displace what is needed again and again.
+ * W-TinyLFU (Einziger et al., ACM ToS 2017), as in Caffeine. New entries pass through an LRU
+ * window. An entry that leaves the window is kept only if it is used more often than the eviction
+ * victim, so that a scan does not displace frequently used entries.
  */
 export class WindowTinyLfu implements Eviction {
   readonly #words: Int32Array
   readonly #sketch: FrequencySketch
   readonly #climber = new WindowClimber()
   readonly #window: UseOrder
-  /** The rest: entries that were not used since they left the window, and the others. */
+  /** The main region. Entries start in probation, and become protected when they are used again. */
   readonly #probation: UseOrder
   readonly #protected: UseOrder
   readonly #entriesMax: number | undefined
-  /** The share of the window. */
-  #share = WINDOW_SHARE
-  /** The entry that has left the window last, until it is decided whether it may stay. */
+  /** The window's share of the capacity. */
+  #windowShare = INITIAL_WINDOW_SHARE
+  /** The entry that left the window most recently, until `choose` decides whether it is kept. */
   #candidate = 0
 
   constructor(arena: Arena, entriesMax: number | undefined) {
@@ -39,7 +39,7 @@ export class WindowTinyLfu implements Eviction {
     this.#climber.countMiss()
     this.#setRegion(entry, WINDOW)
     this.#window.add(entry)
-    this.#share = this.#climber.next(this.#share, this.#capacity)
+    this.#windowShare = this.#climber.next(this.#windowShare, this.#capacity)
     while (this.#window.count > this.#windowMax) this.#leaveWindow()
   }
 
@@ -57,9 +57,9 @@ export class WindowTinyLfu implements Eviction {
     }
   }
 
-  replaced(before: number, entry: number): void {
-    const region = this.#regionOf(before)
-    this.removed(before)
+  replaced(previous: number, entry: number): void {
+    const region = this.#regionOf(previous)
+    this.removed(previous)
     this.#setRegion(entry, region)
     this.#orderOf(region).add(entry)
     this.used(entry)
@@ -77,18 +77,17 @@ export class WindowTinyLfu implements Eviction {
     if (victim === 0 || candidate === 0) {
       return victim || candidate || this.#window.oldestExcept(kept)
     }
-    return this.#isBetter(candidate, victim) ? victim : candidate
+    return this.#isMoreFrequent(candidate, victim) ? victim : candidate
   }
 
   release(): void {
     this.#sketch.release()
   }
 
-  #isBetter(candidate: number, victim: number): boolean {
-    const [wanted, known] = [candidate, victim].map((entry) =>
-      this.#sketch.frequencyOf(this.#words[entry + HASH] as number),
-    ) as [number, number]
-    return wanted > known
+  #isMoreFrequent(candidate: number, victim: number): boolean {
+    const candidateFrequency = this.#sketch.frequencyOf(this.#words[candidate + HASH] as number)
+    const victimFrequency = this.#sketch.frequencyOf(this.#words[victim + HASH] as number)
+    return candidateFrequency > victimFrequency
   }
 
   get #capacity(): number {
@@ -100,7 +99,7 @@ export class WindowTinyLfu implements Eviction {
   }
 
   get #windowMax(): number {
-    return Math.max(1, Math.floor(this.#share * this.#capacity))
+    return Math.max(1, Math.floor(this.#windowShare * this.#capacity))
   }
 
   get #protectedMax(): number {
@@ -132,17 +131,17 @@ export class WindowTinyLfu implements Eviction {
   }
 
   #setRegion(entry: number, region: number): void {
-    const rest = (this.#words[entry + OWNER] as number) & (2 ** REGION_SHIFT - 1)
-    this.#words[entry + OWNER] = rest | (region << REGION_SHIFT)
+    const otherBits = (this.#words[entry + OWNER] as number) & (2 ** REGION_SHIFT - 1)
+    this.#words[entry + OWNER] = otherBits | (region << REGION_SHIFT)
   }
 }
 
 const WINDOW = 0
 const PROBATION = 1
 const PROTECTED = 2
-/** The two highest bits of the word. */
+/** The region is stored in the two highest bits of the `OWNER` word. */
 const REGION_SHIFT = 30
 
-/** To begin with. */
-const WINDOW_SHARE = 0.01
+/** The window's initial share of the capacity. */
+const INITIAL_WINDOW_SHARE = 0.01
 const PROTECTED_SHARE = 0.8

@@ -1,9 +1,9 @@
 import { NEWER, OLDER } from './entry.ts'
 
-/** Entries in the order of their last use, as a list through the entries themselves. */
+/** Entries in the order of their last use, as an intrusive doubly linked list. */
 export class UseOrder {
   readonly #words: Int32Array
-  /** The one that was not used for longest; 0 when it is empty. */
+  /** The least recently used entry; 0 if the list is empty. */
   oldest = 0
   newest = 0
   count = 0
@@ -32,9 +32,10 @@ export class UseOrder {
     this.count--
   }
 
-  /** The least recently used entry other than `kept`; 0 without one. */
+  /** Returns the least recently used entry other than `kept`, or 0 if there is none. */
   oldestExcept(kept: number): number {
-    return kept !== 0 && this.oldest === kept ? (this.#words[kept + NEWER] as number) : this.oldest
+    if (kept !== 0 && this.oldest === kept) return this.#words[kept + NEWER] as number
+    return this.oldest
   }
 
   use(entry: number): void {

@@ -1,7 +1,7 @@
 /**
- * Finds out how much of a cache its window should have: the part whose entries bring more hits each
- * gets more of them. Where old entries keep their worth the window shrinks to nearly nothing, and
- * where only the latest ones are used it takes over.
+ * Adapts the size of the W-TinyLFU window by hill climbing: the region with more hits per entry
+ * grows. The window shrinks to almost nothing if old entries stay popular, and takes over the cache
+ * if only recent entries are used.
  */
 export class WindowClimber {
   #windowHits = 0
@@ -17,13 +17,13 @@ export class WindowClimber {
     this.#misses++
   }
 
-  /** The share of the window from now on, of a cache that can have `capacity` entries. */
+  /** Returns the window's new share of a cache that can hold `capacity` entries. */
   next(share: number, capacity: number): number {
     if (this.#windowHits + this.#otherHits + this.#misses < capacity * USES_PER_ENTRY) return share
-    // One hit more for each, so that none has no worth at all.
-    const windowWorth = (this.#windowHits + 1) / Math.max(1, share * capacity)
-    const otherWorth = (this.#otherHits + 1) / Math.max(1, (1 - share) * capacity)
-    const advantage = Math.log(windowWorth / otherWorth) + WINDOW_BONUS
+    // Add one hit to each region, so that neither value is zero.
+    const windowHitsPerEntry = (this.#windowHits + 1) / Math.max(1, share * capacity)
+    const otherHitsPerEntry = (this.#otherHits + 1) / Math.max(1, (1 - share) * capacity)
+    const advantage = Math.log(windowHitsPerEntry / otherHitsPerEntry) + WINDOW_BONUS
     this.#windowHits = 0
     this.#otherHits = 0
     this.#misses = 0
@@ -33,14 +33,14 @@ export class WindowClimber {
 }
 
 /**
- * Chosen by the hit ratios of `test/cache/memory/hit-ratio.slow.test.ts` and of Zipf's
- * distribution, which differ by less than one point with half or twice these values.
+ * Tuned on the hit ratios of `test/cache/memory/hit-ratio.slow.test.ts` and of a Zipf distribution.
+ * Halving or doubling these values changes the ratios by less than one point.
  */
 const USES_PER_ENTRY = 5
 const STEP_SHARE = 0.03
 const STEP_MAX = 0.1
 /**
- * The window adapts at once when other entries come into use: it may have half the worth of the
- * rest.
+ * Bias toward the window, which adapts immediately when the working set changes. The window keeps
+ * its size with half as many hits per entry as the rest of the cache.
  */
 const WINDOW_BONUS = Math.LN2
