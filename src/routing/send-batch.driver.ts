@@ -1,16 +1,17 @@
-let waiting: (() => void)[] = []
+let pending: (() => void)[] = []
 
 /**
- * Calls `send` when all received data was read. Sending wakes the receiver, which costs more than
- * the rest of routing a small request; data that is sent together wakes it only once.
+ * Defers `send` until the event loop has read all received data. Sending wakes the receiving
+ * process, which costs more than the rest of routing a small request. A batch of writes wakes it
+ * only once.
  */
 export function atEndOfTurn(send: () => void): void {
-  if (waiting.length === 0) setImmediate(sendAll)
-  waiting.push(send)
+  if (pending.length === 0) setImmediate(sendAll)
+  pending.push(send)
 }
 
 function sendAll(): void {
-  const sends = waiting
-  waiting = []
+  const sends = pending
+  pending = []
   for (const send of sends) send()
 }

@@ -1,34 +1,35 @@
 /**
- * A line has some 300 bytes: a third of what the log of an instance takes in a second, so warnings
- * have room beside them.
+ * Rate limit of the access log. At about 300 bytes per line, this uses a third of an instance's log
+ * rate limit and leaves room for warnings.
  */
 const LINES_PER_SECOND = 1_000
 
-/** Writing each line by itself would take longer than the request. */
+/** Flush interval. A separate write for each line would take longer than the request. */
 const FLUSH_MS = 200
 
-/** What may wait for a runner that is slow. */
-const WAITING_BYTES_MAX = 1_024 * 1_024
+/** Most output that is buffered while the runner is slow to read it. */
+const BUFFERED_BYTES_MAX = 1_024 * 1_024
 
 /**
- * The router's output, a line a request. When more come than it takes, it says how many are left
- * out.
+ * Writes one line per request to the router's stdout. Lines over the rate limit are dropped, and
+ * their count is logged.
  */
 export class AccessLog {
   #text = ''
-  #left = LINES_PER_SECOND
+  #lineBudget = LINES_PER_SECOND
   #flushedMs = performance.now()
   #omitted = 0
   #timer: NodeJS.Timeout | undefined
 
-  /** Writes the line that `make` gives, without a line end, if there is room for it. */
-  write(make: () => string): void {
+  /** Appends the line that `format` returns, unless the rate limit is reached. Adds the newline. */
+  write(format: () => string): void {
     this.#timer ??= setTimeout(() => this.#flush(), FLUSH_MS).unref()
-    if (this.#left < 1) this.#omitted++
-    else {
-      this.#left--
-      this.#text += `${make()}\n`
+    if (this.#lineBudget < 1) {
+      this.#omitted++
+      return
     }
+    this.#lineBudget--
+    this.#text += `${format()}\n`
   }
 
   close(): void {
@@ -38,15 +39,15 @@ export class AccessLog {
 
   #flush(): void {
     this.#timer = undefined
-    // What waits here takes no further lines either.
-    if (process.stdout.writableLength > WAITING_BYTES_MAX) return
+    // While stdout is backed up, the line budget is not refilled, so `#text` stays bounded.
+    if (process.stdout.writableLength > BUFFERED_BYTES_MAX) return
     const nowMs = performance.now()
-    const earned = ((nowMs - this.#flushedMs) / 1_000) * LINES_PER_SECOND
-    this.#left = Math.min(this.#left + earned, LINES_PER_SECOND)
+    const refill = ((nowMs - this.#flushedMs) / 1_000) * LINES_PER_SECOND
+    this.#lineBudget = Math.min(this.#lineBudget + refill, LINES_PER_SECOND)
     this.#flushedMs = nowMs
     const omitted = this.#omitted
-    const more = omitted === 0 ? '' : `{"level":"info","message":"${omitted} more requests"}\n`
-    if (this.#text + more !== '') process.stdout.write(this.#text + more)
+    const summary = omitted === 0 ? '' : `{"level":"info","message":"${omitted} more requests"}\n`
+    if (this.#text + summary !== '') process.stdout.write(this.#text + summary)
     this.#text = ''
     this.#omitted = 0
   }

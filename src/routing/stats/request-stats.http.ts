@@ -12,67 +12,67 @@ import { addressOf } from '../proxy/proxy-headers.ts'
 import type { Expectation } from '../proxy/response.http.ts'
 import type { Incoming } from '../proxy/upstream-request.http.ts'
 
-/** Takes lines, which it may leave out. */
-type Log = { write(make: () => string): void }
+/** An access log, which may drop lines. */
+type Log = { write(format: () => string): void }
 
-type Visitor = Omit<Incoming, 'body'>
+type TrackedRequest = Omit<Incoming, 'body'>
 
-type Ending = { readonly status: number; readonly seconds: number; readonly sentBytes: number }
+type Completion = { readonly status: number; readonly seconds: number; readonly sentBytes: number }
 
-/** Counts the requests of clients by route, and writes a line for each. */
+/** Counts client requests by route, and writes an access log line for each. */
 export class RequestStats {
   readonly #unrouted = newTraffic('')
   #byRoute = new Map<Route, RouteTraffic>()
-  /** What was read on a connection up to the end of its last request. */
-  readonly #read = new WeakMap<Socket, number>()
-  /** Undefined when no line is wanted. */
+  /** Bytes read from each connection up to the end of its previous request. */
+  readonly #bytesRead = new WeakMap<Socket, number>()
+  /** The access log, or undefined when request logging is off. */
   log: Log | undefined
 
-  /** The traffic of all routes, and of requests that none takes. */
+  /** Returns the traffic of all routes, and of requests that matched no route. */
   get traffic(): readonly RouteTraffic[] {
     return [this.#unrouted, ...this.#byRoute.values()]
   }
 
-  /** Counts go on for routes that stay. */
+  /** Replaces the routes. Routes that remain keep their counters. */
   use(routes: readonly Route[]): void {
     const known = new Map(this.traffic.map((each) => [nameOfTraffic(each), each]))
     this.#byRoute = new Map(
       routes.map((route) => {
         const { method, host = '', path, blueprint, slice } = route
-        const text = `${method === undefined ? '' : `${method}:`}${host}${path}`
-        const fresh = newTraffic(text, blueprint, slice)
+        const methodPrefix = method === undefined ? '' : `${method}:`
+        const fresh = newTraffic(`${methodPrefix}${host}${path}`, blueprint, slice)
         return [route, known.get(nameOfTraffic(fresh)) ?? fresh]
       }),
     )
   }
 
   /**
-   * To be called when a request is about to be answered; `route` is undefined when there is none
-   * for it.
+   * Starts tracking a request. Call it before responding. `route` is undefined when no route
+   * matches.
    */
-  begin(visitor: Visitor, route: Route | undefined): void {
-    const { request, response, client, expects } = visitor
-    // The first router counts it.
+  begin(tracked: TrackedRequest, route: Route | undefined): void {
+    const { request, response, client, expects } = tracked
+    // A request from another router was already counted there.
     if (client.isRouter) return
     const traffic = (route && this.#byRoute.get(route)) ?? this.#unrouted
     const { socket } = request
     const startMs = performance.now()
     const sentBefore = socket.bytesWritten
     traffic.underWay++
-    const end = () => {
+    const onClose = () => {
       const seconds = (performance.now() - startMs) / 1_000
       const sentBytes = socket.bytesWritten - sentBefore
-      traffic.receivedBytes += socket.bytesRead - (this.#read.get(socket) ?? 0)
-      this.#read.set(socket, socket.bytesRead)
-      const ending = { status: statusOf(response, expects), seconds, sentBytes }
+      traffic.receivedBytes += socket.bytesRead - (this.#bytesRead.get(socket) ?? 0)
+      this.#bytesRead.set(socket, socket.bytesRead)
+      const completion = { status: statusOf(response, expects), seconds, sentBytes }
       traffic.underWay--
-      traffic.retries += Math.max(0, visitor.programs.length - 1)
-      count(traffic, ending)
-      this.log?.write(() => lineOf(traffic, visitor, ending))
+      traffic.retries += Math.max(0, tracked.programs.length - 1)
+      count(traffic, completion)
+      this.log?.write(() => formatLine(traffic, tracked, completion))
     }
-    // An upgraded connection leaves its response.
-    if (expects === 'upgrade') socket.once('close', end)
-    else response.once('close', end)
+    // An upgraded socket is detached from its response, so wait for the socket to close.
+    if (expects === 'upgrade') socket.once('close', onClose)
+    else response.once('close', onClose)
   }
 
   /** Counts and logs a request that could not be parsed. */
@@ -86,31 +86,31 @@ export class RequestStats {
   }
 }
 
-function count(traffic: RouteTraffic, { status, seconds, sentBytes }: Ending): void {
+function count(traffic: RouteTraffic, { status, seconds, sentBytes }: Completion): void {
   const { requests, durations } = traffic
   traffic.seconds += seconds
   traffic.sentBytes += sentBytes
-  const kind = Math.floor(status / 100)
-  requests[kind] = (requests[kind] ?? 0) + 1
+  const statusClass = Math.floor(status / 100)
+  requests[statusClass] = (requests[statusClass] ?? 0) + 1
   const found = DURATIONS_S.findIndex((limit) => seconds <= limit)
-  const at = found < 0 ? DURATIONS_S.length : found
-  durations[at] = (durations[at] ?? 0) + 1
+  const bucket = found < 0 ? DURATIONS_S.length : found
+  durations[bucket] = (durations[bucket] ?? 0) + 1
 }
 
-/** Clients that disconnected before the response are logged with the status that nginx uses. */
+/** Returns the status to log. A client that disconnected early gets 499, as in nginx. */
 function statusOf(response: ServerResponse, expects: Expectation | undefined): number {
   if (response.headersSent) return response.statusCode
   return expects === 'upgrade' && response.socket === null ? 101 : 499
 }
 
 /**
- * Without the query and the headers, which may have secrets. The names are those of the node's own
- * log.
+ * Formats an access log line, with the same field names as the node's log. Omits the query and the
+ * headers, which may contain secrets.
  */
-function lineOf(
+function formatLine(
   { route, blueprint, slice }: RouteTraffic,
-  { request, client, programs }: Visitor,
-  { status, seconds, sentBytes }: Ending,
+  { request, client, programs }: TrackedRequest,
+  { status, seconds, sentBytes }: Completion,
 ): string {
   const { method, headers, url = '' } = request
   const { requestId, address } = client

@@ -1,15 +1,15 @@
 import { createSecureContext, type SecureContext, type TLSSocket } from 'node:tls'
 import type { Certificate } from '../../slice/service/index.ts'
 
-/** The certificates of a host: Node presents only one, so it has to be chosen. */
-type Choice = { readonly ecdsa: SecureContext | undefined; readonly other: SecureContext }
+/** The TLS contexts of a host. Node presents only one certificate, so the router must choose it. */
+type HostContexts = { readonly ecdsa: SecureContext | undefined; readonly other: SecureContext }
 
-/** Finds the certificate for a host. */
+/** Selects the TLS certificate for a host name. */
 export class HostCertificates {
-  readonly #choices = new Map<string, Choice>()
+  readonly #contextsByHost = new Map<string, HostContexts>()
   /**
-   * For clients that name no host, or one that has none: of the first certificate's hosts, one of
-   * each kind.
+   * Default certificates, for clients that send no host name or an unknown one. They are the
+   * certificates of the first configured host, one per key type.
    */
   readonly first: { readonly cert: string[]; readonly key: string[] } | undefined
 
@@ -25,42 +25,44 @@ export class HostCertificates {
       const ecdsa = best.find(isEcdsa)
       const other = best.find((each) => each !== ecdsa) ?? ecdsa
       if (other === undefined) continue
-      this.#choices.set(name, { ecdsa: ecdsa && contextOf(ecdsa), other: contextOf(other) })
+      this.#contextsByHost.set(name, { ecdsa: ecdsa && contextOf(ecdsa), other: contextOf(other) })
     }
     const [first] = certificates
     if (first === undefined) return
-    const alike = bestByName(certificates).get(first.names[0] ?? '') ?? [first]
-    this.first = { cert: alike.map(({ chain }) => chain), key: alike.map(({ key }) => key) }
+    const defaults = bestByName(certificates).get(first.names[0] ?? '') ?? [first]
+    this.first = { cert: defaults.map(({ chain }) => chain), key: defaults.map(({ key }) => key) }
   }
 
   has(host: string): boolean {
-    return this.#choiceFor(host) !== undefined
+    return this.#contextsFor(host) !== undefined
   }
 
-  /** For a client whose handshake has begun on this socket. */
+  /** Returns the TLS context for a handshake in progress, preferring ECDSA if the client has it. */
   find(host: string, socket: TLSSocket): SecureContext | undefined {
-    const choice = this.#choiceFor(host)
-    const knowsEcdsa = socket.getSharedSigalgs().some((name) => name.startsWith('ECDSA'))
-    return knowsEcdsa ? (choice?.ecdsa ?? choice?.other) : choice?.other
+    const hostContexts = this.#contextsFor(host)
+    const supportsEcdsa = socket.getSharedSigalgs().some((name) => name.startsWith('ECDSA'))
+    return supportsEcdsa ? (hostContexts?.ecdsa ?? hostContexts?.other) : hostContexts?.other
   }
 
-  /** A wildcard stands for one part of the name. */
-  #choiceFor(host: string): Choice | undefined {
+  /** Looks up the exact name, then its wildcard. A wildcard matches one DNS label. */
+  #contextsFor(host: string): HostContexts | undefined {
     const name = host.toLowerCase()
-    return this.#choices.get(name) ?? this.#choices.get(name.replace(/^[\w-]+\./, '*.'))
+    return (
+      this.#contextsByHost.get(name) ?? this.#contextsByHost.get(name.replace(/^[\w-]+\./, '*.'))
+    )
   }
 }
 
 /**
- * By host, of each kind of key the certificate that is valid for the longest time. certbot writes
- * each into two files, of which only one has the chain.
+ * Returns, for each host and key type, the certificate that expires last. The longer chain breaks
+ * ties, because certbot writes each certificate to two files, of which only one has the chain.
  */
 function bestByName(certificates: readonly Certificate[]): ReadonlyMap<string, Certificate[]> {
   const byName = new Map<string, Certificate[]>()
-  const inOrder = [...certificates].sort(
+  const sorted = [...certificates].sort(
     (a, b) => b.untilMs - a.untilMs || b.chain.length - a.chain.length,
   )
-  for (const each of inOrder) {
+  for (const each of sorted) {
     for (const name of each.names) {
       const known = byName.get(name) ?? []
       if (known.every(({ kind }) => kind !== each.kind)) byName.set(name, [...known, each])

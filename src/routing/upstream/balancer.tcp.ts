@@ -10,40 +10,40 @@ export type Log = {
 }
 
 /**
- * A target for a request: an instance on this node, or the router of another node with all
- * instances there.
+ * A destination for a request: an instance on this node, or another node's router, which represents
+ * all instances on that node.
  */
 export type Program = Candidate & {
   readonly upstream: Upstream
   readonly isRouter: boolean
   readonly isCanary: boolean
-  /** The ids of the instances behind it. */
+  /** Ids of the instances that this program represents. */
   readonly instances: readonly string[]
 }
 
-/** What has been decided of a request before. */
+/** Properties of a request that constrain the choice of its program. */
 export type Way = {
-  /** The request comes from another router, and is for an instance on this node. */
+  /** True if another router forwarded the request to an instance on this node. */
   readonly isFromRouter: boolean
-  /** The request is for the canary of its route. */
+  /** True if the request should go to the route's canary version. */
   readonly isForCanary: boolean
-  /** The instance that its sticky cookie names. */
+  /** The instance named in the request's sticky cookie. */
   readonly stickyInstance: string | undefined
 }
 
-/** The programs of one version. */
+/** The local and remote programs that run one version of a slice. */
 type Version = { readonly here: readonly Program[]; readonly elsewhere: readonly Program[] }
 
 type Programs = Version & {
   readonly canary: Version
   readonly leaving: readonly Program[]
-  /** The retry budget of all routes to the slice. */
+  /** The retry budget, shared by all routes to the slice. */
   readonly budget: RetryBudget
 }
 
 const POLL_INTERVAL_MS = 250
 
-/** Knows the programs of each route and their connections, and chooses one for each request. */
+/** Tracks the programs and connections of each route, and chooses a program for each request. */
 export class Balancer {
   readonly #log: Log | undefined
   readonly #random: () => number
@@ -62,7 +62,7 @@ export class Balancer {
     this.#random = random
   }
 
-  /** Instances with requests under way, by the names of `upstreamKey`. */
+  /** Returns the `upstreamKey` of each upstream that has requests in flight. */
   get busy(): readonly string[] {
     return [...this.#upstreams].flatMap(([name, { inFlight }]) => (inFlight > 0 ? name : []))
   }
@@ -77,9 +77,9 @@ export class Balancer {
     )
   }
 
-  /** Replaces the routes; requests under way are not affected. */
+  /** Replaces the routes. Requests in flight are not affected. */
   use(routes: readonly Route[]): void {
-    this.#programs = new Map(routes.map((route) => [route, this.#programsOf(route)]))
+    this.#programs = new Map(routes.map((route) => [route, this.#buildPrograms(route)]))
     const known = new Set(routes.flatMap(targetsOf).map(upstreamKey))
     for (const [name, upstream] of this.#upstreams) {
       if (known.has(name)) continue
@@ -91,18 +91,22 @@ export class Balancer {
   }
 
   /**
-   * The next program after those at `tried` did not take the request: that of its sticky cookie; an
-   * instance on this node; then one elsewhere, unless the request comes from another router; then
-   * one of the other version; a leaving one last.
+   * Returns the next program to try, skipping the upstreams in `tried`. The order of preference is:
+   * 1. The instance named in the sticky cookie.
+   * 2. An instance on this node.
+   * 3. An instance on another node, unless the request came from another router.
+   * 4. An instance of the other version (canary or stable).
+   * 5. An instance that is shutting down.
    */
-  choose(route: Route, tried: readonly Upstream[], way: Way): Program | undefined {
-    const programs = this.#of(route)
+  choose(route: Route, tried: readonly Upstream[], hints: Way): Program | undefined {
+    const programs = this.#findPrograms(route)
     if (programs === undefined) return undefined
     const { canary, leaving } = programs
-    const groups = (way.isForCanary ? [canary, programs] : [programs, canary]).flatMap(
-      ({ here, elsewhere }) => (way.isFromRouter ? [here] : [here, elsewhere]),
+    const versions = hints.isForCanary ? [canary, programs] : [programs, canary]
+    const groups = versions.flatMap(({ here, elsewhere }) =>
+      hints.isFromRouter ? [here] : [here, elsewhere],
     )
-    const { stickyInstance } = way
+    const { stickyInstance } = hints
     if (stickyInstance !== undefined) {
       const sticky = groups.flat().find(({ instances }) => instances.includes(stickyInstance))
       if (sticky !== undefined) groups.unshift([sticky])
@@ -110,9 +114,9 @@ export class Balancer {
     return choose([...groups, leaving], tried, this.#random)
   }
 
-  /** For retries of requests to the route. */
+  /** Returns the retry budget for requests to the route. */
   budgetOf(route: Route): RetryBudget | undefined {
-    return this.#of(route)?.budget
+    return this.#findPrograms(route)?.budget
   }
 
   close(): void {
@@ -120,8 +124,8 @@ export class Balancer {
     for (const upstream of this.#upstreams.values()) upstream.close()
   }
 
-  /** A request that is sent again may have its route from an earlier table. */
-  #of(route: Route): Programs | undefined {
+  /** Returns the programs of a route. A retried request may hold a route from an older table. */
+  #findPrograms(route: Route): Programs | undefined {
     const isSame = ([it]: readonly [Route, Programs]) =>
       it.path === route.path &&
       it.host === route.host &&
@@ -130,25 +134,25 @@ export class Balancer {
     return this.#programs.get(route) ?? [...this.#programs].find(isSame)?.[1]
   }
 
-  #programsOf(route: Route): Programs {
+  #buildPrograms(route: Route): Programs {
     const { targets, canary } = route
     return {
-      ...this.#versionOf(targets, false),
-      canary: this.#versionOf(canary?.targets ?? [], true),
+      ...this.#buildVersion(targets, false),
+      canary: this.#buildVersion(canary?.targets ?? [], true),
       leaving: this.#programsAt(targets.filter(isLeaving), false),
       budget: this.#budgetOf(sliceOf(route)),
     }
   }
 
-  #versionOf(targets: readonly Target[], isCanary: boolean): Version {
-    const staying = targets.filter((target) => !isLeaving(target))
+  #buildVersion(targets: readonly Target[], isCanary: boolean): Version {
+    const active = targets.filter((target) => !isLeaving(target))
     return {
       here: this.#programsAt(
-        staying.filter((target) => 'port' in target),
+        active.filter((target) => 'port' in target),
         isCanary,
       ),
       elsewhere: this.#programsAt(
-        staying.filter((target) => 'router' in target),
+        active.filter((target) => 'router' in target),
         isCanary,
       ),
     }
@@ -156,7 +160,7 @@ export class Balancer {
 
   #programsAt(targets: readonly Target[], isCanary: boolean): readonly Program[] {
     const byUpstream = Map.groupBy(targets, (target) => this.#upstreamOf(target))
-    return [...byUpstream].map(([upstream, behind]) => programOf(upstream, behind, isCanary))
+    return [...byUpstream].map(([upstream, group]) => programOf(upstream, group, isCanary))
   }
 
   #budgetOf(slice: string): RetryBudget {
@@ -184,8 +188,8 @@ export class Balancer {
     const isAllowed = [...this.#programs.values()].some(({ here, elsewhere, canary }) => {
       const programs = [...here, ...elsewhere, ...canary.here, ...canary.elsewhere]
       const ejected = programs.filter(({ isEjected }) => isEjected).length
-      const isOne = programs.some((program) => program.upstream === upstream)
-      return isOne && mayEject(programs.length, ejected)
+      const hasUpstream = programs.some((program) => program.upstream === upstream)
+      return hasUpstream && mayEject(programs.length, ejected)
     })
     if (upstream === undefined || !isAllowed) return
     const seconds = upstream.eject() / 1_000
@@ -227,7 +231,8 @@ function instanceIn(name: string): string {
 }
 
 /**
- * An instance that starts again has another port, and may have requests under way at the old one.
+ * Returns the key of a target's upstream. It includes the port, because a restarted instance gets a
+ * new port while requests to the old port may still be in flight.
  */
 function upstreamKey(target: Target): string {
   return 'port' in target ? `${target.instance}:${target.port}` : target.router

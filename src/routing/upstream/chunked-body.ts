@@ -1,31 +1,31 @@
 const LINE_FEED = 0x0a
 
-type Part<Bytes> = { readonly data: readonly Bytes[]; readonly taken: number }
+type Decoded<Bytes> = { readonly data: readonly Bytes[]; readonly taken: number }
 
 /** Decodes a chunked body (RFC 9112 §7.1) as it arrives, in pieces of any size. */
 export class ChunkedBody {
   #state: 'size' | 'data' | 'data-end' | 'trailer' | 'done' = 'size'
   #line = ''
-  #left = 0
+  #remainingBytes = 0
 
   get isDone(): boolean {
     return this.#state === 'done'
   }
 
   /**
-   * The data in `bytes`, as views of it, and how many bytes of it belong to the body: the rest is
-   * of the next answer. Undefined for what is not chunked.
+   * Decodes `bytes`. Returns the payload as views of `bytes`, and the number of bytes consumed. Any
+   * remaining bytes belong to the next response. Returns undefined if the encoding is invalid.
    */
-  take<Bytes extends Uint8Array>(bytes: Bytes): Part<Bytes> | undefined {
+  take<Bytes extends Uint8Array>(bytes: Bytes): Decoded<Bytes> | undefined {
     const data: Bytes[] = []
     let at = 0
     while (at < bytes.length && this.#state !== 'done') {
       if (this.#state === 'data') {
-        const end = Math.min(bytes.length, at + this.#left)
+        const end = Math.min(bytes.length, at + this.#remainingBytes)
         data.push(bytes.subarray(at, end) as Bytes)
-        this.#left -= end - at
+        this.#remainingBytes -= end - at
         at = end
-        if (this.#left === 0) this.#state = 'data-end'
+        if (this.#remainingBytes === 0) this.#state = 'data-end'
         continue
       }
       const end = bytes.indexOf(LINE_FEED, at)
@@ -34,33 +34,39 @@ export class ChunkedBody {
       this.#line += String.fromCharCode(...bytes.subarray(at, until))
       at = until
       if (this.#line.length > LINE_LENGTH_MAX) return undefined
-      if (end >= 0 && !this.#endLine()) return undefined
+      if (end >= 0 && !this.#processLine()) return undefined
     }
     return { data, taken: at }
   }
 
-  #endLine(): boolean {
+  /** Processes a complete line. Returns false if it is invalid. */
+  #processLine(): boolean {
     if (!this.#line.endsWith('\r\n')) return false
     const line = this.#line.slice(0, -2)
     this.#line = ''
     if (this.#state === 'size') {
       const digits = SIZE.exec(line)?.[1]
       if (digits === undefined) return false
-      this.#left = Number.parseInt(digits, 16)
-      this.#state = this.#left === 0 ? 'trailer' : 'data'
-    } else if (this.#state === 'data-end') {
+      this.#remainingBytes = Number.parseInt(digits, 16)
+      this.#state = this.#remainingBytes === 0 ? 'trailer' : 'data'
+      return true
+    }
+    if (this.#state === 'data-end') {
       this.#state = 'size'
       return line === ''
-    } else if (line === '') this.#state = 'done'
-    else return TRAILER.test(line)
+    }
+    if (line !== '') return TRAILER.test(line)
+    this.#state = 'done'
     return true
   }
 }
 
-/** Twelve digits are an exact number. Some servers pad it with spaces. */
+/**
+ * A chunk size line. Twelve hex digits fit a safe integer. Some servers pad the size with spaces.
+ */
 const SIZE = /^0*([0-9a-f]{1,12})[ \t]*(?:;[\t -~\x80-\xff]*)?$/i
 
 const TRAILER = /^[\w!#$%&'*+.^`|~-]+:[\t -~\x80-\xff]*$/
 
-/** Sizes with their extensions, and trailers, which are dropped. */
+/** Length limit of a chunk size line or a trailer line. Extensions and trailers are discarded. */
 const LINE_LENGTH_MAX = 16 * 1_024

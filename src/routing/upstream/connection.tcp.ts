@@ -10,76 +10,79 @@ export type Address = { readonly host: string; readonly port: number }
 
 /** The outcome of a forwarded request. */
 export type ForwardOutcome =
-  /** The client has its answer, or has disconnected. */
+  /** The client received the response, or disconnected. */
   | 'answered'
-  /** The program has read nothing of it, so another one may be asked. */
+  /** The program read none of the request, so another program may be tried. */
   | 'not-taken'
-  /** The connection was closed without an answer. The program may have worked on it. */
+  /** The connection closed without a response. The program may have processed the request. */
   | 'no-answer'
-  /** What the program has answered is not HTTP. */
+  /** The program's response is not valid HTTP. */
   | 'nonsense'
-  /** The program has said nothing for `SILENCE_MS`, or the deadline of the route is over. */
+  /** The program sent nothing for `SILENCE_MS`, or the route's deadline passed. */
   | 'silence'
-  /** The program is overloaded, and the request may go to another one. */
+  /** The program is overloaded, and the request may be retried on another program. */
   | 'refused'
   /**
-   * The client's body cannot be the input of a method, or is longer than the route allows. The
-   * program has got only a part of it.
+   * The request body is not valid input for the method (`no-json`), or exceeds the route's limit
+   * (`too-large`). The program received only part of it.
    */
   | 'no-json'
   | 'too-large'
 
-/** A node that is switched off does not refuse connections, so there is a limit. */
+/** Connect timeout. A powered-off node does not refuse connections, so they would hang. */
 export const CONNECT_MS = 2_000
 
-/** Most programs keep idle connections for longer; others announce it in `Keep-Alive`. */
+/** Idle timeout. Most programs keep connections longer, and others say so in `Keep-Alive`. */
 const IDLE_MS = 4_000
 
-/** A new connection to another router costs a handshake of TLS, and it keeps them for longer. */
+/** Idle timeout between routers. It is longer because a new connection costs a TLS handshake. */
 const ROUTER_IDLE_MS = 60_000
 
-/** The longest silence within a request. Long polls and event streams send something earlier. */
+/** Inactivity timeout during a request. Long polls and event streams send data more often. */
 const SILENCE_MS = 300_000
 
-/** Data is copied before the next socket is read, so one buffer is enough for all. */
-const INCOMING = Buffer.allocUnsafeSlow(64 * 1_024)
+/** Read buffer shared by all sockets. Data is copied out of it before the next socket is read. */
+const READ_BUFFER = Buffer.allocUnsafeSlow(64 * 1_024)
 
-/** A connection to a program, for one request at a time. */
+/** A connection to a program that carries one request at a time. */
 export class Connection {
-  /** One of many in a multiplexer. */
+  /** True if the connection is a stream of a multiplexer. */
   readonly isMultiplexed: boolean
   readonly isEncrypted: boolean
   readonly #socket: Wire
   readonly #idleTimer: IdleTimer
   readonly #finished: (connection: Connection, outcome: ForwardOutcome) => void
   #isOpen = true
-  #wasTaken = false
+  #hasConnected = false
   #hasFailed = false
   #upstreamRequest: UpstreamRequest | undefined
-  #answer: ProxyResponse | undefined
+  #proxyResponse: ProxyResponse | undefined
   #settle: (outcome: ForwardOutcome) => void = () => {}
 
-  /** A socket leads to another router. `finished` is called after each request. */
+  /**
+   * Connects to an address, or wraps a multiplexed stream or an open socket to another router.
+   * `finished` is called after each request.
+   */
   constructor(
-    to: Address | MultiplexedStream | Socket,
+    destination: Address | MultiplexedStream | Socket,
     finished: (connection: Connection, outcome: ForwardOutcome) => void,
   ) {
     this.#finished = finished
-    this.isMultiplexed = 'receive' in to
-    this.isEncrypted = 'encrypted' in to
-    const isOpen = 'receive' in to || to instanceof Socket
-    this.#socket = isOpen ? to : this.#connect(to)
-    if (isOpen) this.#socket.on('data', (bytes) => this.#take(bytes))
-    this.#wasTaken = !this.#socket.connecting
+    this.isMultiplexed = 'receive' in destination
+    this.isEncrypted = 'encrypted' in destination
+    const isOpen = 'receive' in destination || destination instanceof Socket
+    this.#socket = isOpen ? destination : this.#connect(destination)
+    if (isOpen) this.#socket.on('data', (bytes) => this.#onData(bytes))
+    this.#hasConnected = !this.#socket.connecting
     this.#socket
       .on('connect', () => {
-        this.#wasTaken = true
+        this.#hasConnected = true
       })
       .on('error', () => {
         this.#hasFailed = true
       })
-      .on('end', () => this.#ended())
-      .on('close', () => this.#ended())
+      .on('end', () => this.#onEnd())
+      .on('close', () => this.#onEnd())
     this.#idleTimer = new IdleTimer(this.#socket)
   }
 
@@ -87,46 +90,52 @@ export class Connection {
     return this.#isOpen
   }
 
-  /** Neither at work nor closed. */
+  /** Reports whether the connection is open and has no request in flight. */
   get isIdle(): boolean {
     return this.#isOpen && this.#upstreamRequest === undefined
   }
 
-  /** The head of the last answer, once it was sent to the client. */
+  /** Returns the head of the latest response, once it has been sent to the client. */
   get head(): ResponseHead | undefined {
-    return this.#answer?.head
+    return this.#proxyResponse?.head
   }
 
-  /** Call it every `periodMs`: gives up after too long a silence. */
+  /** Enforces the idle, connect and inactivity timeouts. Call it every `periodMs`. */
   tick(periodMs: number): void {
-    const stillMs = this.#idleTimer.tick(periodMs)
-    const head = this.#answer?.head
+    const inactiveMs = this.#idleTimer.tick(periodMs)
+    const head = this.#proxyResponse?.head
     if (this.#upstreamRequest === undefined) {
-      // The program closes it after the announced time by its own clock, so only half of that time
-      // is safe.
-      const idleMs = Math.min(IDLE_MS, (head?.keptMs ?? IDLE_MS) / 2)
-      if (stillMs >= (this.isEncrypted ? ROUTER_IDLE_MS : idleMs)) this.close()
-    } else if (!this.#wasTaken) {
-      if (stillMs >= CONNECT_MS) this.#finish('not-taken')
-    } else if (stillMs >= SILENCE_MS && head?.status !== 101) this.#finish('silence')
+      // The program measures its announced timeout on its own clock, so use only half of it.
+      const programLimitMs = Math.min(IDLE_MS, (head?.keptMs ?? IDLE_MS) / 2)
+      const limitMs = this.isEncrypted ? ROUTER_IDLE_MS : programLimitMs
+      if (inactiveMs >= limitMs) this.close()
+      return
+    }
+    if (!this.#hasConnected) {
+      if (inactiveMs >= CONNECT_MS) this.#finish('not-taken')
+      return
+    }
+    const isUpgraded = head?.status === 101
+    if (inactiveMs >= SILENCE_MS && !isUpgraded) this.#finish('silence')
   }
 
-  /** Forwards the request and its answer as they arrive. Never rejects. */
+  /** Streams the request to the program and the response to the client. Never rejects. */
   forward(upstreamRequest: UpstreamRequest): Promise<ForwardOutcome> {
     this.#upstreamRequest = upstreamRequest
-    this.#answer = new ProxyResponse(upstreamRequest, this.#socket)
+    this.#proxyResponse = new ProxyResponse(upstreamRequest, this.#socket)
     upstreamRequest.response.on('close', () => {
-      // Then the router itself has answered.
-      const isLate = upstreamRequest.response.writableFinished
-      if (this.#upstreamRequest === upstreamRequest) this.#finish(isLate ? 'silence' : 'answered')
+      // If the response is already complete, the router itself sent it after a timeout.
+      const hasTimedOut = upstreamRequest.response.writableFinished
+      if (this.#upstreamRequest === upstreamRequest)
+        this.#finish(hasTimedOut ? 'silence' : 'answered')
     })
     if (upstreamRequest.body === undefined) {
       atEndOfTurn(() => this.#socket.write(upstreamRequest.head, 'latin1'))
     } else {
       this.#socket.write(upstreamRequest.head, 'latin1')
-      // The body is read only when the program has taken the request; otherwise no other one could
-      // be asked.
-      if (this.#wasTaken) this.#sendBody(upstreamRequest)
+      // Read the body only once connected, so that another program can still be tried if the
+      // connection fails.
+      if (this.#hasConnected) this.#sendBody(upstreamRequest)
       else this.#socket.once('connect', () => this.#sendBody(upstreamRequest))
     }
     return new Promise((resolve) => {
@@ -141,10 +150,10 @@ export class Connection {
 
   #connect(address: Address): UpstreamSocket {
     const callback = (length: number) => {
-      this.#take(INCOMING.subarray(0, length))
+      this.#onData(READ_BUFFER.subarray(0, length))
       return true
     }
-    const onread = { buffer: INCOMING, callback }
+    const onread = { buffer: READ_BUFFER, callback }
     return new UpstreamSocket({ noDelay: true, onread }).connect(address)
   }
 
@@ -152,17 +161,17 @@ export class Connection {
     const { request, body, input, bodyBytesMax = Number.POSITIVE_INFINITY } = upstreamRequest
     const socket = this.#socket
     let received = 0
-    // After the answer, the rest of the body is read and dropped.
-    const isWanted = () => this.#upstreamRequest === upstreamRequest
-    if (!isWanted()) return
-    request.on('data', (given: Buffer) => {
-      if (!isWanted()) return
-      received += given.length
+    // After the request has finished, the rest of the body is read and discarded.
+    const isCurrent = () => this.#upstreamRequest === upstreamRequest
+    if (!isCurrent()) return
+    request.on('data', (chunk: Buffer) => {
+      if (!isCurrent()) return
+      received += chunk.length
       if (received > bodyBytesMax) {
         this.#finish('too-large')
         return
       }
-      const bytes = input === undefined ? given : input.take(given)
+      const bytes = input === undefined ? chunk : input.take(chunk)
       if (typeof bytes === 'string') {
         this.#finish(bytes)
         return
@@ -176,55 +185,61 @@ export class Connection {
       socket.once('drain', () => request.resume())
     })
     request.on('end', () => {
-      if (!isWanted()) return
+      if (!isCurrent()) return
       if (input?.isWhole === false) this.#finish('no-json')
       else if (input?.isPart) socket.write('1\r\n}\r\n0\r\n\r\n', 'latin1')
       else if (body === 'chunked') socket.write('0\r\n\r\n', 'latin1')
     })
   }
 
-  #take(bytes: Buffer): void {
-    const progress = this.#upstreamRequest && this.#answer?.take(bytes)
+  #onData(bytes: Buffer): void {
+    const progress = this.#upstreamRequest && this.#proxyResponse?.take(bytes)
     if (progress === 'more') return
-    // Unexpected data without a request.
+    // The program sent data although no request is in flight.
     if (progress === undefined) this.close()
     else if (progress === 'nonsense' || progress === 'refused') this.#finish(progress)
     else this.#finish('answered', progress === 'whole')
   }
 
-  #ended(): void {
+  #onEnd(): void {
     this.#isOpen = false
     if (this.#upstreamRequest === undefined) return
-    const head = this.#answer?.head
-    if (!this.#wasTaken) this.#finish('not-taken')
+    const head = this.#proxyResponse?.head
+    if (!this.#hasConnected) this.#finish('not-taken')
     else if (head === undefined) this.#finish('no-answer')
     else {
-      // With this framing, the end of the connection completes the answer.
-      if (head.body === 'until-close' && this.#hasEndedCleanly(head)) this.#answer?.end()
+      // A body without a length is complete when the connection closes cleanly.
+      if (head.body === 'until-close' && this.#hasEndedCleanly(head)) this.#proxyResponse?.end()
       this.#finish('answered')
     }
   }
 
-  /** A program that refuses a body without reading it cannot close but with a reset. */
+  /**
+   * Reports whether the connection closed without an error. A reset is tolerated after a status of
+   * 300 or more, because a program that rejects a body without reading it always causes a reset.
+   */
   #hasEndedCleanly({ status }: ResponseHead): boolean {
     if (status >= 300 && this.#upstreamRequest?.body !== undefined) return true
-    return !this.#hasFailed && !(this.#socket instanceof UpstreamSocket && this.#socket.isReset)
+    const wasReset = this.#socket instanceof UpstreamSocket && this.#socket.isReset
+    return !this.#hasFailed && !wasReset
   }
 
-  /** `isWhole`: nothing more of the answer is to come. */
-  #finish(outcome: ForwardOutcome, isWhole = false): void {
+  /** Ends the current request. `isResponseComplete` means that the whole response was received. */
+  #finish(outcome: ForwardOutcome, isResponseComplete = false): void {
     const { request, response, body } = this.#upstreamRequest as UpstreamRequest
     this.#upstreamRequest = undefined
     const hasSentAll = body === undefined || request.readableEnded
-    if (!isWhole || !hasSentAll || !this.#answer?.head?.isKept) this.close()
-    // The client may not have taken the last piece yet, which is no matter for the next request.
-    else this.#socket.resume()
-    // The client learns of the failure by the end of its connection, unless the router has
-    // answered.
-    if (response.headersSent && !response.writableEnded && !this.#answer?.isEnded) {
+    const isReusable = isResponseComplete && hasSentAll && this.#proxyResponse?.head?.isKept
+    // A slow client may have paused the socket, which must not delay the next request.
+    if (isReusable) this.#socket.resume()
+    else this.close()
+    // Closing the client's connection is the only way to report a failure in mid-response. That is
+    // unnecessary if the router has sent a complete response of its own.
+    if (response.headersSent && !response.writableEnded && !this.#proxyResponse?.isEnded) {
       response.destroy()
     }
-    // The request may have been paused. An untaken body goes to another program.
+    // Drain the request, which may be paused. A body that was not taken is kept for the next
+    // program.
     if (!hasSentAll && outcome !== 'not-taken') request.resume()
     this.#finished(this, outcome)
     this.#settle(outcome)

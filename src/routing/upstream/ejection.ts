@@ -1,50 +1,51 @@
-/** Outlier detection, a passive health check: ejects a program that keeps failing. */
-/** The defaults of Envoy. */
-const FAILURES = 5
+/** Outlier detection: a passive health check that ejects a program after repeated failures. */
+/** Consecutive failures before an ejection. This and the durations below are Envoy's defaults. */
+const FAILURE_THRESHOLD = 5
 const EJECTED_MS = 30_000
 const EJECTED_MS_MAX = 300_000
-/** The part of all programs that may be ejected at a time, though always one. */
+/** Fraction of the programs that may be ejected at the same time. One is always allowed. */
 const EJECTED_RATIO = 0.1
 
-/** Takes a program that fails again and again out of use for a while, each time for longer. */
+/** The ejection state of one program. Each ejection lasts longer than the previous one. */
 export class Ejection {
   #failures = 0
-  #times = 0
-  #leftMs = 0
-  #calmMs = 0
+  #ejections = 0
+  #remainingMs = 0
+  #healthyMs = 0
 
   get isActive(): boolean {
-    return this.#leftMs > 0
+    return this.#remainingMs > 0
   }
 
-  /** True when the program should be ejected. */
+  /** Records the result of a request, and reports whether the program should be ejected. */
   note(hasFailed: boolean): boolean {
     this.#failures = hasFailed ? this.#failures + 1 : 0
-    return this.#failures >= FAILURES && !this.isActive
+    return this.#failures >= FAILURE_THRESHOLD && !this.isActive
   }
 
-  /** Returns for how long. */
+  /** Starts an ejection, and returns its duration in milliseconds. */
   begin(): number {
-    this.#times++
+    this.#ejections++
     this.#failures = 0
-    this.#calmMs = 0
-    this.#leftMs = Math.min(this.#times * EJECTED_MS, EJECTED_MS_MAX)
-    return this.#leftMs
+    this.#healthyMs = 0
+    this.#remainingMs = Math.min(this.#ejections * EJECTED_MS, EJECTED_MS_MAX)
+    return this.#remainingMs
   }
 
-  /** To be called every `periodMs`. */
+  /** Advances the timers. Call it every `periodMs`. */
   tick(periodMs: number): void {
-    if (this.isActive) this.#leftMs -= periodMs
-    else if (this.#times > 0) this.#calmMs += periodMs
-    // The instance has been healthy for as long as the longest ejection.
-    if (this.#calmMs >= EJECTED_MS_MAX) this.#times = 0
+    if (this.isActive) this.#remainingMs -= periodMs
+    else if (this.#ejections > 0) this.#healthyMs += periodMs
+    // Reset the backoff once the program has been healthy for as long as the longest ejection.
+    if (this.#healthyMs >= EJECTED_MS_MAX) this.#ejections = 0
   }
 }
 
 /**
- * Whether one more of `programs` may be ejected. Never all of them: when all fail, the cause is
- * elsewhere.
+ * Reports whether one more of `programs` may be ejected. The last program is never ejected: when
+ * all programs fail, the cause is elsewhere.
  */
 export function mayEject(programs: number, ejected: number): boolean {
-  return ejected < Math.min(programs - 1, Math.max(1, Math.floor(programs * EJECTED_RATIO)))
+  const quota = Math.max(1, Math.floor(programs * EJECTED_RATIO))
+  return ejected < Math.min(programs - 1, quota)
 }

@@ -1,29 +1,29 @@
 import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 
-/** A socket, or what does for one. */
+/** A socket, or a stream that behaves like one. */
 export type Wire = Duplex & Pick<Socket, 'connecting' | 'bytesRead' | 'bytesWritten'>
 
 /**
- * How long a socket has been idle, sampled periodically: the socket's own timeout would cost each
- * request more than its routing.
+ * Measures how long a socket has been idle by sampling its byte counters. The socket's own timeout
+ * would cost more per request than the routing.
  */
 export class IdleTimer {
   readonly #socket: Wire
   #bytes = 0
-  #ms = 0
+  #idleMs = 0
 
   constructor(socket: Wire) {
     this.#socket = socket
   }
 
-  /** To be called every `periodMs`. */
+  /** Takes a sample, and returns the idle time in milliseconds. Call it every `periodMs`. */
   tick(periodMs: number): number {
     const { bytesRead, bytesWritten, writableLength } = this.#socket
-    // What still waits to be sent counts as written for Node.
+    // Node's `bytesWritten` includes data that is still buffered.
     const bytes = bytesRead + bytesWritten - writableLength
-    this.#ms = bytes === this.#bytes ? this.#ms + periodMs : 0
+    this.#idleMs = bytes === this.#bytes ? this.#idleMs + periodMs : 0
     this.#bytes = bytes
-    return this.#ms
+    return this.#idleMs
   }
 }

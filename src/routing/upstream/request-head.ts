@@ -1,4 +1,4 @@
-/** What a program learns of the client. */
+/** The client details that are forwarded to a program. */
 type ClientView = {
   readonly isProxied: boolean
   readonly address: string
@@ -12,31 +12,30 @@ type ClientView = {
 
 export type RequestHead = {
   readonly method: string
-  /** Path and query, as the program is to see them. */
+  /** Path and query to send to the program. */
   readonly target: string
-  /** As the client sent them, names and values in turn. */
+  /** The client's headers, as alternating names and values. */
   readonly rawHeaders: readonly string[]
   readonly client: ClientView
-  /** Headers of the router's own: names and values in turn. */
+  /** Headers added by the router, as alternating names and values. */
   readonly added: readonly string[]
 }
 
 /**
- * The request's head for a program: the client's headers without those for a single connection,
- * plus those that proxies add. The client's own versions of the latter are replaced, since they
- * could be forged, and so is what only the platform may say (`Aether-`). Many programs take `_` in
- * a name for `-`.
+ * Builds the request head for a program: the client's headers without hop-by-hop headers, plus the
+ * proxy headers. Proxy headers and `Aether-*` headers from the client are dropped, since they could
+ * be forged. Names are compared with `_` read as `-`, as many programs do.
  */
 export function requestHead({ method, target, rawHeaders, client, added }: RequestHead): string {
-  const named = namedByConnection(rawHeaders)
+  const hopByHop = namedByConnection(rawHeaders)
   let head = `${method} ${target} HTTP/1.1\r\nHost: ${client.host}\r\n`
   for (let at = 0; at < rawHeaders.length; at += 2) {
     const name = rawHeaders[at] as string
     const key = name.toLowerCase().replaceAll('_', '-')
-    if (DROPPED.has(key) || key.startsWith('aether-') || named?.has(key)) continue
+    if (DROPPED.has(key) || key.startsWith('aether-') || hopByHop?.has(key)) continue
     const hasUnderscore = name.includes('_')
     if (hasUnderscore && FRAMING.has(key)) continue
-    if ((hasUnderscore || !client.isProxied) && isOfProxy(key)) continue
+    if ((hasUnderscore || !client.isProxied) && isProxyOnly(key)) continue
     head += `${name}: ${rawHeaders[at + 1]}\r\n`
   }
   head += `X-Forwarded-For: ${client.forwardedFor}\r\nX-Forwarded-Proto: ${client.scheme}\r\n`
@@ -46,34 +45,33 @@ export function requestHead({ method, target, rawHeaders, client, added }: Reque
   return `${head}\r\n`
 }
 
-/** What only a trusted proxy may say, such as the `X-Forwarded-User` of a sign-on proxy. */
-function isOfProxy(key: string): boolean {
+/** Reports whether only a trusted proxy may set the header, such as `X-Forwarded-User`. */
+function isProxyOnly(key: string): boolean {
   return key.startsWith('x-forwarded-') || key.startsWith('x-original-') || key === 'x-rewrite-url'
 }
 
-/** `Connection` may name further headers that are for this connection alone. */
+/** Returns the additional hop-by-hop headers that the `Connection` header lists. */
 function namedByConnection(rawHeaders: readonly string[]): ReadonlySet<string> | undefined {
-  let named: Set<string> | undefined
+  let hopByHop: Set<string> | undefined
   for (let at = 0; at < rawHeaders.length; at += 2) {
     const name = rawHeaders[at] as string
-    if (name.length !== 10 || name.toLowerCase() !== 'connection') continue
+    if (name.length !== 'connection'.length || name.toLowerCase() !== 'connection') continue
     const value = (rawHeaders[at + 1] as string).toLowerCase()
     if (value === 'keep-alive' || value === 'close') continue
-    named ??= new Set()
-    for (const each of value.split(',')) named.add(each.trim())
+    hopByHop ??= new Set()
+    for (const each of value.split(',')) hopByHop.add(each.trim())
   }
-  // A client must not be able to remove the length, which would shift the beginning of the next
-  // request.
-  for (const framing of FRAMING) named?.delete(framing)
-  return named
+  // A client must not be able to remove the framing headers, which would allow request smuggling.
+  for (const framing of FRAMING) hopByHop?.delete(framing)
+  return hopByHop
 }
 
-/** Without what describes the client's body. */
+/** Returns the headers without those that describe the request body. */
 export function withoutBody(rawHeaders: readonly string[]): readonly string[] {
-  return rawHeaders.filter((_, at) => !ABOUT_BODY.test(rawHeaders[at - (at % 2)] as string))
+  return rawHeaders.filter((_, at) => !BODY_HEADER.test(rawHeaders[at - (at % 2)] as string))
 }
 
-const ABOUT_BODY = /^(?:content-.*|transfer-encoding)$/i
+const BODY_HEADER = /^(?:content-.*|transfer-encoding)$/i
 
 const FRAMING = new Set(['content-length', 'transfer-encoding'])
 
@@ -94,7 +92,8 @@ const DROPPED = new Set([
   'x-forwarded-port',
   'x-real-ip',
   'x-request-id',
-  // Frameworks also read these, some before the above, and proxies pass on what clients put there.
+  // Frameworks also read these headers, sometimes in preference to the ones above, and proxies pass
+  // them on from clients unchecked.
   'x-forwarded',
   'forwarded-for',
   'x-original-forwarded-for',

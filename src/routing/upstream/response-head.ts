@@ -1,24 +1,24 @@
-/** The head of an answer of a program, with how its body ends. */
+/** The parsed head of a program's response, including the framing of its body. */
 export type ResponseHead = {
   readonly status: number
   readonly reason: string
-  /** Names and values in turn, without those that are for one connection alone. */
+  /** Alternating names and values, without hop-by-hop headers. */
   readonly headers: readonly string[]
   readonly body: BodyFraming
-  /** The connection can take another request afterwards. */
+  /** True if the connection can be reused for another request. */
   readonly isKept: boolean
-  /** For how long the program keeps it open; undefined when it does not say. */
+  /** The program's keep-alive timeout, if it announced one. */
   readonly keptMs: number | undefined
-  /** The further protocols that the program speaks. */
+  /** Value of the `Upgrade` header: the other protocols that the program supports. */
   readonly upgrade: string | undefined
 }
 
-/** A number is a length in bytes. */
+/** How the end of a body is found. A number is a length in bytes. */
 export type BodyFraming = number | 'chunked' | 'until-close'
 
 /**
- * Hop-by-hop headers (RFC 9110 §7.6.1), obsolete ones that programs still send, and those about the
- * body. The request id is the router's own.
+ * Headers that are not copied to the client: hop-by-hop headers (RFC 9110 §7.6.1), their obsolete
+ * variants, the framing headers, and the request id, which the router sets itself.
  */
 const SPECIAL = new Set([
   'connection',
@@ -31,19 +31,24 @@ const SPECIAL = new Set([
   'content-length',
   'x-request-id',
 ])
-/** The length of their name alone excludes most headers. */
+/** Name lengths of `SPECIAL`. A length check rules out most headers without lowercasing them. */
 const SPECIAL_LENGTHS = new Set([...SPECIAL].map(({ length }) => length))
 
-/** RFC 9112 §4 and §5: a status line and fields, with none but the characters that they allow. */
+/** A status line and header fields, limited to the characters that RFC 9112 §4 and §5 allow. */
 const HEAD =
   /^HTTP\/1\.(\d) ([1-9]\d\d)(?: ([\t -~\x80-\xff]*))?(?:\r\n[\w!#$%&'*+.^`|~-]+:[\t -~\x80-\xff]*)*$/
 
-/** Whether more bytes can make a head of `text`. Otherwise its blank line may never come. */
+/**
+ * Reports whether `text` can be the start of a valid head. If not, it is pointless to wait for the
+ * blank line.
+ */
 export function mayBeginHead(text: string): boolean {
   return 'HTTP/1.'.startsWith(text.slice(0, 7)) && !/[^\r]\n|\r[^\n]/.test(text)
 }
 
-/** Reads a head up to its blank line, without that; undefined for anything but valid HTTP/1. */
+/**
+ * Parses a response head without its final blank line. Returns undefined unless it is valid HTTP/1.
+ */
 export function parseResponseHead(text: string, method: string): ResponseHead | undefined {
   const start = HEAD.exec(text)
   if (start === null) return undefined
@@ -52,9 +57,9 @@ export function parseResponseHead(text: string, method: string): ResponseHead | 
   const headers: string[] = []
   let length: string | undefined
   let isChunked = false
-  let keptMs: number | undefined
+  let keepAliveMs: number | undefined
   let upgrade: string | undefined
-  /** The headers that `Connection` names are hop-by-hop too. */
+  /** All `Connection` values, joined by commas. The headers that they list are hop-by-hop too. */
   let connection = ''
   while (at < text.length) {
     const begin = at + 2
@@ -68,37 +73,39 @@ export function parseResponseHead(text: string, method: string): ResponseHead | 
       if (!LENGTH.test(value) || (length !== undefined && length !== value)) return undefined
       length = value
     } else if (key === 'transfer-encoding') {
-      // The router offers programs no other coding.
+      // The router does not offer any other transfer coding.
       if (value.toLowerCase() !== 'chunked') return undefined
       isChunked = true
     } else if (key === 'connection') connection += `,${value.toLowerCase()}`
-    else if (key === 'keep-alive') keptMs = secondsIn(value)
+    else if (key === 'keep-alive') keepAliveMs = keepAliveTimeoutMs(value)
     else if (key === 'upgrade') upgrade = value
   }
   const hasNoLength = status === 204 || status < 200
   const isEmpty = method === 'HEAD' || status === 304 || hasNoLength
-  // RFC 9112 §6.3: with both the length counts for nothing, and the connection is not reused.
+  // RFC 9112 §6.3: if both are present, the length is ignored and the connection is not reused.
   const isAmbiguous = length !== undefined && isChunked
   if (length !== undefined && !isAmbiguous && !hasNoLength) headers.push('Content-Length', length)
-  const framed = isChunked ? 'chunked' : length === undefined ? 'until-close' : Number(length)
-  const body = isEmpty ? 0 : framed
-  const isOld = start[1] === '0'
-  const isLast = connection.includes('close') || (isOld && !connection.includes('keep-alive'))
+  const body = isEmpty ? 0 : framingOf(isChunked, length)
+  const isHttp10 = start[1] === '0'
+  const willClose = connection.includes('close') || (isHttp10 && !connection.includes('keep-alive'))
   return {
     status,
     reason: start[3] ?? '',
-    headers: withoutNamed(headers, connection),
+    headers: withoutHopByHop(headers, connection),
     body,
-    isKept: !isLast && !isAmbiguous && body !== 'until-close',
-    keptMs,
+    isKept: !willClose && !isAmbiguous && body !== 'until-close',
+    keptMs: keepAliveMs,
     upgrade,
   }
 }
 
-/** Fifteen digits are an exact number. */
+/** A `Content-Length` value. Fifteen digits fit a safe integer. */
 const LENGTH = /^0*\d{1,15}$/
 
-/** Without spaces and tabs around it. `trim` would also cut 0xA0 off a character of UTF-8. */
+/**
+ * Returns a header value without surrounding spaces and tabs. `trim` would also strip the byte
+ * 0xA0, which can be part of a UTF-8 character.
+ */
 function valueIn(text: string, from: number, to: number): string {
   let [begin, end] = [from, to]
   while (begin < end && text.charCodeAt(begin) <= SPACE) begin++
@@ -108,17 +115,22 @@ function valueIn(text: string, from: number, to: number): string {
 
 const SPACE = 0x20
 
+function framingOf(isChunked: boolean, length: string | undefined): BodyFraming {
+  if (isChunked) return 'chunked'
+  return length === undefined ? 'until-close' : Number(length)
+}
+
 function endOfLine(text: string, from: number): number {
   const end = text.indexOf('\r\n', from)
   return end < 0 ? text.length : end
 }
 
-function secondsIn(value: string): number | undefined {
+function keepAliveTimeoutMs(value: string): number | undefined {
   const seconds = /\btimeout=(\d+)/i.exec(value)?.[1]
   return seconds === undefined ? undefined : Number(seconds) * 1_000
 }
 
-function withoutNamed(headers: string[], connection: string): string[] {
+function withoutHopByHop(headers: string[], connection: string): string[] {
   if (connection === '' || connection === ',keep-alive' || connection === ',close') return headers
   const named = new Set(connection.split(',').map((name) => name.trim()))
   named.delete('content-length')

@@ -1,14 +1,11 @@
-/**
- * The part of all requests that may be sent again, and how many a second at any rate: the defaults
- * of Linkerd.
- */
-const RATIO = 0.2
-const LEAST_PER_S = 10
+/** Fraction of requests that may be retried. This and the values below are Linkerd's defaults. */
+const RETRY_RATIO = 0.2
+const MIN_RETRIES_PER_S = 10
 const WINDOW_MS = 10_000
 
 /**
- * How often requests for one slice may be sent again. Its programs may fail because of their load,
- * to which retries add; without a limit they would keep it up.
+ * Limits the retries of requests to one slice. Its programs may be failing from overload, which
+ * unlimited retries would prolong.
  */
 export class RetryBudget {
   #requests = 0
@@ -18,17 +15,18 @@ export class RetryBudget {
     this.#requests++
   }
 
-  /** False when there were too many retries of late. */
+  /** Takes one retry from the budget. Returns false if there were too many recent retries. */
   take(): boolean {
-    if (this.#retries >= RATIO * this.#requests + (LEAST_PER_S * WINDOW_MS) / 1_000) return false
+    const allowed = RETRY_RATIO * this.#requests + (MIN_RETRIES_PER_S * WINDOW_MS) / 1_000
+    if (this.#retries >= allowed) return false
     this.#retries++
     return true
   }
 
-  /** To be called every `periodMs`: the longer ago, the less a request counts. */
+  /** Decays the counters, so that older requests weigh less. Call it every `periodMs`. */
   tick(periodMs: number): void {
-    const kept = 1 - periodMs / WINDOW_MS
-    this.#requests *= kept
-    this.#retries *= kept
+    const decay = 1 - periodMs / WINDOW_MS
+    this.#requests *= decay
+    this.#retries *= decay
   }
 }

@@ -11,21 +11,21 @@ import { CONNECT_MS } from './connection.tcp.ts'
 import { UpstreamSocket } from './upstream-socket.tcp.ts'
 
 /**
- * The connections between this router and those of other nodes, which come to the port for plain
- * HTTP. They always use the pre-shared keys: a process that faces the internet gets no private key
- * of the cluster.
+ * The connections between this router and the routers of other nodes, made on the plain HTTP port.
+ * They always use pre-shared keys, so that an internet-facing process never holds a private key of
+ * the cluster.
  */
 export class RouterLinks {
   readonly #links: PeerLinks
   readonly #listener: ServiceListener
 
-  /** `accept` gets the connections of other routers, decrypted. */
+  /** Creates the links. `accept` receives each decrypted connection from another router. */
   constructor(accept: (socket: Socket) => void, options: LinksOptions) {
     this.#links = new PeerLinks({ ...options, connectToOlder })
     this.#listener = new ServiceListener({ section: 'routing', accept, acceptPeer: accept })
   }
 
-  /** Whether a router takes part that may not be able to encrypt. */
+  /** Reports whether the cluster has a router that may not support encryption. */
   get allowsClear(): boolean {
     return this.#links.allowsClear
   }
@@ -35,7 +35,7 @@ export class RouterLinks {
     this.#listener.use(view)
   }
 
-  /** Undefined when the router at this URL is not reached. */
+  /** Connects to the router at `url`. Resolves with undefined if it is unreachable. */
   async connect(url: string): Promise<Socket | undefined> {
     const peer = { address: routerAddressOf(url) }
     const attempt = () =>
@@ -45,15 +45,18 @@ export class RouterLinks {
       )
     const startMs = performance.now()
     const socket = await attempt()
-    // A router that is being replaced cuts its handshakes, and its successor has the same port.
-    return socket ?? (performance.now() - startMs < CONNECT_MS / 2 ? attempt() : undefined)
+    if (socket !== undefined) return socket
+    // Retry a quick failure once: a router that is being replaced aborts its handshakes, and its
+    // successor listens on the same port.
+    const hasFailedQuickly = performance.now() - startMs < CONNECT_MS / 2
+    return hasFailedQuickly ? attempt() : undefined
   }
 
   acceptUpgrade(socket: Socket): void {
     this.#listener.acceptUpgrade(socket)
   }
 
-  /** The router that replaces this one reports the links from now on. */
+  /** Stops reporting the link status, which the replacement router takes over. */
   stopReports(): void {
     this.#links.close()
   }
@@ -63,13 +66,13 @@ export class RouterLinks {
   }
 }
 
-/** `host:port` of the router at this URL. */
+/** Returns the `host:port` of the router at `url`. */
 export function routerAddressOf(url: string): string {
   const { hostname, port } = new URL(url)
   return `${hostname}:${port || 80}`
 }
 
-/** Routers up to 0.4.0 have no handshake. */
+/** Connects without a handshake, which routers up to 0.4.0 do not support. */
 async function connectToOlder({ address }: PeerAddress): Promise<PeerConnection> {
   const { hostname, port } = new URL(`tcp://${address}`)
   const socket = new UpstreamSocket({ noDelay: true })

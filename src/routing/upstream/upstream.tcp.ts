@@ -12,25 +12,25 @@ import { Ejection } from './ejection.ts'
 import type { RouterLinks } from './router-links.tcp.ts'
 
 export type UpstreamOptions = {
-  /** For logs. */
+  /** The name that appears in logs. */
   readonly name: string
   readonly address: Address
-  /** For the router of another node, with all instances there; `name` is its URL. */
+  /** Set if the upstream is another node's router. `name` is then the router's URL. */
   readonly links: RouterLinks | undefined
   /** Called when the program has failed so often that it should be ejected. */
   readonly failing: () => void
 }
 
-/** The connections to one program, each used for one request at a time. */
+/** The connection pool of one program. Each connection carries one request at a time. */
 export class Upstream {
   readonly #options: UpstreamOptions
   readonly #ejection = new Ejection()
-  #all: Connection[] = []
-  /** The last one was used last. */
+  #connections: Connection[] = []
+  /** Idle connections, with the most recently used one last. */
   #idle: Connection[] = []
   #inFlight = 0
-  readonly #answered = { requests: 0, failures: 0, underWay: 0 }
-  /** Undefined while the program has none, or is about to end. */
+  readonly #stats = { requests: 0, failures: 0, underWay: 0 }
+  /** Undefined if the program does not offer multiplexing, or is shutting down. */
   #multiplexer: Multiplexer | undefined
   #isOpening = false
 
@@ -50,43 +50,43 @@ export class Upstream {
     return this.#options.links !== undefined
   }
 
-  /** Requests that have no answer yet. */
+  /** Returns the number of requests that are waiting for a response. */
   get inFlight(): number {
     return this.#inFlight
   }
 
-  /** Since it was known. */
+  /** Returns the request statistics since this upstream was created. */
   get answered(): Omit<Answered, 'instance'> {
-    return this.#answered
+    return this.#stats
   }
 
   get isEjected(): boolean {
     return this.#ejection.isActive
   }
 
-  /** Returns for how long. */
+  /** Ejects the program, and returns the duration in milliseconds. */
   eject(): number {
     return this.#ejection.begin()
   }
 
-  /** Passes a request on and the answer back, both as they come. Never rejects. */
+  /** Streams the request to the program and the response to the client. Never rejects. */
   forward(upstreamRequest: UpstreamRequest): Promise<ForwardOutcome> {
     this.#inFlight++
     const { links } = this.#options
     if (links !== undefined) return this.#forwardToRouter(upstreamRequest, links)
     const multiplexer = this.#multiplexer
-    if (multiplexer === undefined)
-      return (this.#takeIdle() ?? this.#connect()).forward(upstreamRequest)
-    if (!isShort(upstreamRequest)) return this.#connect().forward(upstreamRequest)
-    return (this.#takeIdle() ?? this.#connect(multiplexer.open())).forward(upstreamRequest)
+    const needsOwnConnection = multiplexer !== undefined && !canMultiplex(upstreamRequest)
+    if (needsOwnConnection) return this.#connect().forward(upstreamRequest)
+    const connection = this.#takeIdle() ?? this.#connect(multiplexer?.open())
+    return connection.forward(upstreamRequest)
   }
 
-  /** To be called every `periodMs`. */
+  /** Updates the load average and the timers. Call it every `periodMs`. */
   tick(periodMs: number): void {
-    this.#answered.underWay += ((this.#inFlight - this.#answered.underWay) * periodMs) / AVERAGE_MS
+    this.#stats.underWay += ((this.#inFlight - this.#stats.underWay) * periodMs) / AVERAGE_MS
     this.#ejection.tick(periodMs)
-    for (const connection of this.#all) connection.tick(periodMs)
-    this.#all = this.#all.filter(({ isOpen }) => isOpen)
+    for (const connection of this.#connections) connection.tick(periodMs)
+    this.#connections = this.#connections.filter(({ isOpen }) => isOpen)
     this.#idle = this.#idle.filter(({ isOpen }) => isOpen)
   }
 
@@ -94,7 +94,7 @@ export class Upstream {
     for (const connection of this.#idle.splice(0)) connection.close()
   }
 
-  /** Ends when the requests under way have their answers. */
+  /** Closes idle connections, and the multiplexer once its requests have completed. */
   close(): void {
     this.closeIdle()
     this.#multiplexer?.close()
@@ -102,21 +102,21 @@ export class Upstream {
 
   async #forwardToRouter(request: UpstreamRequest, links: RouterLinks): Promise<ForwardOutcome> {
     const idle = this.#takeIdle()
-    if (idle?.isEncrypted || (idle && links.allowsClear)) return idle.forward(request)
+    if (idle !== undefined && (idle.isEncrypted || links.allowsClear)) return idle.forward(request)
     idle?.close()
     const socket = await links.connect(this.name)
-    // Meanwhile the client may have disconnected, or the deadline of the route have passed.
-    const isWanted = !request.response.destroyed && !request.response.writableEnded
-    if (socket !== undefined && isWanted) return this.#connect(socket).forward(request)
+    // While connecting, the client may have disconnected or the route's deadline may have passed.
+    const isPending = !request.response.destroyed && !request.response.writableEnded
+    if (socket !== undefined && isPending) return this.#connect(socket).forward(request)
     this.#inFlight--
     if (socket === undefined) this.#count('not-taken', undefined)
     else socket.destroy()
-    return isWanted ? 'not-taken' : 'answered'
+    return isPending ? 'not-taken' : 'answered'
   }
 
   #connect(to: Address | MultiplexedStream | Socket = this.#options.address): Connection {
     const connection = new Connection(to, this.#release)
-    this.#all.push(connection)
+    this.#connections.push(connection)
     return connection
   }
 
@@ -128,10 +128,10 @@ export class Upstream {
 
   readonly #release = (connection: Connection, outcome: ForwardOutcome): void => {
     this.#inFlight--
-    // If one connection was closed, the others are too, or will be soon.
+    // If the program closed one connection, its idle connections are probably closed too.
     if (outcome === 'no-answer') this.closeIdle()
-    const isOfUse = connection.isMultiplexed === (this.#multiplexer !== undefined)
-    if (connection.isIdle && isOfUse) this.#idle.push(connection)
+    const isReusable = connection.isMultiplexed === (this.#multiplexer !== undefined)
+    if (connection.isIdle && isReusable) this.#idle.push(connection)
     else if (connection.isIdle) connection.close()
     if (connection.head?.upgrade === MULTIPLEXER_PROTOCOL) void this.#openMultiplexer()
     this.#count(outcome, connection.head?.status)
@@ -140,20 +140,20 @@ export class Upstream {
   #count(outcome: ForwardOutcome, status: number | undefined): void {
     const hasFailed = this.#isFailure(outcome, status)
     if (hasFailed === undefined) return
-    this.#answered.requests++
-    if (hasFailed) this.#answered.failures++
+    this.#stats.requests++
+    if (hasFailed) this.#stats.failures++
     if (this.#ejection.note(hasFailed)) this.#options.failing()
   }
 
-  /** The program has offered it. */
+  /** Opens a multiplexer after the program has offered one in a response. */
   async #openMultiplexer(): Promise<void> {
     if (this.isRouter || this.#isOpening || this.#multiplexer !== undefined) return
     this.#isOpening = true
-    const left = () => {
+    const onLeave = () => {
       this.#multiplexer = undefined
       this.closeIdle()
     }
-    const multiplexer = await connectMultiplexer(this.#options.address, left)
+    const multiplexer = await connectMultiplexer(this.#options.address, onLeave)
     this.#isOpening = false
     if (!multiplexer?.isOpen) return
     this.#multiplexer = multiplexer
@@ -161,24 +161,31 @@ export class Upstream {
   }
 
   /**
-   * Undefined when it says nothing of the program: a client may leave, and a router is not to blame
-   * for the instances behind it.
+   * Reports whether the outcome counts as a failure of the program. Returns undefined if it says
+   * nothing about the program: a client may disconnect, and a router is not responsible for the
+   * instances behind it.
    */
   #isFailure(outcome: ForwardOutcome, status: number | undefined): boolean | undefined {
     const { isRouter } = this
-    if (outcome === 'answered') return status === undefined ? undefined : status >= 500 && !isRouter
+    if (outcome === 'answered') {
+      if (status === undefined) return undefined
+      return status >= 500 && !isRouter
+    }
     if (outcome === 'not-taken') return true
-    return isRouter || outcome === 'no-json' || outcome === 'too-large' ? undefined : true
+    const isClientError = outcome === 'no-json' || outcome === 'too-large'
+    return isRouter || isClientError ? undefined : true
   }
 }
 
-/** The node gets the average of the requests under way every five seconds. */
+/** Time constant of the moving average of requests in flight, which the node gets every 5 s. */
 const AVERAGE_MS = 4_000
 
-/** Longer bodies have a connection of their own, so that they hold up nobody. */
-const SHORT_BYTES = 64 * 1_024
+/**
+ * Largest multiplexed body. A larger body gets its own connection, so it blocks no other request.
+ */
+const MULTIPLEXED_BODY_BYTES_MAX = 64 * 1_024
 
-function isShort({ request, body, expects }: UpstreamRequest): boolean {
+function canMultiplex({ request, body, expects }: UpstreamRequest): boolean {
   if (body === undefined) return expects !== 'upgrade'
-  return Number(request.headers['content-length'] ?? Number.NaN) <= SHORT_BYTES
+  return Number(request.headers['content-length'] ?? Number.NaN) <= MULTIPLEXED_BODY_BYTES_MAX
 }
