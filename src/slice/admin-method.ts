@@ -1,6 +1,6 @@
 /**
- * Admin methods: what a service offers to operators. The node serves each below
- * `/api/v1/services/<service>/`, checks the caller's right, and writes the audit entry.
+ * Admin methods are the operations that a service offers to operators. The node serves each method
+ * under `/api/v1/services/<service>/`, checks the caller's permission, and writes the audit entry.
  */
 
 import * as z from 'zod/mini'
@@ -16,24 +16,27 @@ export const HttpMethod = z.enum(['GET', 'POST', 'PUT', 'PATCH', 'DELETE'])
 export type HttpMethod = z.output<typeof HttpMethod>
 
 /**
- * The audit entry of a successful change. `subject` is a template such as `token {name}`, filled
- * from the input. Without one the handler writes the entry itself, by calling `audit`.
+ * The audit entry for a successful change. `subject` is a template such as `token {name}`, filled
+ * in from the input. Without a subject, the handler writes the entry by calling `audit`.
  */
 const Audit = z.strictObject({ action: z.string(), subject: z.optional(z.string()) })
 export type Audit = z.output<typeof Audit>
 
-/** A further route to a method. Path parameters, query and JSON body together are its input. */
+/** An additional route to a method. The input merges path parameters, query and JSON body. */
 const AdminAlias = z.strictObject({
   method: HttpMethod,
-  /** Below `/api/v1`, such as `/repositories/{name}`. */
+  /** The path under `/api/v1`, such as `/repositories/{name}`. */
   path: z.string().check(z.regex(/^(?!\/services\b)\/[a-z-]+(?:\/(?:[a-z-]+|\{\w+\+?\}))*$/)),
   status: z.optional(z.literal([200, 201, 202])),
-  /** The field of the input that gets the whole body. */
+  /** The input field that receives the whole body. */
   bodyField: z.optional(z.string()),
 })
 export type AdminAlias = z.output<typeof AdminAlias>
 
-/** An action on everything, or on something: then the handler checks the caller's target. */
+/**
+ * The permission that a method requires. A plain action must be allowed on everything. With
+ * `:somewhere` any target is enough, and the handler checks the actual target.
+ */
 const AdminRight = z.enum([
   'read',
   'deploy',
@@ -44,18 +47,18 @@ const AdminRight = z.enum([
   'delete:somewhere',
 ])
 
-/** An admin method as JSON: in a service's descriptor, and in the answers of the API. */
+/** The JSON description of an admin method, used in service descriptors and API responses. */
 export const AdminMethodInfo = z.object({
-  // `methods` is the route that lists them.
+  // The name `methods` is reserved for the route that lists the methods.
   name: z.string().check(z.regex(/^(?!methods$)[a-z][a-zA-Z0-9-]{0,62}$/)),
   description: z.string(),
   right: AdminRight,
   audit: z.optional(Audit),
-  /** The method changes nothing, and so takes GET as well as POST. */
+  /** The method changes nothing, so it accepts GET as well as POST. */
   readOnly: z.optional(z.boolean()),
-  /** The method's request or response is a stream of bytes. Only for a service inside the node. */
+  /** Which side of the call is a byte stream. Only a service inside the node can stream. */
   streams: z.optional(z.enum(['request', 'response'])),
-  /** Explains valid input when it is not; by default its issues are listed. */
+  /** The error message for invalid input. By default, the validation issues are listed. */
   usage: z.optional(z.string()),
   input: JsonSchema,
   output: JsonSchema,
@@ -63,13 +66,13 @@ export const AdminMethodInfo = z.object({
 })
 export type AdminMethodInfo = z.output<typeof AdminMethodInfo>
 
-/** The declaration of an admin method, which the service and its clients share. */
+/** The declaration of an admin method, shared by the service and its clients. */
 export type AdminSpec<
   Input extends z.ZodMiniType = z.ZodMiniType,
   Output extends z.ZodMiniType = z.ZodMiniType,
 > = Omit<AdminMethodInfo, 'input' | 'output'> & { readonly input: Input; readonly output: Output }
 
-/** How far a long call has come. */
+/** The progress of a long-running call. */
 export const AdminProgress = z.object({
   message: z.string(),
   done: z.optional(z.number()),
@@ -82,12 +85,12 @@ export type AdminCall = {
   readonly principal: Principal
   /** Aborted when the client disconnects or the node stops. */
   readonly signal: AbortSignal
-  /** Cheap, and may be called for every item: the node sends only the latest event. */
+  /** Reports progress. It is cheap enough to call per item: only the latest event is sent. */
   readonly progress: (event: AdminProgress) => void
   readonly audit: WriteAudit
-  /** The client's address, for a service inside the node. */
+  /** The client's address. Only set for a service inside the node. */
   readonly from?: string
-  /** For a method that streams its request. The client sends the bytes once this is called. */
+  /** Opens the body of a streamed request. The client starts sending when this is called. */
   readonly body?: () => AsyncIterable<Uint8Array>
 }
 
@@ -97,10 +100,10 @@ export type Download = { readonly sizeBytes: number; readonly bytes: AsyncIterab
 /** Writes an audit entry, by default with the declared action and the caller as its author. */
 export type WriteAudit = (
   subject: string,
-  more?: Partial<Pick<AuditEvent, 'action' | 'by' | 'detail' | 'artifact'>>,
+  overrides?: Partial<Pick<AuditEvent, 'action' | 'by' | 'detail' | 'artifact'>>,
 ) => Promise<void>
 
-/** The node chooses the HTTP status by `kind`, unless the refusal is a whole problem. */
+/** The error of an admin method. Unless it is a `Problem`, `kind` determines the HTTP status. */
 export type AdminRefusal =
   | { readonly kind: string; readonly detail: string; readonly next?: string }
   | Problem
@@ -111,14 +114,14 @@ export type AdminMethod = {
   invoke(input: unknown, call: AdminCall): Promise<Result<unknown, AdminRefusal>>
 }
 
-/** A value of a schema that the receiver only reads. */
+/** A deeply read-only version of `T`. */
 export type Immutable<T> = T extends string | number | boolean | Uint8Array
   ? T
   : T extends object
     ? { readonly [Key in keyof T]: Immutable<T[Key]> }
     : T
 
-/** Returns the declaration unchanged; only for its type. */
+/** Returns the declaration unchanged. It exists for type inference. */
 export function adminSpec<
   Input extends z.ZodMiniType,
   Output extends z.ZodMiniType,
@@ -150,16 +153,19 @@ export function defineAdminMethod<Input extends z.ZodMiniType, Output extends z.
   }
 }
 
-/** Objects stay open unless they are strict, so that later versions may add fields. */
+/**
+ * Converts a schema to JSON Schema. Objects allow additional properties unless they are strict, so
+ * that later versions can add fields.
+ */
 export function jsonSchemaOf(schema: z.core.$ZodType): JsonSchema {
   const { $schema: _, ...json } = z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any' })
   return json
 }
 
-/** A list of thousands of wrong items would make a huge message. */
+/** Most issues in one message. A list with thousands of invalid items would make it huge. */
 const ISSUES_MAX = 5
 
-/** What is wrong with a value, for a person: `name: Invalid input: expected string.` */
+/** Formats validation issues for a person, such as `name: Invalid input: expected string.` */
 export function describeIssues({ issues }: z.core.$ZodError): string {
   const texts = issues
     .slice(0, ISSUES_MAX)

@@ -3,7 +3,7 @@ import { request as secureRequest } from 'node:https'
 import type { Socket } from 'node:net'
 import { text } from 'node:stream/consumers'
 
-/** An instance's own node, and the token for it. */
+/** The URL of the node that runs an instance, and the token to access it. */
 export type OwnNode = { readonly url: string; readonly token: string; readonly agent?: Agent }
 
 export type NodeRequest = {
@@ -17,11 +17,11 @@ export type NodeResponse = {
   readonly status: number
   readonly headers: IncomingHttpHeaders
   readonly body: string
-  /** Closes when the node ends, if the client's agent keeps it. */
+  /** The socket. If the agent keeps it alive, it closes when the node exits. */
   readonly connection: Socket
 }
 
-/** Sends a request to the node of this instance, once; rejects when there is no answer. */
+/** Sends a request to this instance's node, without retries. Rejects if there is no response. */
 export function askNode(
   { url, token, agent }: OwnNode,
   { method, path, headers, body }: NodeRequest,
@@ -29,7 +29,7 @@ export function askNode(
 ): Promise<NodeResponse> {
   const send = url.startsWith('https:') ? secureRequest : request
   return new Promise((resolve, reject) => {
-    // The path stays apart, since a URL would lose the keys `.` and `..`.
+    // Pass the path separately, because URL parsing would remove the keys `.` and `..`.
     const outgoing = send(url, {
       method,
       path,
@@ -52,7 +52,8 @@ export function askNode(
 }
 
 /**
- * A node with TLS has a certificate for the names that clients use, not for the local address at
- * which its instances reach it. No other machine is on that way, so the certificate is not checked.
+ * TLS options that skip certificate verification. A node's certificate covers the names that
+ * clients use, not the local address that its instances connect to. The connection never leaves
+ * this machine.
  */
 export const ON_THIS_MACHINE = { rejectUnauthorized: false }

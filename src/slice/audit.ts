@@ -1,34 +1,34 @@
 import type { Unavailable } from '../base/port.ts'
 import type { Result } from '../base/result.ts'
 
-/** The audit log, as a service writes to it. Events about artifacts also trigger webhooks. */
+/** A service's access to the audit log. Events about artifacts also trigger webhooks. */
 export type AuditRecorder = {
-  /** Resolves when the event is stored, or when that has failed once: then it is retried. */
+  /** Stores the event. Also resolves if the first attempt fails; the event is then retried. */
   record(event: AuditEvent): Promise<void>
-  /** For hot paths: stores the event with the next batch, within a fraction of a second. */
+  /** Queues the event for the next batch, which is stored within a second. Use it on hot paths. */
   enqueue(event: AuditEvent, stamp?: EventStamp): void
   /**
-   * Tries to store all events so far. `dropped`: some event since the last call will never be
-   * stored. Absent on nodes up to 0.4.0, which ignore stamps too.
+   * Tries to store all queued events. Returns `dropped` if an event since the previous call will
+   * never be stored. Absent on nodes up to 0.4.0, which also ignore stamps.
    */
   confirm?(): Promise<'stored' | 'pending' | 'dropped'>
   /** Reads the events of all nodes in pages, newest first. Absent on nodes up to 0.5.0. */
   eventsSince?(sinceMs: number): AsyncIterable<Result<readonly AuditEvent[], Unavailable>>
 }
 
-/** Identifies an event. Enqueued twice, it has one entry in the log, and one `webhook-id`. */
+/** The identity of an event. An event enqueued twice gets one log entry and one `webhook-id`. */
 export type EventStamp = {
   readonly timeMs: number
-  /** Names one run of a process, whose events `sequence` counts. */
+  /** Identifies one run of a process. `sequence` numbers the events of that run. */
   readonly source: string
   readonly sequence: number
 }
 
-/** A change that has been made. It must not contain secrets. */
+/** A completed change. It must not contain secrets. */
 export type AuditEvent = {
   /** The name of the principal, or of the scheduled job, such as `clean-up`. */
   readonly by: string
-  /** The client's address; absent for what the server does by itself. */
+  /** The client's address. Absent for actions that the server initiates. */
   readonly from?: string | undefined
   /** A verb, such as `deploy`, `apply` or `delete`. */
   readonly action: string
@@ -36,33 +36,34 @@ export type AuditEvent = {
   readonly subject: string
   readonly detail?: string | undefined
   readonly artifact?: ArtifactChange | undefined
-  /** Only for webhooks; the log does not keep it. */
+  /** Sent to webhooks, but not stored in the log. */
   readonly alert?: AdvisoryAlert | undefined
 }
 
-/** A new advisory, and what it hits. */
+/** A new advisory, and the running jars and releases that it affects. */
 export type AdvisoryAlert = {
   readonly advisory: { readonly id: string; readonly severity: string }
   readonly running: readonly (AlertHit & { readonly blueprint: string; readonly slice: string })[]
-  /** Each affected release of the last 30 days. */
+  /** The affected releases of the last 30 days. */
   readonly released: readonly (AlertHit & { readonly repository: string })[]
 }
 
 type AlertHit = {
-  /** These two are `g:a:v`: what has the library, and the library. */
+  /** Coordinates (`g:a:v`) of the artifact that contains the vulnerable library. */
   readonly artifact: string
+  /** Coordinates of the vulnerable library. */
   readonly component: string
-  /** Only the name of a file says that it is the library. */
+  /** True if the library was identified only by a file name. */
   readonly isProbable?: boolean | undefined
   readonly fixedIn?: string | undefined
 }
 
-/** A file or directory that has appeared in a hosted repository, or has left it. */
+/** A file or directory that was added to or removed from a hosted repository. */
 export type ArtifactChange = {
   readonly change: 'deployed' | 'deleted'
   readonly repository: string
   readonly path: string
-  /** The coordinates, as far as they are known. */
+  /** The Maven coordinates, where known. */
   readonly groupId?: string | undefined
   readonly artifactId?: string | undefined
   readonly version?: string | undefined

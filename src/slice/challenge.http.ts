@@ -4,17 +4,19 @@ import type { Problem } from './problem.ts'
 
 export const DEFAULT_REALM = 'aether'
 
-/** RFC 7617; Maven sends its credentials only after it has been asked for them. */
+/**
+ * Returns the Basic challenge header (RFC 7617). Maven sends credentials only after a challenge.
+ */
 export function challengeFor(realm: string) {
   return { 'WWW-Authenticate': `Basic realm="${realm}", charset="UTF-8"` }
 }
 
-/** The node puts the realm of its settings into each challenge that it sends. */
+/** The default challenge. The node replaces its realm with the configured realm when sending it. */
 export const CHALLENGE = challengeFor(DEFAULT_REALM)
 
 /**
- * The answer to a caller who is not allowed to do this: 401 asks for credentials, 403 means that
- * they are not sufficient.
+ * Returns the response for a denied request: 401 to prompt an anonymous caller for credentials, or
+ * 403 if the credentials are insufficient.
  */
 export function challengeOf(
   { isAnonymous, name, instanceOf, explainLimit }: Principal,
@@ -35,13 +37,16 @@ export function challengeOf(
   return { problem: { status: 403, title: 'Forbidden', detail }, headers: {} }
 }
 
-/** Says that a personal token allows less than its user's grants. */
+/** Returns a hint that a personal token allows less than its user's grants, or an empty string. */
 export function limitHint(limit: string | undefined): string {
   if (limit === undefined) return ''
   return ` However, ${limit}. Create a token without that limit, under My tokens in the console.`
 }
 
-/** How the instances of a blueprint get rights in the repository; nothing for other principals. */
+/**
+ * Returns a hint on granting a blueprint access to the repository. It is empty for principals that
+ * are not instances of a blueprint.
+ */
 export function grantHint(instanceOf: string | undefined): string {
   if (instanceOf === undefined || instanceOf.startsWith('service.')) return ''
   return ` Make sure that the blueprint ${instanceOf} has "artifact-repo" in its "requires" list. Then grant it access: aether grant blueprint:${shellWord(instanceOf)} <action>`

@@ -1,9 +1,9 @@
 import { CallError, type CallErrorKind } from 'aether/slice'
 
 /**
- * An error of a map, a cache or the routes. It names a `method`, so it is never taken for the
- * answer of the method that lets it through: `overloaded` would tell that method's caller that
- * nothing has run, and the call would be repeated.
+ * Creates the error of a map, cache or route operation. It sets `method`, so that the error is not
+ * passed on to the caller when a slice's method lets it propagate. That caller would take
+ * `overloaded` to mean that nothing has run, and would retry.
  */
 export function contextError(kind: CallErrorKind, message: string): CallError {
   return new CallError(kind, message, { method: 'context' })

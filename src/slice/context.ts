@@ -10,15 +10,15 @@ import type { Remotes } from './remotes.ts'
 import type { RepositoryHost } from './repository.ts'
 
 /**
- * The `SliceContext` of the service that runs inside the node. It has the same ports, without a
- * namespace since its data is older than those, and serves HTTP on the node's own port.
+ * The `SliceContext` of the service that runs inside the node. It has the same ports, but no
+ * namespace, because its data predates namespaces. It serves HTTP on the node's own port.
  */
 export type InlineContext = Pick<
   SliceContext,
   'identity' | 'clock' | 'deletionClock' | 'newRequestId' | 'control'
 > &
   RepositoryHost & {
-    /** The slice's settings, as checked by its own `settings`; empty when it has none. */
+    /** The slice's settings, validated by its `settings` schema. Empty if it declares none. */
     readonly configuration: unknown
     readonly log: Log
     readonly metrics: Metrics
@@ -26,14 +26,14 @@ export type InlineContext = Pick<
     readonly blobs: Omit<ServiceBlobs, 'newReference'>
     readonly http: HttpMounts
     readonly remotes: Remotes
-    /** These two are absent on nodes of 0.2.0. */
+    /** `audit` and `hosting` are absent on 0.2.0 nodes. */
     readonly audit?: AuditRecorder
     readonly hosting?: Hosting
-    /** Absent on nodes of 0.2.0. */
+    /** Absent on 0.2.0 nodes. */
     readonly javaLibrary?: JavaLibrary
   }
 
-/** Structured logging; fields are logged as they are, so never pass a secret. */
+/** A structured logger. Fields are logged verbatim, so never pass a secret. */
 export type Log = {
   info(fields: LogFields, message: string): void
   warn(fields: LogFields, message: string): void
@@ -42,38 +42,38 @@ export type Log = {
 
 export type LogFields = Readonly<Record<string, unknown>>
 
-/** Metrics by their Prometheus name; a name belongs to one slice. */
+/** A registry of Prometheus metrics. Each metric name belongs to one slice. */
 export type Metrics = {
   counter<Label extends string>(
     name: string,
     help: string,
     labels: readonly Label[],
   ): (labels: Readonly<Record<Label, string>>, by?: number) => void
-  /** `collect` is called for each scrape. Nodes of release 0.2.0 have no gauges. */
+  /** Registers a gauge. `collect` is called on each scrape. Absent on 0.2.0 nodes. */
   gauge?<Label extends string>(
     name: string,
     help: string,
     labels: readonly Label[],
     collect: () => Promise<readonly { labels: Record<Label, string>; value: number }[]>,
   ): void
-  /** Like `gauge`, for a total that only grows. Absent on nodes up to 0.3.0. */
+  /** Like `gauge`, but for a value that only increases. Absent on nodes up to 0.3.0. */
   readonly total?: Metrics['gauge']
-  /** Shows the slice's background jobs. Absent on nodes up to 0.3.0. */
+  /** Publishes the status of the slice's background jobs. Absent on nodes up to 0.3.0. */
   jobs?(statuses: () => readonly JobStatus[]): void
 }
 
 export type HttpMounts = {
   /**
-   * Sends every request whose raw target begins with `prefix` (`/name/`) to `handler`, until the
-   * slice stops. Throws when another slice serves that.
+   * Routes every request whose raw target begins with `prefix` (`/name/`) to `handler`, until the
+   * slice stops. Throws if another slice has mounted the prefix.
    */
   mount(prefix: string, handler: HttpHandler): void
 }
 
 /**
- * Answers one request completely. The raw request and response of the platform's HTTP server, since
- * wrapping them halves the throughput. A rejection is answered with 500 by the node, or ends the
- * connection if the head was sent.
+ * Handles one request to completion. It gets Node's raw request and response, because wrapping them
+ * halves the throughput. If it rejects, the node responds with 500, or closes the connection if the
+ * headers were already sent.
  */
 export type HttpHandler = (exchange: Exchange) => Promise<void> | void
 
@@ -82,16 +82,16 @@ export type Exchange = {
   readonly response: ServerResponse
   readonly principal: Principal
   readonly requestId: string
-  /** The client's address, also behind a trusted proxy. Absent on nodes up to 0.4.0. */
+  /** The client's address, resolved through trusted proxies. Absent on nodes up to 0.4.0. */
   readonly clientAddress?: string
   /**
-   * Call this after every decision that needs no body and before the first read of it. It answers
-   * `Expect: 100-continue`; until then the client does not send the body.
+   * Responds to `Expect: 100-continue`, after which the client sends the body. Call it after all
+   * checks that do not need the body, and before reading the body.
    */
   acceptBody(): void
   /**
-   * Answers with the problem, so that even a client in the middle of sending a body can read it. No
-   * part of an answer may have been sent before.
+   * Responds with the problem, in a way that a client can read even while it is sending a body.
+   * Must be called before any part of the response is sent.
    */
   refuse(problem: Problem, headers?: Readonly<Record<string, string>>): void
 }

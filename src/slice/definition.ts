@@ -3,8 +3,8 @@ import type { AdminMethod } from './admin-method.ts'
 import type { InlineContext } from './context.ts'
 
 /**
- * The part of the Standard Schema interface (standardschema.dev, version 1) that the platform
- * calls, so that a slice may describe its methods with the validation library of its choice.
+ * The subset of the Standard Schema interface (standardschema.dev, version 1) that the platform
+ * uses. It lets a slice describe its methods with any validation library.
  */
 export type Schema<T> = {
   readonly '~standard': {
@@ -20,28 +20,25 @@ export type SchemaResult<T> =
 
 export type SchemaIssue = {
   readonly message: string
-  /** The path of the faulty value, from the outermost table inwards. */
+  /** The path of the invalid value, starting at the outermost table. */
   readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined
 }
 
-/** The settings of a slice in `aether.toml`; each can also be a variable `AETHER_<NAME>`. */
+/** A slice's settings in `aether.toml`. Each can also be set as the variable `AETHER_<NAME>`. */
 export type SliceSettings<T = unknown> = {
   /** The slice's own top-level keys, in snake_case. */
   readonly names: readonly string[]
-  /** Checks the table of given settings as written; its output becomes the configuration. */
+  /** Validates the raw settings table. Its output becomes the slice's configuration. */
   readonly schema: Schema<T>
 }
 
 /** A method that other slices call by name. */
 export type Method<Out = unknown> = {
-  /**
-   * Checks what arrives, since types are gone at run time, and runs the method. Rejects on input
-   * that does not fit.
-   */
+  /** Validates the input and runs the method. Rejects if the input is invalid. */
   invoke(input: unknown): Promise<Out>
 }
 
-/** The methods of a slice that fulfil a contract, which is an object of functions. */
+/** The methods of a slice that implements `Contract`, an object type of functions. */
 export type MethodsFor<Contract> = Slice['methods'] & {
   readonly [Name in keyof Contract]: Contract[Name] extends (input: never) => Promise<infer Out>
     ? Method<Out>
@@ -49,8 +46,8 @@ export type MethodsFor<Contract> = Slice['methods'] & {
 }
 
 /**
- * The caller's side of a contract whose functions resolve with results. A rejection, such as that
- * of a slice that is not active, becomes the refusal `unavailable`.
+ * Returns a client for a contract whose functions resolve with a `Result`. A rejection, for example
+ * from an inactive slice, becomes the error `unavailable`.
  */
 export function methodClient<Contract extends object>(
   call: (method: string, input: unknown) => Promise<unknown>,
@@ -64,28 +61,28 @@ export function methodClient<Contract extends object>(
   })
 }
 
-/** What the module named by `Slice-Main` exports as `slice`. */
+/** The `slice` export of the module that `Slice-Main` names. */
 export type Slice = {
-  /** Checked before the node listens; wrong settings end its start. */
+  /** Validated before the node listens. Invalid settings abort the node's start. */
   readonly settings?: SliceSettings | undefined
   readonly methods: Readonly<Record<string, Method>>
-  /** What operators can call, through the management API. */
+  /** The methods that operators can call through the management API. */
   readonly admin?: readonly AdminMethod[] | undefined
   /**
-   * Resolves when the slice can serve; until then nothing reaches it. Rejecting puts it into
-   * FAILED.
+   * Starts the slice, which receives no calls until this resolves. A rejection moves it to the
+   * state FAILED.
    */
   start(context: InlineContext): Promise<void>
   /** Resolves when the slice has stopped completely. */
   stop(): Promise<void>
 }
 
-/** Returns the slice unchanged; only for its type. */
+/** Returns the slice unchanged. It exists for type checking. */
 export function defineSlice(slice: Slice): Slice {
   return slice
 }
 
-/** A method whose input `schema` describes. */
+/** Defines a method whose input is validated by `schema`. */
 export function defineMethod<In, Out>(
   schema: Schema<In>,
   call: (input: In) => Promise<Out>,

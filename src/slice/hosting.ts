@@ -3,48 +3,50 @@ import type { Digest } from '../base/ids.ts'
 import type { Unavailable } from '../base/port.ts'
 import type { Result } from '../base/result.ts'
 
-/** What a service may ask of the node and the platform that run it. */
+/** The functions that the node and the platform provide to a service that they run. */
 export type Hosting = {
   /**
-   * The disk that decides deletions for space: a majority of the members is at least as short. On
-   * nodes up to 0.3.0 it is their own.
+   * Returns the disk space on which to base deletions that free space. A majority of the members
+   * has at most this much. Nodes up to 0.3.0 return their own disk space.
    */
   freeSpace(): Promise<DiskSpace>
-  /** The disk of each member, as of its last heartbeat. Absent on nodes up to 0.6.0. */
+  /** Returns each member's disk space as of its last heartbeat. Absent on nodes up to 0.6.0. */
   readonly disks?: () => Promise<readonly MemberDisk[]>
   /** Absent on nodes up to 0.3.0. */
   readonly reclaim?: Reclaim
-  /** The coordinates of the jars that blueprints and services run. */
+  /** Returns the coordinates of the jars that blueprints and services run. */
   artifactsInUse(): Promise<Result<readonly string[], Unavailable>>
-  /** The same jars, with who runs them. */
+  /** Returns the jars that blueprints and services run, each with its blueprint or service. */
   runningJars(): Promise<Result<readonly RunningJar[], Unavailable>>
-  /** What the applications run, with their pinned class paths. Absent on nodes up to 0.3.0. */
+  /** Returns the running builds with their pinned class paths. Absent on nodes up to 0.3.0. */
   readonly runningBuilds?: () => Promise<Result<readonly RunningBuild[], Unavailable>>
-  /** Changes when the restore of a backup begins and ends. Undefined if there was none. */
+  /** Returns a value that changes when a restore begins or ends, or undefined if none has run. */
   restoreState(): Promise<Result<string | undefined, Unavailable>>
   /**
-   * Names the period since the stored data was last written by others than this service from
-   * `version` on: by an older one, or by a restore. Undefined while that may go on. It asks no other
-   * node. Absent on nodes up to 0.4.0.
+   * Returns an id for the period in which only this service, at `version` or later, has written the
+   * stored data. A restore or an older version starts a new period. Returns undefined while either
+   * may still write. Does not contact other nodes. Absent on nodes up to 0.4.0.
    */
   readonly generation?: (version: string) => string | undefined
-  /** True too when that is unknown. Absent on nodes up to 0.4.0. */
+  /** Reports whether a backup is running, or true if unknown. Absent on nodes up to 0.4.0. */
   readonly isBackupRunning?: () => Promise<boolean>
   /**
-   * Rules out older versions of this service, until it is called with undefined. Refused while one
-   * of them runs, or a node that would not keep to this.
+   * Prevents older versions of this service from running, until it is called with undefined. Fails
+   * while an older version is running, or a node that cannot enforce the restriction.
    */
   requireVersion(version: string | undefined): Promise<Result<void, VersionRefusal>>
 }
 
-/** `space` is undefined for a member that is down, or has not reported it yet. */
+/** A member's disk. `space` is undefined if the member is down or has not reported yet. */
 export type MemberDisk = { readonly node: string; readonly space: DiskSpace | undefined }
 
-/** Whether a deletion for space would bring any. */
+/** Checks of whether deleting data would free disk space. */
 export type Reclaim = {
-  /** True on one node of the cluster, and on none while a backup keeps deleted blobs. */
+  /**
+   * Returns true on one node of the cluster, and on no node while a backup retains deleted blobs.
+   */
   readonly isAllowed: () => Promise<boolean>
-  /** Whether the blob lies on the disks, and goes when one reference is released. */
+  /** Reports whether the blob is on the nodes' disks, and releasing one reference deletes it. */
   readonly freesDisk: (digest: Digest) => Promise<boolean>
 }
 
@@ -53,24 +55,24 @@ export type RunningJar = {
   readonly name: string
   /** The slice, if a blueprint runs the jar. */
   readonly slice?: string
-  /** The jar's coordinates, which end with its version. */
+  /** The jar's coordinates, including its version. */
   readonly artifact: string
 }
 
-/** A jar in the blob store. `artifact` are its coordinates, which end with its version. */
+/** A jar in the blob store. `artifact` holds its coordinates, including the version. */
 export type PinnedJar = {
   readonly artifact: string
   readonly digest: Digest
   readonly sizeBytes: number
 }
 
-/** One build of a slice: the desired one, that of a canary, or one that is being replaced. */
+/** One build of a slice: the desired build, a canary, or a build that is being replaced. */
 export type RunningBuild = {
   readonly blueprint: string
   readonly slice: string
   readonly role: 'desired' | 'canary' | 'previous'
   readonly jar: PinnedJar
-  /** Only a thin jar has one. */
+  /** The class path of a thin jar. Undefined for other jars. */
   readonly classPath: readonly PinnedJar[] | undefined
   readonly instances: readonly { readonly id: string; readonly node: string }[]
 }

@@ -20,7 +20,7 @@ export type SliceJar = {
   readonly module: Uint8Array
 }
 
-/** What the jar of a service says of itself. It may be a program in Java, which is no slice. */
+/** The metadata in a service's jar. `manifest` is undefined for a Java program. */
 export type ServiceJar = {
   readonly manifest: SliceManifest | undefined
   readonly descriptor: ServiceDescriptor | undefined
@@ -29,21 +29,18 @@ export type ServiceJar = {
 export type JarRefusal = { readonly kind: 'not-a-slice' | 'malformed'; readonly detail: string }
 
 /**
- * A manifest is a few lines; a bundled service is some hundred kilobytes. Larger entries are bombs,
- * not slices.
+ * Size limits against zip bombs. A manifest has a few lines, and a bundled service has a few
+ * hundred kilobytes.
  */
 const MANIFEST_BYTES_MAX = 64 * 1_024
 const DESCRIPTOR_BYTES_MAX = 256 * 1_024
 const MODULE_BYTES_MAX = 16 * 1_024 * 1_024
 const ENTRIES_MAX = 10_000
 
-/** The remedy when a bundled jar cannot be run. */
+/** The advice to print when a bundled jar cannot be run. */
 export const INSTALL_AGAIN = 'Install this version again; in a checkout run `npm run compile`.'
 
-/**
- * Reads the jar at `path`. Entries are read into memory; nothing of it is ever written under a name
- * from inside.
- */
+/** Reads the slice jar at `path` into memory. Entry names are never used as file system paths. */
 export async function readSliceJar(path: string): Promise<Result<SliceJar, JarRefusal>> {
   try {
     const bytes = await readFile(path)
@@ -67,7 +64,7 @@ export async function readSliceJar(path: string): Promise<Result<SliceJar, JarRe
   }
 }
 
-/** Reads the manifest and the descriptor of the jar at `path`, and nothing else of it. */
+/** Reads only the manifest and the descriptor of the jar at `path`. */
 export async function readServiceJar(path: string): Promise<Result<ServiceJar, JarRefusal>> {
   let zip: ZipFile | undefined
   try {
@@ -90,17 +87,17 @@ export async function readServiceJar(path: string): Promise<Result<ServiceJar, J
 }
 
 /**
- * Imports the jar's module and returns what it exports as `slice`; rejects with `slice-refused`
- * when that is not a slice. The module is written to `<directory>/<digest>/main.mjs` first: the
- * name depends on the content, so two versions never share a module, a half-written file is never
- * imported, and stack traces name a file that exists.
+ * Imports the jar's module and returns its `slice` export. Rejects with `slice-refused` if that
+ * export is not a slice. The module is first written atomically to `<directory>/<digest>/main.mjs`,
+ * so two versions never share a module, a half-written file is never imported, and stack traces
+ * name a file that exists.
  */
 export async function loadSlice(jar: SliceJar, directory: string): Promise<Slice> {
-  const home = join(directory, jar.digest)
-  await mkdir(home, { recursive: true })
-  const file = join(home, 'main.mjs')
-  const found = await readFile(file).catch(() => undefined)
-  if (!found?.equals(jar.module)) await writeDurably(file, jar.module)
+  const moduleDirectory = join(directory, jar.digest)
+  await mkdir(moduleDirectory, { recursive: true })
+  const file = join(moduleDirectory, 'main.mjs')
+  const existing = await readFile(file).catch(() => undefined)
+  if (!existing?.equals(jar.module)) await writeDurably(file, jar.module)
   const loaded = await importModule(file, jar.manifest)
   if (!exportsSlice(loaded)) {
     throw new AetherError(
@@ -112,7 +109,7 @@ export async function loadSlice(jar: SliceJar, directory: string): Promise<Slice
   return loaded.slice
 }
 
-/** A module that cannot be loaded is the jar's fault, so the refusal names the jar. */
+/** Imports a module. If that fails, the error names the jar that contains the module. */
 async function importModule(file: string, manifest: SliceManifest): Promise<unknown> {
   try {
     return await import(pathToFileURL(file).href)
@@ -152,7 +149,7 @@ async function readEntry(zip: ZipFile, entry: Entry | undefined, limit: number):
   const parts: Buffer[] = []
   for await (const part of await zip.openReadStreamPromise(entry)) parts.push(part as Buffer)
   const content = Buffer.concat(parts)
-  // yauzl leaves this to its callers.
+  // yauzl does not verify checksums.
   if (crc32(content) !== entry.crc32) throw new Error(`${entry.fileName} is damaged`)
   return content
 }

@@ -1,9 +1,9 @@
 /**
- * The life of a slice on one node, sans-IO: the caller does the work of a transitional state and
- * reports the outcome.
+ * The lifecycle of a slice on one node, as a sans-IO state machine. The caller does the work of
+ * each transitional state and reports the outcome.
  *
- * Command states (LOAD, ACTIVATE, DEACTIVATE) come from the platform; the others are reported by
- * the node. A state ending in -ING is transitional and has a time limit; FAILED is never left.
+ * The platform sets the command states (LOAD, ACTIVATE, DEACTIVATE), and the node reports the
+ * others. A state ending in -ING is transitional and has a time limit. FAILED is final.
  */
 export type SliceState =
   | 'LOAD'
@@ -19,8 +19,8 @@ export type SliceState =
 export type LifecycleInput = 'begin' | 'done' | 'failed' | 'activate' | 'deactivate'
 
 /**
- * How long each kind of work may take: a jar may be large, a service opens its stores, a stop
- * drains requests.
+ * Time limits of the transitional states. Loading may read a large jar, activating opens the
+ * service's stores, and deactivating drains requests.
  */
 const LIMITS_MS: Readonly<Partial<Record<SliceState, number>>> = {
   LOADING: 120_000,
@@ -42,12 +42,12 @@ const TRANSITIONS: Readonly<
   FAILED: {},
 }
 
-/** The next state, or undefined when the input does not fit the state. */
+/** Returns the next state, or undefined if the input is not valid in this state. */
 export function step(state: SliceState, input: LifecycleInput): SliceState | undefined {
   return TRANSITIONS[state][input]
 }
 
-/** How long a transitional state may last, in milliseconds; undefined for the others. */
+/** Returns the time limit of a transitional state, or undefined for other states. */
 export function limitMsOf(state: SliceState): number | undefined {
   return LIMITS_MS[state]
 }

@@ -1,11 +1,11 @@
 import { err, ok, type Result } from '../base/result.ts'
 
-/** Where the manifest is inside a jar (JAR File Specification). */
+/** Path of the manifest inside a jar (JAR File Specification). */
 export const MANIFEST_PATH = 'META-INF/MANIFEST.MF'
 
 /**
- * The groupId of infrastructure services: slices of the platform itself, which only administrators
- * deploy.
+ * The groupId of infrastructure services, the platform's own slices. Only administrators can deploy
+ * them.
  */
 export const SERVICE_GROUP = 'dev.aether.infra'
 
@@ -25,9 +25,9 @@ export type ManifestRefusal = {
 }
 
 /**
- * Reads the main section of a jar's manifest: `Slice-Artifact: g:a:v` and `Slice-Main:
- * path/in/jar.mjs` make a slice, `Slice-Isolation` is `process` unless it says `inline`. A jar
- * without them is an ordinary artifact.
+ * Parses the main section of a jar's manifest. A slice has the attributes `Slice-Artifact`
+ * (`g:a:v`) and `Slice-Main` (the module's path), and a jar without them is an ordinary artifact.
+ * `Slice-Isolation` defaults to `process`.
  */
 export function parseManifest(text: string): Result<SliceManifest, ManifestRefusal> {
   const attributes = parseAttributes(text)
@@ -53,7 +53,9 @@ export function parseManifest(text: string): Result<SliceManifest, ManifestRefus
   return ok({ groupId, artifactId, version, main, isolation })
 }
 
-/** The manifest of a slice jar, with the 72-byte line rule of the JAR specification kept. */
+/**
+ * Formats the manifest of a slice jar, within the JAR specification's limit of 72 bytes per line.
+ */
 export function formatManifest(manifest: SliceManifest): string {
   const { groupId, artifactId, version, main, isolation } = manifest
   const lines = [
@@ -67,7 +69,7 @@ export function formatManifest(manifest: SliceManifest): string {
 
 const LINE_BYTES_MAX = 70
 
-/** Breaks a line as the JAR specification requires; its characters count as one byte each. */
+/** Folds a long line as the JAR specification requires. Assumes one byte per character. */
 export function foldLine(line: string): string {
   const parts = [line.slice(0, LINE_BYTES_MAX)]
   for (let at = LINE_BYTES_MAX; at < line.length; at += LINE_BYTES_MAX - 1) {
@@ -77,8 +79,8 @@ export function foldLine(line: string): string {
 }
 
 /**
- * The main section of a manifest, by lowercase names. A line that begins with a space continues the
- * one before; a blank line ends the section.
+ * Parses the main section of a manifest into attributes with lowercase names. A line that begins
+ * with a space continues the previous line, and a blank line ends the section.
  */
 export function parseAttributes(text: string): Map<string, string> {
   const unfolded = text.replace(/\r\n?/g, '\n').replace(/\n /g, '')

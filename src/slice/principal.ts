@@ -1,26 +1,27 @@
-/** Who sends a request, and the one rule that decides what they may do. */
+/** Principals, which identify the sender of a request, and the rule that authorizes them. */
 
-/** Each action includes those before it. */
+/** The actions in ascending order. Each action implies the ones before it. */
 export const ACTIONS = ['read', 'deploy', 'delete', 'administer'] as const
 
 export type Action = (typeof ACTIONS)[number]
 
-/** A part of the stored artifacts. An absent field means all repositories, or all groups. */
+/** A subset of the stored artifacts. An absent field means all repositories, or all groups. */
 export type Target = {
-  /** A hosted or a proxy repository. A group repository is decided for each of its members. */
+  /** A hosted or proxy repository. Access to a group repository is checked per member. */
   readonly repository?: string | undefined
-  /** With all groups below it. */
+  /** A groupId, including its subgroups. */
   readonly groupId?: string | undefined
-  /** Only this artifact of the group. */
+  /** Limits the target to one artifact of the group. */
   readonly artifactId?: string | undefined
 }
 
-/** Permissions only add: there is no way to deny something. */
+/** An allowed action on a target. Permissions are additive: there are no deny rules. */
 export type Permission = Pick<Target, 'repository'> & {
   readonly action: Action
   /**
-   * A group with all below it, or one artifact as `groupId:artifactId`. Nodes and services of 0.3.0
-   * would ignore a further field and allow the whole group, but no path has a group with a colon.
+   * A groupId with its subgroups, or one artifact as `groupId:artifactId`. The artifact is not a
+   * separate field, because 0.3.0 nodes and services would ignore it and allow the whole group. For
+   * them, a groupId with a colon matches nothing.
    */
   readonly groupId?: string | undefined
 }
@@ -29,67 +30,72 @@ export function isForArtifact({ groupId }: Pick<Permission, 'groupId'>): boolean
   return groupId?.includes(':') === true
 }
 
-/** All that a permission is about. */
+/** Returns the target that a permission covers. */
 export function targetOf({ repository, groupId: named }: Omit<Permission, 'action'>): Target {
   const [groupId, artifactId] = named?.split(':') ?? []
   return { repository, groupId, artifactId }
 }
 
-/** The authenticated sender of a request. The handler decides with `may`. */
+/** The authenticated sender of a request. Handlers authorize it with `may`. */
 export type Principal = {
-  /** A token's name, `user:<name>`, `trust:<rule>` or `anonymous`. Never the token. */
+  /** A token name, `user:<name>`, `trust:<rule>` or `anonymous`. Never the token itself. */
   readonly name: string
   readonly isAnonymous: boolean
   /**
-   * Whether the action is allowed on all of `target`, which is everything by default. Code that
-   * knows nothing of targets therefore refuses a principal whose rights are limited.
+   * Reports whether the action is allowed on all of `target`. The default target is everything, so
+   * code that is unaware of targets denies a principal with limited permissions.
    */
   may(action: Action, target?: Target): boolean
-  /** What `may` decides by. Absent on nodes of 0.2.0, where every right is on everything. */
+  /**
+   * The permissions that `may` checks. Absent on 0.2.0 nodes, whose permissions have no targets.
+   */
   readonly permissions?: readonly Permission[] | undefined
-  /** The person and the name of the token, if the token comes straight from a sign-in. */
+  /** The user and the token name, if the token was issued directly by a sign-in. */
   readonly login?: { readonly user: string; readonly token: string } | undefined
   /**
-   * Of a personal token: says how the token is limited, if its user has this permission and the
-   * token does not. It is not sent to other processes.
+   * Explains why a personal token is missing a permission that its user has. Returns undefined in
+   * all other cases. It is not sent to other processes.
    */
   readonly explainLimit?: ((needed: Permission) => string | undefined) | undefined
-  /** When an earlier user with this name was removed. Older records mean that user. */
+  /** When an earlier user with this name was removed. Older records refer to that user. */
   readonly nameReusedMs?: number | undefined
-  /** The one blueprint that it may update; administrators may apply any. */
+  /** The only blueprint that this principal may update. Administrators may apply any blueprint. */
   readonly releases?: string | undefined
-  /** The closed site for which the files that it asks for are noted, if any. */
+  /** The air-gapped site for which this principal's downloads are recorded, if any. */
   readonly records?: string | undefined
-  /** The blueprint or service whose instance it is, if any. */
+  /** The blueprint or service that this principal is an instance of, if any. */
   readonly instanceOf?: string | undefined
 }
 
-/** Adds `may` to the plain data of a principal, which can be sent as JSON. */
+/** Creates a principal from its serializable data by adding `may`. */
 export function createPrincipal(data: Omit<Principal, 'may'>): Principal {
   const index = new PermissionIndex(data.permissions ?? [])
   return { ...data, may: (action, target) => index.find(action, target) !== undefined }
 }
 
-/** Whether the action is allowed on any part of `target`. Takes time for each permission. */
+/**
+ * Reports whether the action is allowed on any part of `target`. Linear in the number of
+ * permissions.
+ */
 export function maySomewhere(principal: Principal, action: Action, target: Target = {}): boolean {
   const { repository, groupId, artifactId } = target
   const named = artifactId === undefined ? groupId : `${groupId}:${artifactId}`
-  const wanted = { action, repository, groupId: named }
-  const isPart = (permission: Permission) => intersect(permission, wanted)?.action === action
-  return principal.may(action, target) || principal.permissions?.some(isPart) === true
+  const requested = { action, repository, groupId: named }
+  const overlaps = (permission: Permission) => intersect(permission, requested)?.action === action
+  return principal.may(action, target) || principal.permissions?.some(overlaps) === true
 }
 
-/** What both permissions allow; undefined when they have nothing in common. */
+/** Returns the intersection of two permissions, or undefined if they do not overlap. */
 export function intersect(a: Permission, b: Permission): Permission | undefined {
   const repository = a.repository ?? b.repository
   if (b.repository !== undefined && b.repository !== repository) return undefined
   const [outer, inner] = isWithin(b.groupId, a.groupId) ? [a, b] : [b, a]
   if (!isWithin(inner.groupId, outer.groupId)) return undefined
-  const action = includes(a.action, b.action) ? b.action : a.action
+  const action = implies(a.action, b.action) ? b.action : a.action
   return { action, repository, groupId: inner.groupId }
 }
 
-/** Such as `deploy com.acme in releases`, or `read everything`. */
+/** Formats a permission, such as `deploy com.acme in releases` or `read everything`. */
 export function describePermission({ action, repository, groupId }: Permission): string {
   if (action === 'administer') return action
   const where = repository === undefined ? '' : ` in ${repository}`
@@ -98,24 +104,26 @@ export function describePermission({ action, repository, groupId }: Permission):
 
 type ByRepository<P> = Map<string | undefined, Map<string | undefined, P>>
 
-/** Finds the permission that allows an action, in a time that is independent of their number. */
+/** Finds a permission that allows an action, in time independent of the number of permissions. */
 export class PermissionIndex<P extends Permission> {
-  /** The strongest permission by repository and groupId. The key undefined means all. */
-  readonly #ofGroups: ByRepository<P> = new Map()
-  readonly #ofArtifacts: ByRepository<P> = new Map()
+  /** The strongest permission by repository and groupId. An undefined key means all. */
+  readonly #groupPermissions: ByRepository<P> = new Map()
+  readonly #artifactPermissions: ByRepository<P> = new Map()
 
   constructor(permissions: readonly P[]) {
     for (const permission of permissions) {
       const { action, repository, groupId } = permission
-      const strongest = isForArtifact(permission) ? this.#ofArtifacts : this.#ofGroups
+      const strongest = isForArtifact(permission)
+        ? this.#artifactPermissions
+        : this.#groupPermissions
       const byGroup = strongest.get(repository) ?? new Map<string | undefined, P>()
       strongest.set(repository, byGroup)
       const known = byGroup.get(groupId)
-      if (known === undefined || !includes(known.action, action)) byGroup.set(groupId, permission)
+      if (known === undefined || !implies(known.action, action)) byGroup.set(groupId, permission)
     }
   }
 
-  /** A permission that allows the action on all of `target`; undefined when there is none. */
+  /** Returns a permission that allows the action on all of `target`, or undefined. */
   find(action: Action, target?: Target): P | undefined {
     const everywhere = this.#findIn(undefined, action, target)
     if (everywhere !== undefined || target?.repository === undefined) return everywhere
@@ -125,25 +133,28 @@ export class PermissionIndex<P extends Permission> {
   #findIn(repository: string | undefined, action: Action, target?: Target): P | undefined {
     const groupId = target?.groupId
     if (target?.artifactId !== undefined) {
-      const own = this.#ofArtifacts.get(repository)?.get(`${groupId}:${target.artifactId}`)
-      if (own !== undefined && includes(own.action, action)) return own
+      const own = this.#artifactPermissions.get(repository)?.get(`${groupId}:${target.artifactId}`)
+      if (own !== undefined && implies(own.action, action)) return own
     }
-    const byGroup = this.#ofGroups.get(repository)
+    const byGroup = this.#groupPermissions.get(repository)
     if (byGroup === undefined) return undefined
     for (let group = groupId; ; group = parentGroup(group)) {
       const permission = byGroup.get(group)
-      if (permission !== undefined && includes(permission.action, action)) return permission
+      if (permission !== undefined && implies(permission.action, action)) return permission
       if (group === undefined) return undefined
     }
   }
 }
 
-function includes(held: Action, wanted: Action): boolean {
-  const rank = ACTIONS.indexOf(wanted)
-  return rank >= 0 && ACTIONS.indexOf(held) >= rank
+function implies(held: Action, requested: Action): boolean {
+  const level = ACTIONS.indexOf(requested)
+  return level >= 0 && ACTIONS.indexOf(held) >= level
 }
 
-/** By whole segments: `com.acmeevil` is not within `com.acme`. An artifact is within its group. */
+/**
+ * Reports whether a group or artifact is within the group `outer`. Whole segments are compared, so
+ * `com.acmeevil` is not within `com.acme`.
+ */
 function isWithin(groupId: string | undefined, outer: string | undefined): boolean {
   if (outer === undefined || groupId === outer) return true
   if (groupId === undefined || outer.includes(':')) return false

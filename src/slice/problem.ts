@@ -1,17 +1,15 @@
 /**
- * A refusal as clients see it: RFC 9457 `application/problem+json`. Maven 3.9.11 and later, Maven 4
- * and Gradle print `detail`; older Maven prints only the reason phrase, so `title` is sent as that
- * too.
+ * An error response in the format of RFC 9457 (`application/problem+json`). Maven 3.9.11 and later,
+ * Maven 4 and Gradle print `detail`. Older Maven prints only the reason phrase, so `title` is also
+ * sent as the reason phrase.
  */
 export type Problem = {
   readonly status: number
-  /** A few words, the same for every occurrence. */
+  /** A short summary that is the same for every occurrence. */
   readonly title: string
-  /** What was wrong with this request, what exists, and what to do: sentences for a person. */
+  /** Sentences for a person that say what was wrong with this request, and what to do. */
   readonly detail: string
-  /**
-   * The kind of refusal for programs, where the status is not enough. Kebab-case, never changes.
-   */
+  /** A stable, kebab-case error code for programs, where the status is not specific enough. */
   readonly kind?: string
   /** The next command to run, if there is one. */
   readonly next?: string

@@ -1,14 +1,11 @@
 import type { Result } from '../base/result.ts'
 
-/**
- * Servers outside of the cluster, asked over HTTP. Nothing is remembered and nothing repeated: that
- * is up to whoever asks.
- */
+/** An HTTP client for servers outside the cluster. Caching and retries are left to the caller. */
 export interface Remotes {
   /**
-   * Asks for what is at `path`, percent-encoded, below the URL of the remote. Resolves when the
-   * head of an answer is there, of any status; redirects are followed. A failure says why there is
-   * none.
+   * Requests the percent-encoded `path` under the remote's URL, and follows redirects. Resolves
+   * when the response headers arrive, whatever the status. A failure means that there was no
+   * response.
    */
   get(
     remote: Remote,
@@ -18,29 +15,26 @@ export interface Remotes {
 }
 
 export type Remote = {
-  /** A URL of `http` or `https`, without a slash at its end. */
+  /** An `http` or `https` URL without a trailing slash. */
   readonly url: string
-  /** Sent with the password, to this server only. */
+  /** The user name. It is sent with the password, and only to this server. */
   readonly username?: string | undefined
-  /** Instead of a user: the password is sent as a Bearer token. */
+  /** Sends the password as a Bearer token, without a user name. */
   readonly bearer?: boolean | undefined
-  /** Instead of a user: the password is the value of this header, such as `Private-Token`. */
+  /** Sends the password in this header, such as `Private-Token`, without a user name. */
   readonly header?: string | undefined
   readonly password?: string | undefined
   /**
-   * A file that contains the password. It is read for each request, so a new one counts at once.
+   * A file that contains the password. It is read for each request, so changes apply immediately.
    */
   readonly passwordFile?: string | undefined
-  /** The environment variable that contains it instead. */
+  /** An environment variable that contains the password. */
   readonly passwordVariable?: string | undefined
-  /**
-   * The authority that signed the server's certificate, besides those that are known anyway: a PEM
-   * file, or its text.
-   */
+  /** An additional trusted CA for the server's certificate: the path of a PEM file, or PEM text. */
   readonly certificateAuthority?: string | undefined
-  /** The URL of the HTTP proxy on the way there, instead of that of the usual variables. */
+  /** The URL of the HTTP proxy to use. It overrides the proxy environment variables. */
   readonly httpProxy?: string | undefined
-  /** How long to wait for an answer without its body, and for the tunnel of an HTTP proxy. */
+  /** Timeout for the response headers, and for opening the tunnel through an HTTP proxy. */
   readonly timeoutMs?: number | undefined
   /** Called before each redirect is followed. The request fails if this returns false. */
   readonly mayRedirect?: ((url: string) => boolean) | undefined
@@ -50,19 +44,19 @@ export type RemoteAnswer = {
   readonly status: number
   /** The reason phrase of the status line. */
   readonly statusText?: string | undefined
-  /** Where the last redirect led; undefined without one. */
+  /** The URL of the last redirect, or undefined if there was none. */
   readonly redirectedTo?: string | undefined
-  /** By their names in lowercase. */
+  /** The response headers, with lowercase names. */
   readonly headers: Readonly<Record<string, string | undefined>>
-  /** As it is sent. Throws when it ends early or stalls. Read it, or call `discard`. */
+  /** The streamed body, which throws if it is truncated or stalls. Read it, or call `discard`. */
   readonly body: AsyncIterable<Uint8Array>
-  /** Reads no more of the body. */
+  /** Discards the rest of the body. */
   discard(): void
 }
 
 export type RemoteFailure = {
   readonly kind: 'no-answer'
-  /** A part of a sentence, without secrets. */
+  /** A sentence fragment for error messages. It contains no secrets. */
   readonly reason: string
   /**
    * `slow`: `timeoutMs` has passed. `denied`: the HTTP proxy rejected the tunnel with a 4xx.

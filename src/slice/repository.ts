@@ -1,4 +1,6 @@
-/** What the node and the artifact repository inside it need of each other beyond the ports. */
+/**
+ * The interface between the node and the artifact repository inside it, in addition to the ports.
+ */
 
 import type { IncomingMessage } from 'node:http'
 import type { PublicProxies } from '../base/build-setup.ts'
@@ -8,30 +10,30 @@ import type { AdminRefusal } from './admin-method.ts'
 import type { RunningBuild } from './hosting.ts'
 import type { Principal } from './principal.ts'
 
-type Outcome<T> = Promise<Result<T, { readonly kind: string; readonly detail: string }>>
+type MethodResult<T> = Promise<Result<T, { readonly kind: string; readonly detail: string }>>
 
 type Bytes = AsyncIterable<Uint8Array>
 
-type Opened = Outcome<{ readonly bytes: Bytes; readonly sha256: Digest }>
+type OpenResult = MethodResult<{ readonly bytes: Bytes; readonly sha256: Digest }>
 
 export type ClassPathQuery = {
-  /** A jar of a hosted repository. */
+  /** Coordinates of a jar in a hosted repository. */
   readonly artifact: string
-  /** The POM inside the jar. It counts if the one beside the jar is missing or declares nothing. */
+  /** The POM inside the jar. It is used if the deployed POM is missing or declares nothing. */
   readonly embeddedPom: Uint8Array | undefined
-  /** The file in the jar that lists its dependencies; without one, they come from its POM. */
+  /** The file in the jar that lists its dependencies. Without it, they are read from the POM. */
   readonly list?: { readonly name: string; readonly bytes: Uint8Array } | undefined
-  /** For profiles: the version of Java, and the system as Node names it. */
+  /** The Java version, and Node's names of the platform and CPU, for activating Maven profiles. */
   readonly java: number
   readonly platform: string
   readonly arch: string
-  /** Dependencies come only from where it may read. */
+  /** Dependencies are resolved only from repositories that this principal may read. */
   readonly caller: Principal
 }
 
 export type ResolvedClassPath = {
-  /** In Maven's order. `open` fetches the jar from an upstream if it is not here. */
-  readonly jars: readonly { readonly artifact: string; open(): Opened }[]
+  /** The jars in Maven's order. `open` fetches a jar from an upstream if it is not cached. */
+  readonly jars: readonly { readonly artifact: string; open(): OpenResult }[]
   readonly warnings: readonly string[]
 }
 
@@ -41,38 +43,40 @@ export type AdvisoryQuery = {
   readonly caller: Principal
 }
 
-/** The methods that the node calls. `artifact` is coordinates such as `g:a:v`. */
+/** The repository's methods that the node calls. `artifact` holds coordinates such as `g:a:v`. */
 export type RepositoryMethods = {
-  /** Without a repository: from any hosted one. */
-  resolve(input: { repository: string | undefined; artifact: string }): Opened
-  /** The runtime dependencies of a thin jar. Repositories of 0.2.0 lack this method. */
-  classPath(input: ClassPathQuery): Outcome<ResolvedClassPath>
-  /** The same for a query with a `list`, which `classPath` of 0.3.0 would ignore. */
-  listedClassPath(input: ClassPathQuery): Outcome<ResolvedClassPath>
-  /** Sentences for whoever applies them. Repositories before 0.4.0 lack this method. */
-  advisoryWarnings(input: AdvisoryQuery): Outcome<readonly string[]>
+  /** Opens an artifact. Without a repository, it searches all hosted repositories. */
+  resolve(input: { repository: string | undefined; artifact: string }): OpenResult
+  /** Resolves the runtime dependencies of a thin jar. Absent in version 0.2.0. */
+  classPath(input: ClassPathQuery): MethodResult<ResolvedClassPath>
+  /** Resolves a query that has a `list`, which `classPath` in version 0.3.0 would ignore. */
+  listedClassPath(input: ClassPathQuery): MethodResult<ResolvedClassPath>
+  /** Returns advisory warnings for the user who applies the jars. Absent before version 0.4.0. */
+  advisoryWarnings(input: AdvisoryQuery): MethodResult<readonly string[]>
   deploy(input: {
     repository: string
     artifact: string
     content: Bytes
     publisher: string
-  }): Outcome<unknown>
-  artifacts(input: { repository: string; groupId: string }): Outcome<readonly string[]>
+  }): MethodResult<unknown>
+  artifacts(input: { repository: string; groupId: string }): MethodResult<readonly string[]>
   versions(input: {
     repository: string
     groupId: string
     artifactId: string
-  }): Outcome<readonly string[]>
-  /** A call of an application, with JSON in and out. */
-  answer(input: { method: string; input: unknown; caller: Principal }): Outcome<unknown>
-  /** This node's part of `upstreamReports`. */
-  remotes(): Outcome<unknown>
-  /** Indexes this node's latest deploys for a search: its part of `indexerReports`. */
-  indexer(input: object): Outcome<IndexerReport>
-  /** This node's part of `announceLocations`. Repositories before 0.5.0 lack this method. */
-  learnLocations(input: ArtifactLocations): Outcome<unknown>
-  /** For a reader of everything. Repositories before 0.4.0 lack this method. */
-  publicProxies(input: object): Outcome<PublicProxies>
+  }): MethodResult<readonly string[]>
+  /** Handles a call from an application, with JSON input and output. */
+  answer(input: { method: string; input: unknown; caller: Principal }): MethodResult<unknown>
+  /** Returns this node's report for `upstreamReports`. */
+  remotes(): MethodResult<unknown>
+  /**
+   * Indexes this node's latest deploys for a search, and returns its report for `indexerReports`.
+   */
+  indexer(input: object): MethodResult<IndexerReport>
+  /** Receives the locations sent by `announceLocations`. Absent before version 0.5.0. */
+  learnLocations(input: ArtifactLocations): MethodResult<unknown>
+  /** Returns the public proxies, without a permission check. Absent before version 0.4.0. */
+  publicProxies(input: object): MethodResult<PublicProxies>
 }
 
 /** The repositories that have releases of an artifact. */
@@ -81,44 +85,49 @@ export type ArtifactLocations = {
   readonly repositories: readonly string[]
 }
 
-/** `serverId` names one run of the repository on one node. */
+/** The indexer status of one node. `serverId` identifies one run of its repository. */
 export type IndexerReport = { readonly serverId: string; readonly isIndexing: boolean }
 
-/** The answers of all nodes to `remotes`. `silent` are down, too slow or too old. */
+/**
+ * The responses of all nodes to `remotes`. `told` has the nodes that responded, and `silent` has
+ * the nodes that are down, too slow or too old.
+ */
 export type UpstreamReports = {
   readonly told: readonly { readonly node: string; readonly remotes: unknown }[]
   readonly silent: readonly string[]
 }
 
-/** A right that names a repository, such as the `grant of read to anonymous`. */
+/** A permission that names a repository, such as the `grant of read to anonymous`. */
 export type RepositoryRight = { readonly description: string; readonly revokeCommand: string }
 
-/** The part of the context for admin methods. Nodes of release 0.2.0 have neither. */
+/** The part of the context that the repository's admin methods use. Absent on 0.2.0 nodes. */
 export type RepositoryHost = {
   readonly cluster: {
-    /** Whether all nodes know a feature of `cluster/feature.ts`; waits a moment for that. */
+    /** Reports whether all nodes support a feature of `cluster/feature.ts`, after a brief wait. */
     supports(feature: string): Promise<boolean>
     upstreamReports(): Promise<UpstreamReports>
-    /** The answers of all nodes to `indexer`, this one included. */
+    /** Returns the responses of all nodes to `indexer`, including this node. */
     indexerReports(): Promise<{
       readonly reports: readonly IndexerReport[]
       readonly hasSilentNodes: boolean
     }>
-    /** Resolves when all nodes in contact have them. Absent on nodes up to 0.4.0. */
+    /** Sends the locations to all reachable nodes, and waits for them. Absent up to 0.4.0. */
     readonly announceLocations?: (locations: ArtifactLocations) => Promise<void>
   }
-  /** The root of the server as the sender of a request knows it, without a slash at its end. */
+  /** Returns the server's root URL as the request's sender sees it, without a trailing slash. */
   readonly rootUrlOf?: (request: IncomingMessage) => string
-  /** Nodes before 0.5.0 cannot tell. */
-  readonly rightsOn?: (repository: string) => Outcome<readonly RepositoryRight[]>
-  /** Tokens that read, and whose principal has `records`. No other token is reachable here. */
+  /** Returns the permissions that name a repository. Absent on nodes before 0.5.0. */
+  readonly rightsOn?: (repository: string) => MethodResult<readonly RepositoryRight[]>
+  /**
+   * Manages the read-only tokens that record downloads for a site. It cannot affect other tokens.
+   */
   readonly recordings: {
-    /** Resolves with the token's text. */
+    /** Creates a token, and resolves with its secret text. */
     createToken(name: string, site: string): Promise<Result<string, AdminRefusal>>
-    /** Resolves with its site. */
+    /** Revokes a token, and resolves with its site. */
     revokeToken(name: string): Promise<Result<string, AdminRefusal>>
   }
-  /** `[mirror]` of aether.toml: the file of the key that signs parts, and trusted public keys. */
+  /** The `[mirror]` section of aether.toml: the bundle signing key file and trusted public keys. */
   readonly bundleKeys: {
     readonly signingKey?: string | undefined
     readonly trustedKeys: readonly string[]

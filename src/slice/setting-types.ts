@@ -2,17 +2,17 @@ import * as z from 'zod/mini'
 import { parseDuration } from '../base/quantity.ts'
 
 /**
- * A whole number or, from a variable, its digits. Nothing else counts as a number, least of all an
- * empty variable.
+ * Returns the schema of an integer, given as a number or as digits from an environment variable.
+ * Nothing else is coerced, so an empty variable is not read as 0.
  */
-export function integer(least: number, most = Number.MAX_SAFE_INTEGER) {
-  const error = `must be a whole number from ${least} to ${most}`
+export function integer(min: number, max = Number.MAX_SAFE_INTEGER) {
+  const error = `must be a whole number from ${min} to ${max}`
   const digits = z.pipe(z.string().check(z.regex(/^\d+$/)), z.transform(Number))
-  const range = z.int({ error }).check(z.minimum(least, { error }), z.maximum(most, { error }))
+  const range = z.int({ error }).check(z.minimum(min, { error }), z.maximum(max, { error }))
   return z.pipe(z.union([z.number(), digits], { error }), range)
 }
 
-/** `true`, `false` or, from a variable, their text. */
+/** Returns the schema of a boolean, which an environment variable gives as `true` or `false`. */
 export function boolean() {
   const word = z.string().check(z.toLowerCase(), z.regex(/^(true|false)$/))
   const fromWord = z.pipe(
@@ -22,16 +22,18 @@ export function boolean() {
   return z.union([z.boolean(), fromWord], { error: 'must be true or false' })
 }
 
-/** A size or a duration, as `parse` reads it, within these bounds. */
+/**
+ * Returns the schema of a size or a duration that `parse` converts to a number within the bounds.
+ */
 export function quantity(
   parse: (given: string | number) => number | undefined,
   error: string,
-  least = 0,
-  most = Number.POSITIVE_INFINITY,
+  min = 0,
+  max = Number.POSITIVE_INFINITY,
 ) {
   const isValid = (given: string | number) => {
     const amount = parse(given)
-    return amount !== undefined && amount >= least && amount <= most
+    return amount !== undefined && amount >= min && amount <= max
   }
   return z.pipe(
     z.union([z.string(), z.number()], { error }).check(z.refine(isValid, error)),
@@ -39,7 +41,10 @@ export function quantity(
   )
 }
 
-/** In milliseconds. A bare number is refused: `every = 24` could mean hours as well as seconds. */
-export function durationWithUnit(error: string, leastMs?: number) {
-  return quantity((given) => parseDuration(String(given)), error, leastMs)
+/**
+ * Returns the schema of a duration, converted to milliseconds. A bare number is rejected, because
+ * `every = 24` could mean hours or seconds.
+ */
+export function durationWithUnit(error: string, minMs?: number) {
+  return quantity((given) => parseDuration(String(given)), error, minMs)
 }

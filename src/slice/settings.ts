@@ -4,44 +4,47 @@ import { snakeCase } from '../base/text.ts'
 import type { Schema, SchemaIssue, SchemaResult } from './definition.ts'
 
 /**
- * Issues of `settingsSchema` are whole sentences; those of other schemas need the name of the
- * setting added.
+ * The Standard Schema vendor of `settingsSchema`. Its issues already name the setting, whereas
+ * callers must add the name to the issues of other vendors.
  */
 export const SETTINGS_VENDOR = 'aether'
 
-/** Lets `readSettings` check the settings of a slice. */
+/** Wraps a zod schema as a Standard Schema that validates with `readSettings`. */
 export function settingsSchema<T>(schema: z.core.$ZodType<T>): Schema<T> {
   const validate = (given: unknown) => readSettings(schema, given)
   return { '~standard': { version: 1, vendor: SETTINGS_VENDOR, validate } }
 }
 
 /**
- * Reads a table of a TOML file by a schema of zod whose keys are in camelCase. Accepts other
- * spellings with only one possible meaning: `Admin_Only`, `type = "Hosted"`. An issue names the
- * given value and what is allowed; its path is spelt as in the table.
+ * Validates a TOML table against a zod schema with camelCase keys. Accepts unambiguous spelling
+ * variants, such as `Admin_Only` or `type = "Hosted"`. Each issue names the given value and what is
+ * allowed, and its path is spelled as in the table.
  */
 export function readSettings<T>(schema: z.core.$ZodType<T>, given: unknown): SchemaResult<T> {
   const table = copyOf(given)
   for (;;) {
-    const parsed = z.safeParse(schema, table, { error: fitting })
+    const parsed = z.safeParse(schema, table, { error: messageFor })
     if (parsed.success) return { value: parsed.data }
     const { issues } = parsed.error
-    const mended = issues.filter((issue) => mend(table, issue))
-    if (mended.length === 0) return { issues: issues.flatMap((issue) => describe(issue, given)) }
+    const fixed = issues.filter((issue) => fixSpelling(table, issue))
+    if (fixed.length === 0) return { issues: issues.flatMap((issue) => describe(issue, given)) }
   }
 }
 
-/** Whether two names differ only in letter case and word separators. */
+/** Reports whether two names differ only in letter case and word separators. */
 export function isSameName(a: string, b: string): boolean {
-  return fold(a) === fold(b)
+  return normalizeName(a) === normalizeName(b)
 }
 
-function fold(name: string): string {
+function normalizeName(name: string): string {
   return name.toLowerCase().replace(/[_-]/g, '')
 }
 
-/** The allowed names of a table or form of a value. The schema's own message has priority. */
-function fitting(issue: z.core.$ZodRawIssue): string | undefined {
+/**
+ * Returns the message for a zod issue: the valid keys, or the expected form of the value. A message
+ * defined in the schema takes precedence.
+ */
+function messageFor(issue: z.core.$ZodRawIssue): string | undefined {
   switch (issue.code) {
     case 'unrecognized_keys':
       return Object.keys((issue.inst as z.ZodMiniObject)._zod.def.shape)
@@ -49,7 +52,7 @@ function fitting(issue: z.core.$ZodRawIssue): string | undefined {
         .join(', ')
     case 'invalid_value':
     case 'invalid_union':
-      return `must be ${choice(valuesOf(issue))}`
+      return `must be ${formatAlternatives(valuesOf(issue))}`
     case 'invalid_type':
       return `must be ${TYPES[issue.expected] ?? issue.expected}`
     case 'too_small':
@@ -73,30 +76,33 @@ function valuesOf(issue: object): readonly string[] {
   return values ?? options ?? []
 }
 
-function choice(values: readonly string[]): string {
+function formatAlternatives(values: readonly string[]): string {
   const all = values.map((value) => JSON.stringify(value))
-  return [all.slice(0, -1).join(', '), ...all.slice(-1)].filter(Boolean).join(' or ')
+  if (all.length < 2) return all.join('')
+  return `${all.slice(0, -1).join(', ')} or ${all.at(-1)}`
 }
 
-/** Corrects the value of the issue if only its spelling is wrong. */
-function mend(table: unknown, issue: z.core.$ZodIssue): boolean {
+/** Fixes an issue in place if only the spelling is wrong. Reports whether it changed the table. */
+function fixSpelling(table: unknown, issue: z.core.$ZodIssue): boolean {
   const { path } = issue
   if (issue.code === 'unrecognized_keys') {
     const names = issue.message.split(', ').map(camelCase)
     return names.map((name) => rename(valueAt(table, path), name)).includes(true)
   }
-  const around = valueAt(table, path.slice(0, -1)) as Record<PropertyKey, unknown>
+  const parent = valueAt(table, path.slice(0, -1)) as Record<PropertyKey, unknown>
   const last = path.at(-1) ?? ''
   const given = valueAt(table, path)
-  // The kind of table has to be known before its other keys.
-  if (given === undefined) return rename(around, String(last))
-  const meant = valuesOf(issue).find((value) => isSameName(value, String(given)))
-  if (meant === undefined) return false
-  around[last] = meant
+  // A missing key may be a misspelled discriminator, which must be fixed before the other keys.
+  if (given === undefined) return rename(parent, String(last))
+  const intended = valuesOf(issue).find((value) => isSameName(value, String(given)))
+  if (intended === undefined) return false
+  parent[last] = intended
   return true
 }
 
-/** Renames a key that is only spelt differently, unless the name exists already. */
+/**
+ * Renames a spelling variant of `name` to `name`, unless that key exists. Reports whether it did.
+ */
 function rename(table: unknown, name: string): boolean {
   if (typeof table !== 'object' || table === null || Object.hasOwn(table, name)) return false
   const found = table as Record<string, unknown>
@@ -107,41 +113,44 @@ function rename(table: unknown, name: string): boolean {
 }
 
 function describe(issue: z.core.$ZodIssue, given: unknown): SchemaIssue[] {
-  const path = spelt(issue.path, given)
+  const path = pathAsWritten(issue.path, given)
   const name = path.join('.')
   if (issue.code === 'unrecognized_keys') {
     const where = name === '' ? 'valid settings are' : `valid keys in ${name} are`
+    const validKeys = issue.message.split(', ')
     return issue.keys.map((key) => ({
       path: [...path, key],
-      message: `unknown key ${key}; ${where} ${issue.message}${suggestion(key, issue.message.split(', '))}`,
+      message: `unknown key ${key}; ${where} ${issue.message}${suggestion(key, validKeys)}`,
     }))
   }
   if (issue.code === 'custom' && issue.params?.['isSentence'])
     return [{ path, message: issue.message }]
   const value = valueAt(given, path)
   if (value === undefined) return [{ path, message: `${name}: ${issue.message}, but is missing` }]
-  const isSaid = issue.code === 'invalid_key' || issue.code === 'too_small'
-  const found = isSaid ? '' : `, not ${shown(value)}`
+  const omitsValue = issue.code === 'invalid_key' || issue.code === 'too_small'
+  const found = omitsValue ? '' : `, not ${formatValue(value)}`
   const hint = typeof value === 'string' ? suggestion(value, valuesOf(issue)) : ''
   return [{ path, message: `${name}: ${issue.message}${found}${hint}` }]
 }
 
-/** The name that was probably meant, if there is a similar one. */
+/** Returns a "did you mean" hint with the most similar name, or an empty string. */
 export function suggestion(given: string, names: readonly string[]): string {
-  const meant = nearest(given, names)
-  return meant === undefined ? '' : `; did you mean ${meant}?`
+  const intended = nearest(given, names)
+  return intended === undefined ? '' : `; did you mean ${intended}?`
 }
 
-/** Enough to find the place. */
-const SHOWN_MAX = 80
+/**
+ * Length at which a value in a message is truncated. It is enough to find the value in the file.
+ */
+const VALUE_LENGTH_MAX = 80
 
-function shown(value: unknown): string {
+function formatValue(value: unknown): string {
   const text = JSON.stringify(value)
-  return text.length > SHOWN_MAX ? `${text.slice(0, SHOWN_MAX)}…` : text
+  return text.length > VALUE_LENGTH_MAX ? `${text.slice(0, VALUE_LENGTH_MAX)}…` : text
 }
 
-/** The path with the names as in the table; missing ones as they are written in TOML. */
-function spelt(path: readonly PropertyKey[], table: unknown): string[] {
+/** Returns the path with keys spelled as in the table. Missing keys are given in snake_case. */
+function pathAsWritten(path: readonly PropertyKey[], table: unknown): string[] {
   let found = table
   return path.map((part) => {
     const names = typeof found === 'object' && found !== null ? Object.keys(found) : []
@@ -152,12 +161,14 @@ function spelt(path: readonly PropertyKey[], table: unknown): string[] {
   })
 }
 
-/** A text may stand for a list; then it is the value of each member. */
+/**
+ * Returns the value at `path`. A string may replace a list, so any path into it yields the string.
+ */
 function valueAt(table: unknown, path: readonly PropertyKey[]): unknown {
   return path.reduce<unknown>((value, part) => {
     if (typeof value === 'string') return value
-    const isThere = typeof value === 'object' && value !== null && Object.hasOwn(value, part)
-    return isThere ? (value as Record<PropertyKey, unknown>)[part] : undefined
+    const hasKey = typeof value === 'object' && value !== null && Object.hasOwn(value, part)
+    return hasKey ? (value as Record<PropertyKey, unknown>)[part] : undefined
   }, table)
 }
 
@@ -167,7 +178,7 @@ function copyOf(value: unknown): unknown {
   return Object.fromEntries(Object.entries(value).map(([key, each]) => [key, copyOf(each)]))
 }
 
-/** `max_bytes` as `maxBytes`. */
+/** Converts a snake_case name to camelCase: `max_bytes` becomes `maxBytes`. */
 export function camelCase(name: string): string {
   return name.replace(/_([a-z])/g, (_, letter: string) => letter.toUpperCase())
 }

@@ -5,8 +5,8 @@ import { fromRandomAccessReaderPromise, openPromise, RandomAccessReader, type Zi
 import { locateDirectory, TAIL_BYTES } from '../base/zip-directory.ts'
 
 /**
- * Opens a jar as Java does: also one with a shell script in front of it, such as a "fully
- * executable" jar of Spring Boot. The caller closes it.
+ * Opens a zip file. Like Java, it accepts a prepended shell script, as in Spring Boot's "fully
+ * executable" jars. The caller must close the file.
  */
 export async function openZip(path: string): Promise<ZipFile> {
   const file = await open(path)
@@ -27,7 +27,10 @@ export async function openZip(path: string): Promise<ZipFile> {
 
 const OPTIONS = { autoClose: false, lazyEntries: true }
 
-/** How far the central directory lies behind the offset that the archive records for it. */
+/**
+ * Returns the length of the data before the archive: the difference between the actual and the
+ * recorded offset of the central directory.
+ */
 async function prefixLengthOf(file: FileHandle, size: number): Promise<number> {
   const tail = Buffer.alloc(Math.min(size, TAIL_BYTES))
   await file.read(tail, 0, tail.length, size - tail.length)

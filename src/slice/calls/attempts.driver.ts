@@ -1,51 +1,50 @@
 import { cachedNowMs } from './cached-time.driver.ts'
 import { isWorthAnother, LATE, type Outcome, type OutcomeCallback } from './link.driver.ts'
 
-/** Something that takes calls, with how many it has yet to answer. */
+/** A destination for calls. `waiting` is the number of its pending calls. */
 export type Target = {
   readonly waiting: number
-  call(method: string, body: string | Uint8Array, waitMs: number, answer: OutcomeCallback): void
+  call(method: string, body: string | Uint8Array, waitMs: number, respond: OutcomeCallback): void
 }
 
 export type Wanted = {
   readonly method: string
   readonly body: string | Uint8Array
-  /** By `performance.now()`. */
+  /** The deadline, on the `performance.now()` clock. */
   readonly endMs: number
 }
 
 /**
- * Calls one target after the other until one gives a result, or a failure that others would give
- * too: first those of the first group, then the next. `exhausted` gets the last failure when none
- * is left, or no time.
+ * Calls targets one at a time, group by group, until one returns a result or a failure that is not
+ * worth retrying. If the targets or the time run out, `exhausted` receives the last failure.
  */
 export function callOneOf(
   groups: readonly (readonly Target[])[],
   { method, body, endMs }: Wanted,
-  answer: OutcomeCallback,
+  respond: OutcomeCallback,
   exhausted: (last: Outcome | undefined) => void,
 ): void {
   let tried = NONE
-  const next = (last?: Outcome) => {
+  const tryNext = (last?: Outcome) => {
     const target = choose(groups, tried)
-    const leftMs = endMs - cachedNowMs()
-    if (target === undefined || leftMs <= 0) {
+    const remainingMs = endMs - cachedNowMs()
+    if (target === undefined || remainingMs <= 0) {
       exhausted(last)
       return
     }
-    target.call(method, body, leftMs, (outcome) => {
+    target.call(method, body, remainingMs, (outcome) => {
       if (!isWorthAnother(outcome)) {
-        // A method fails when its own calls run out of time, which may be reported before our timer
-        // notices.
+        // A method fails when its own calls time out. That failure may arrive before the local
+        // timer fires, so report it as a timeout.
         const isLate = !outcome.ok && outcome.error.kind === 'failed' && performance.now() >= endMs
-        answer(isLate ? LATE : outcome)
+        respond(isLate ? LATE : outcome)
         return
       }
       tried = new Set(tried).add(target)
-      next(outcome)
+      tryNext(outcome)
     })
   }
-  next()
+  tryNext()
 }
 
 const NONE: ReadonlySet<Target> = new Set()
@@ -55,17 +54,22 @@ function choose(
   tried: ReadonlySet<Target>,
 ): Target | undefined {
   for (const group of groups) {
-    const target = lessLoaded(tried.size === 0 ? group : group.filter((one) => !tried.has(one)))
+    const untried = tried.size === 0 ? group : group.filter((candidate) => !tried.has(candidate))
+    const target = lessLoaded(untried)
     if (target !== undefined) return target
   }
   return undefined
 }
 
-/** The less loaded of two at random, which avoids both the busiest one and a rush to the idlest. */
+/**
+ * Returns the less loaded of two random targets. This avoids the busiest target without flooding
+ * the idlest.
+ */
 function lessLoaded(group: readonly Target[]): Target | undefined {
   if (group.length < 2) return group[0]
   const at = Math.floor(Math.random() * group.length)
   const other = (at + 1 + Math.floor(Math.random() * (group.length - 1))) % group.length
-  const [first, second] = [group[at] as Target, group[other] as Target]
+  const first = group[at] as Target
+  const second = group[other] as Target
   return second.waiting < first.waiting ? second : first
 }

@@ -2,9 +2,9 @@ import type { IncomingMessage } from 'node:http'
 import { CALL_BYTES_MAX } from './failure.ts'
 
 /**
- * The body of a call or of its answer. Undefined when it is larger than those may be; the rest is
- * read too, since the other side may read nothing before it has sent all. Rejects when the
- * connection is lost.
+ * Reads the body of a call or its response. Resolves with undefined if it exceeds `CALL_BYTES_MAX`.
+ * An oversized body is still drained, because the sender may not read until it has sent everything.
+ * Rejects if the connection is lost.
  */
 export async function callBody(message: IncomingMessage): Promise<Buffer | undefined> {
   const pieces: Buffer[] = []

@@ -1,18 +1,17 @@
-let startMs = 0
+let cachedMs = 0
 
 /**
- * The time at which the current event of the loop began, by `performance.now()`: hundreds of calls
- * come with one event, and on some machines the clock takes as long as the rest of passing on a
- * call.
+ * Returns `performance.now()`, cached for the current tick. One network event can carry hundreds of
+ * calls, and on some machines reading the clock costs as much as forwarding a call.
  */
 export function cachedNowMs(): number {
-  if (startMs === 0) {
-    startMs = performance.now()
-    process.nextTick(end)
+  if (cachedMs === 0) {
+    cachedMs = performance.now()
+    process.nextTick(invalidate)
   }
-  return startMs
+  return cachedMs
 }
 
-function end(): void {
-  startMs = 0
+function invalidate(): void {
+  cachedMs = 0
 }

@@ -7,7 +7,7 @@ import { CALL_BYTES_MAX, CALL_HEADER, DEADLINE_HEADER, problemOf, waitMsOf } fro
 import type { CallLink, Outcome } from './link.driver.ts'
 
 /**
- * The methods of a slice behind its port: for requests, and for connections that go on in frames.
+ * Serves a slice's methods on its port, over plain HTTP and over connections upgraded to frames.
  */
 export class CallServer {
   readonly #callee: Callee
@@ -17,7 +17,7 @@ export class CallServer {
     this.#callee = callee
   }
 
-  /** Answers `POST /<method>`. */
+  /** Handles `POST /<method>`. */
   async answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const { headers } = request
     const name = String(headers[CALL_HEADER.toLowerCase()])
@@ -29,17 +29,17 @@ export class CallServer {
     else send({ ...waitMs, mayRepeat: true })
   }
 
-  accept(socket: Socket, first: Buffer): void {
+  accept(socket: Socket, head: Buffer): void {
     const callee = this.#callee
-    const link = acceptLink(socket, first, {
+    const link = acceptLink(socket, head, {
       idempotent: callee.idempotent,
-      serve: (name, body, waitMs, answer) => callee.call(name, body.toString(), waitMs, answer),
+      serve: (name, body, waitMs, respond) => callee.call(name, body.toString(), waitMs, respond),
       closed: () => this.#links.delete(link),
     })
     this.#links.set(link, socket)
   }
 
-  /** Has the callers go elsewhere. They close their connections when they have all answers. */
+  /** Tells callers to use other instances. They disconnect once their calls have completed. */
   leave(): void {
     for (const link of this.#links.keys()) link.leave()
   }
@@ -49,7 +49,7 @@ export class CallServer {
   }
 }
 
-/** Answers a call over HTTP: JSON, no content for a method without a result, or a problem. */
+/** Sends an outcome as the HTTP response: JSON, 204 for a method without a result, or a problem. */
 export function sendOutcome(response: ServerResponse, outcome: Outcome): void {
   if (outcome.ok && outcome.value.length === 0) {
     response.writeHead(204).end()

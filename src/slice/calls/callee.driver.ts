@@ -14,10 +14,10 @@ export type CalleeOptions = {
   readonly failed: (method: string, cause: unknown) => void
 }
 
-/** The methods of one slice in its process, as its callers reach them: from JSON to JSON. */
+/** Runs the methods of a slice for remote callers, with JSON input and output. */
 export class Callee {
   readonly #options: CalleeOptions
-  #underWay = 0
+  #inFlight = 0
 
   constructor(options: CalleeOptions) {
     this.#options = options
@@ -29,14 +29,14 @@ export class Callee {
   }
 
   /**
-   * Runs a method, for a caller that waits `waitMs`. Input and result are JSON, or empty for
-   * `undefined`. `blueprint` is the authenticated caller of a service.
+   * Runs a method for a caller that waits up to `waitMs`. The input and the result are JSON, or
+   * empty for `undefined`. `blueprint` is the authenticated caller of a service.
    */
   call(
     name: string,
     input: string,
     waitMs: number,
-    answer: OutcomeCallback,
+    respond: OutcomeCallback,
     blueprint?: string,
   ): void {
     const { methods, failed } = this.#options
@@ -44,25 +44,25 @@ export class Callee {
     if (method === undefined) {
       const names = Object.keys(methods).join(', ') || 'none'
       const text = `there is no such method; '${this.#options.name}' has ${names}`
-      answer(unsent('unknown', text))
+      respond(unsent('unknown', text))
       return
     }
-    if (this.#underWay >= UNDER_WAY_MAX) {
-      answer(unsent('overloaded', `${UNDER_WAY_MAX} calls are in progress`))
+    if (this.#inFlight >= IN_FLIGHT_MAX) {
+      respond(unsent('overloaded', `${IN_FLIGHT_MAX} calls are in progress`))
       return
     }
-    const given = parse(input)
-    if (given === MALFORMED) {
-      answer(unsent('refused-input', 'the input is not JSON'))
+    const parsed = parse(input)
+    if (parsed === MALFORMED) {
+      respond(unsent('refused-input', 'the input is not JSON'))
       return
     }
     const call = new CallInProcess(waitMs, blueprint)
     const mayRepeat = method.idempotent
-    this.#underWay++
+    this.#inFlight++
     const end = (outcome: Outcome) => {
-      this.#underWay--
+      this.#inFlight--
       call.end()
-      answer(outcome)
+      respond(outcome)
     }
     const fail = (cause: unknown) => {
       const refusal = refusalIn(cause)
@@ -70,7 +70,7 @@ export class Callee {
       const error = refusal ?? FAILED
       end({ ok: false, error, mayRepeat: mayRepeat || error.kind === 'overloaded' })
     }
-    CURRENT.run(call, invoke, method, given, call).then((result) => {
+    CURRENT_CALL.run(call, invoke, method, parsed, call).then((result) => {
       const json = toJson(result)
       if (typeof json === 'string') end({ ok: true, value: json, mayRepeat })
       else fail(json)
@@ -79,20 +79,20 @@ export class Callee {
 }
 
 /**
- * The call that is being answered, whose caller waits for all that is done for it. Work that
- * outlasts the answer has none.
+ * Returns the call that the current async context is handling. Returns undefined for work that
+ * continues after the response was sent.
  */
 export function currentCall(): CallInProcess | undefined {
-  const call = CURRENT.getStore()
+  const call = CURRENT_CALL.getStore()
   return call?.isAnswered ? undefined : call
 }
 
-const CURRENT = new AsyncLocalStorage<CallInProcess>()
+const CURRENT_CALL = new AsyncLocalStorage<CallInProcess>()
 
-/** Each call under way takes some kilobytes. More would only wait for each other. */
-const UNDER_WAY_MAX = 4_096
+/** Limit of concurrent calls. Each takes a few kilobytes, and more would only queue up. */
+const IN_FLIGHT_MAX = 4_096
 
-/** Methods in JavaScript may throw at once, or return no promise. */
+/** Invokes a method that may throw synchronously or return a plain value, and returns a promise. */
 function invoke(method: Method, input: unknown, call: Call): Promise<unknown> {
   try {
     return Promise.resolve(method.invoke(input as never, call))
@@ -102,13 +102,14 @@ function invoke(method: Method, input: unknown, call: Call): Promise<unknown> {
 }
 
 /**
- * What the method itself has thrown for its caller: errors of its calls, maps and caches name a
- * method, and are no answer.
+ * Returns the failure that a method threw deliberately for its caller, if `cause` is one. Errors
+ * from its own calls, maps and caches have a `method` field, and are not passed on.
  */
 function refusalIn(cause: unknown): CallFailure | undefined {
   if (!(cause instanceof Error) || cause.name !== 'CallError') return undefined
   const { kind, method, message } = cause as Partial<CallFailure> & Error & { method?: string }
-  return kind === undefined || method !== undefined ? undefined : { kind, detail: message }
+  if (kind === undefined || method !== undefined) return undefined
+  return { kind, detail: message }
 }
 
 function toJson(result: unknown): string | Error {
@@ -128,9 +129,9 @@ const FAILED: CallFailure = {
   detail: 'the method failed; see the slice log for details',
 }
 
-/** Has a timer only for methods that ask for the signal. */
+/** The context of a running call. Its timer is created only if the method reads `signal`. */
 class CallInProcess implements Call {
-  /** By `performance.now()`. */
+  /** The deadline, on the `performance.now()` clock. */
   readonly endMs: number
   readonly blueprint: string | undefined
   isAnswered = false

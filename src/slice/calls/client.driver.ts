@@ -18,20 +18,20 @@ import {
 } from './link.driver.ts'
 
 /**
- * Makes the calls of one instance: straight to another instance on this machine, so that neither a
- * busy node nor its restart disturbs them; all others through the node.
+ * Makes the outgoing calls of an instance. Calls to instances on this machine are sent directly, so
+ * a busy or restarting node does not affect them. All other calls go through the node.
  */
 export class CallClient {
-  readonly #node: Node
-  /** By port. */
+  readonly #node: NodeLink
+  /** The instances on this machine, by port. */
   readonly #instances = new Map<number, Instance>()
   #local: ReadonlyMap<string, readonly Instance[]> = new Map()
 
   constructor(url: string, token: string) {
-    this.#node = new Node(url, token, (byService) => this.#use(byService))
+    this.#node = new NodeLink(url, token, (byService) => this.#updateInstances(byService))
   }
 
-  /** Rejects with a `CallError`. */
+  /** Calls a method of a service. Rejects with a `CallError`. */
   call(
     service: string,
     method: string,
@@ -42,29 +42,29 @@ export class CallClient {
     const endMs = Math.min(startMs + timeoutMs, currentCall()?.endMs ?? startMs + CALL_MS_MAX)
     return new Promise((resolve, reject) => {
       const json = input === undefined ? '' : JSON.stringify(input)
-      const answer = (outcome: Outcome) => {
+      const respond = (outcome: Outcome) => {
         if (!outcome.ok) {
           reject(errorOf(`${service}.${method}`, outcome.error))
           return
         }
         const result = parse(`${outcome.value}`)
-        if (result === MALFORMED) reject(errorOf(`${service}.${method}`, NO_JSON))
+        if (result === MALFORMED) reject(errorOf(`${service}.${method}`, INVALID_RESULT))
         else resolve(result)
       }
-      const fault = faultOf(json, timeoutMs)
-      if (fault !== undefined) {
-        answer(unsent('refused-input', fault))
+      const invalidReason = validateCall(json, timeoutMs)
+      if (invalidReason !== undefined) {
+        respond(unsent('refused-input', invalidReason))
         return
       }
-      const here = this.#local.get(service) ?? NONE
-      callOneOf([here], { method, body: json, endMs }, answer, () => {
-        this.#node.call(`${service}/${method}`, json, endMs, answer)
+      const localInstances = this.#local.get(service) ?? NONE
+      callOneOf([localInstances], { method, body: json, endMs }, respond, () => {
+        this.#node.call(`${service}/${method}`, json, endMs, respond)
       })
     })
   }
 
-  /** The node sends the ports again after each change. */
-  #use(byService: LocalPorts): void {
+  /** Updates the local instances. The node sends their ports after each change. */
+  #updateInstances(byService: LocalPorts): void {
     const ports = new Set(Object.values(byService).flat())
     for (const [port, instance] of this.#instances) {
       if (ports.has(port)) continue
@@ -72,11 +72,14 @@ export class CallClient {
       this.#instances.delete(port)
     }
     this.#local = new Map(
-      Object.entries(byService).map(([name, found]) => [name, found.map((port) => this.#at(port))]),
+      Object.entries(byService).map(([name, found]) => [
+        name,
+        found.map((port) => this.#instanceAt(port)),
+      ]),
     )
   }
 
-  #at(port: number): Instance {
+  #instanceAt(port: number): Instance {
     const known = this.#instances.get(port)
     if (known !== undefined) return known
     const instance = new Instance(port)
@@ -86,10 +89,10 @@ export class CallClient {
 }
 
 const NONE: readonly Instance[] = []
-const NO_JSON = { kind: 'failed', detail: 'its result is not JSON' } as const
+const INVALID_RESULT = { kind: 'failed', detail: 'its result is not JSON' } as const
 
-/** Why a call cannot be sent. */
-function faultOf(json: string, timeoutMs: unknown): string | undefined {
+/** Returns the reason why a call cannot be sent, or undefined if it is valid. */
+function validateCall(json: string, timeoutMs: unknown): string | undefined {
   if (typeof timeoutMs !== 'number' || Number.isNaN(timeoutMs)) {
     return `timeoutMs must be a number of milliseconds, not '${timeoutMs}'`
   }
@@ -101,8 +104,8 @@ function errorOf(method: string, { kind, detail }: CallFailure): CallError {
   return new CallError(kind, `${method}: ${detail}`, { method })
 }
 
-/** The node of this instance. It may restart at any time: calls that were not sent wait for it. */
-class Node {
+/** The connection to this instance's node. Unsent calls wait while the node restarts. */
+class NodeLink {
   readonly #url: string
   readonly #token: string
   readonly #onPorts: (byService: LocalPorts) => void
@@ -116,38 +119,38 @@ class Node {
     void this.#connect()
   }
 
-  call(name: string, body: string, endMs: number, answer: OutcomeCallback): void {
-    if (this.#link?.isOpen) this.#link.call(name, body, endMs - cachedNowMs(), answer)
-    else void this.#callAfterwards(name, body, endMs, answer)
+  call(name: string, body: string, endMs: number, respond: OutcomeCallback): void {
+    if (this.#link?.isOpen) this.#link.call(name, body, endMs - cachedNowMs(), respond)
+    else void this.#callWhenConnected(name, body, endMs, respond)
   }
 
-  async #callAfterwards(
+  async #callWhenConnected(
     name: string,
     body: string,
     endMs: number,
-    answer: OutcomeCallback,
+    respond: OutcomeCallback,
   ): Promise<void> {
     let refusal: Outcome = unsent('timeout', 'the deadline had already passed')
     while (performance.now() < endMs) {
       this.#connecting ??= this.#connect()
       refusal = (await this.#connecting) ?? refusal
       if (this.#link?.isOpen) {
-        this.#link.call(name, body, endMs - cachedNowMs(), answer)
+        this.#link.call(name, body, endMs - cachedNowMs(), respond)
         return
       }
       if (!refusal.mayRepeat) break
       await sleep(RETRY_MS)
     }
-    answer(refusal)
+    respond(refusal)
   }
 
-  /** Resolves with why there is no connection. */
+  /** Connects to the node. Resolves with the failure, or with undefined on success. */
   async #connect(): Promise<Outcome<never> | undefined> {
     const headers = { Authorization: `Bearer ${this.#token}` }
     const target = { url: this.#url, method: 'GET', path: '/api/v1/call', headers }
     const connected = await connectLink(target, {
       onPorts: this.#onPorts,
-      closed: () => this.#lost(),
+      closed: () => this.#reconnect(),
     })
     this.#connecting = undefined
     if (connected instanceof Error) return unsent('no-instance', `the node: ${connected.message}`)
@@ -156,16 +159,17 @@ class Node {
     return undefined
   }
 
-  /** Reconnects at once, since the node reports which instances exist. */
-  async #lost(): Promise<void> {
+  /** Reconnects without waiting for a call, because the node reports which instances exist. */
+  async #reconnect(): Promise<void> {
     for (let failures = 1; !this.#link?.isOpen; failures++) {
       this.#connecting ??= this.#connect()
-      if ((await this.#connecting) !== undefined) await sleep(backOffMs(BACK_OFF, failures))
+      const failure = await this.#connecting
+      if (failure !== undefined) await sleep(backOffMs(BACK_OFF, failures))
     }
   }
 }
 
-/** A node that starts answers with 503 until it knows its tokens. */
+/** Maps the status of a rejected upgrade to an outcome. A node returns 503 while it is starting. */
 function refusalOf(status: number): Outcome<never> {
   if (status === 503) return unsent('no-instance', 'the node is starting')
   if (status === 401 || status === 403) {
@@ -180,6 +184,6 @@ const UNKNOWN_TOKEN = {
   detail: 'the node rejected the token',
 } as const
 
-/** A restarted node listens again after less than a second. */
+/** Delay between connection attempts. A restarted node listens again within a second. */
 const RETRY_MS = 50
 const BACK_OFF = { firstMs: RETRY_MS, maxMs: 1_000 }

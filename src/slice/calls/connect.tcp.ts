@@ -4,19 +4,19 @@ import { FRAME_PROTOCOL } from './failure.ts'
 import { CallLink, type LinkOptions } from './link.driver.ts'
 import { requestUpgrade, type UpgradeTarget } from './upgrade.http.ts'
 
-/** In the answer that accepts a connection: the idempotent methods there. */
+/** Header of the upgrade response that lists the server's idempotent methods. */
 const IDEMPOTENT_HEADER = 'Aether-Idempotent'
 
-/** What a connection adds to a link. */
+/** The options of a link that do not depend on its socket. */
 export type LinkUse = Pick<LinkOptions, 'serve' | 'idempotent' | 'onPorts'> & {
-  /** Called once, when the connection is gone. */
+  /** Called once, when the connection has closed. */
   readonly closed?: () => void
 }
 
-/** Makes calls over a socket that was upgraded; `first` is what came with the upgrade. */
-export function linkOver(socket: Socket, first: Buffer, use: LinkUse): CallLink {
+/** Creates a link over an upgraded socket. `head` holds the bytes that arrived with the upgrade. */
+export function linkOver(socket: Socket, head: Buffer, options: LinkUse): CallLink {
   const link = new CallLink({
-    ...use,
+    ...options,
     send(pieces) {
       socket.cork()
       for (const piece of pieces) socket.write(piece)
@@ -34,32 +34,35 @@ export function linkOver(socket: Socket, first: Buffer, use: LinkUse): CallLink 
   socket.on('end', () => socket.destroy())
   socket.on('close', () => {
     link.close()
-    use.closed?.()
+    options.closed?.()
   })
-  if (first.length > 0) receive(first)
+  if (head.length > 0) receive(head)
   socket.on('data', receive)
   return link
 }
 
-/** Accepts the request of a caller to go on in frames. */
-export function acceptLink(socket: Socket, first: Buffer, use: LinkUse): CallLink {
-  const names = use.idempotent?.join(', ')
+/** Accepts a caller's request to upgrade to the frame protocol. */
+export function acceptLink(socket: Socket, head: Buffer, options: LinkUse): CallLink {
+  const names = options.idempotent?.join(', ')
   const idempotent = names ? `${IDEMPOTENT_HEADER}: ${names}\r\n` : ''
   socket.write(
     `HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: ${FRAME_PROTOCOL}\r\n${idempotent}\r\n`,
   )
-  return linkOver(socket, first, { ...use, idempotent: [] })
+  return linkOver(socket, head, { ...options, idempotent: [] })
 }
 
-/** Resolves with the status when the other side answers with one instead of accepting. */
+/**
+ * Opens a link. Resolves with the HTTP status if the server rejects the upgrade, and with the error
+ * if it does not respond.
+ */
 export async function connectLink(
   target: UpgradeTarget,
-  use: LinkUse,
+  options: LinkUse,
 ): Promise<CallLink | { readonly status: number } | Error> {
   const upgraded = await requestUpgrade(target, FRAME_PROTOCOL)
   if (!('socket' in upgraded)) return upgraded
-  const { socket, first, headers } = upgraded
-  return linkOver(socket, first, { ...use, idempotent: idempotentIn(headers) })
+  const { socket, headers } = upgraded
+  return linkOver(socket, upgraded.first, { ...options, idempotent: idempotentIn(headers) })
 }
 
 function idempotentIn(headers: IncomingHttpHeaders): readonly string[] {

@@ -2,24 +2,24 @@ import type { CallErrorKind } from 'aether/slice'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { Problem } from '../index.ts'
 
-/** Why a call has no result. `detail` is for people, without the name of the method in front. */
+/** The reason why a call failed. `detail` is for people, and does not include the method name. */
 export type CallFailure = { readonly kind: CallErrorKind; readonly detail: string }
 
 /**
- * The largest input or result: as for other systems of this kind. What is larger belongs into a
+ * Size limit of an input or result, as in comparable RPC systems. Larger data belongs in a
  * repository.
  */
 export const CALL_BYTES_MAX = 4 * 1_024 * 1_024
 
-/** How long a caller waits that says nothing of it. */
+/** Default timeout of a call. */
 export const CALL_MS = 10_000
 
-/** Longer deadlines count as this one, 24 days: Node's timers take no more. */
+/** Longest timeout, about 24 days, which is the limit of Node's timers. Longer ones are clamped. */
 export const CALL_MS_MAX = 2 ** 31 - 1
 
 /**
- * What a connection is upgraded to for many calls. A new version gets a new number, and both are
- * offered.
+ * The `Upgrade` protocol that carries many calls on one connection. A new version gets a new
+ * number, and both versions are offered.
  */
 export const FRAME_PROTOCOL = 'aether-call/1'
 
@@ -27,7 +27,7 @@ export const FRAME_PROTOCOL = 'aether-call/1'
 export const CALL_HEADER = 'Aether-Call'
 export const DEADLINE_HEADER = 'Aether-Deadline-Ms'
 
-/** How long the caller waits, from its deadline header. */
+/** Parses the deadline header into the caller's timeout. */
 export function waitMsOf(header: unknown = CALL_MS): Result<number, CallFailure> {
   const waitMs = Number(header)
   if (!Number.isNaN(waitMs)) return ok(Math.min(waitMs, CALL_MS_MAX))
@@ -36,11 +36,11 @@ export function waitMsOf(header: unknown = CALL_MS): Result<number, CallFailure>
 }
 
 /**
- * Rounds the time that is left up. The difference of two times has a tiny error, which must not add
- * a millisecond to a deadline.
+ * Rounds the remaining time up to whole milliseconds. Ignores the floating-point error of a time
+ * difference, which would otherwise add a millisecond.
  */
-export function wholeMs(leftMs: number): number {
-  return Math.max(0, Math.ceil(leftMs - 0.001))
+export function wholeMs(remainingMs: number): number {
+  return Math.max(0, Math.ceil(remainingMs - 0.001))
 }
 
 const STATUS: Readonly<Record<CallErrorKind, readonly [number, string]>> = {
@@ -60,8 +60,8 @@ export function problemOf({ kind, detail }: CallFailure): Problem {
 }
 
 /**
- * What an answer over HTTP means that is no result. Programs in other languages may send a problem
- * with a `kind`, or any text with a status.
+ * Converts an HTTP error response to a failure. Programs in other languages may send a problem with
+ * a `kind`, or just a status with any text.
  */
 export function failureOf(status: number, body: string): CallFailure {
   const { kind, detail = body } = problemIn(body) ?? {}

@@ -1,15 +1,15 @@
 /**
- * The frames of calls between processes. Numbers are big-endian.
+ * The frame format of calls between processes. Sizes are in bytes, and numbers are big-endian.
  *
- *     length (4)  of all that follows
- *     kind (1)    1 a call, 2 its result, 3 why it has none, 4 the end: no more calls on this
- *                 connection, 5 the ports of the instances on this machine
- *     name (1)    the length of the name
- *     number (6)  the caller's number for the call, repeated in the answer
- *     detail (4)  of a call: how many milliseconds its caller waits; of an answer: 1 when the
- *                 call may be repeated, else 0
- *     the name    in ASCII: of the method; of a failure its kind
- *     the body    in UTF-8: JSON; of a failure why, for people
+ *     length (4)       size of the rest of the frame
+ *     kind (1)         1 call, 2 result, 3 failure, 4 no more calls on this connection,
+ *                      5 ports of the instances on this machine
+ *     name length (1)  size of the name
+ *     number (6)       call id, chosen by the caller and echoed in the response
+ *     detail (4)       in a call, the timeout in milliseconds; in a response, 1 if the call may be
+ *                      retried, otherwise 0
+ *     name             ASCII: the method name, or the kind of a failure
+ *     body             UTF-8: JSON, or the message of a failure
  */
 import { CALL_BYTES_MAX } from './failure.ts'
 
@@ -24,48 +24,48 @@ export type Frame = {
   readonly number: number
   readonly detail: number
   readonly name: string
-  /** A view of what was received. */
+  /** A view of the receive buffer, not a copy. */
   readonly body: Buffer
 }
 
-/** Whether a frame can carry this name. */
+/** Reports whether a frame can carry this name. */
 export function isFrameName(name: string): boolean {
   return name.length <= NAME_BYTES_MAX && /^[ -~]*$/.test(name)
 }
 
 /**
- * Whether a frame can carry this body. Counts bytes only where it matters: a unit of a string is at
- * most three.
+ * Reports whether the text fits in a frame body. A UTF-16 code unit takes at most three bytes in
+ * UTF-8, so only long texts need to be measured.
  */
 export function isFrameBody(text: string): boolean {
   return 3 * text.length <= CALL_BYTES_MAX || Buffer.byteLength(text) <= CALL_BYTES_MAX
 }
 
-/** Frames up to a quarter of this are written into shared memory, one after the other. */
+/** Size of a write block. Frames up to a quarter of this size are packed into a shared block. */
 const BLOCK_BYTES = 64 * 1_024
 
-/** Writes frames, and gives them away in as few pieces as possible. */
+/** Serializes frames into as few buffers as possible. */
 export class FrameWriter {
   #block = Buffer.alloc(0)
-  /** The part of the block that was written and not given away yet. */
+  /** Start of the block's range that is written but not yet in `#pieces`. */
   #start = 0
   #end = 0
   #pieces: Uint8Array[] = []
 
   add(kind: number, number: number, detail: number, name: string, body: string | Uint8Array): void {
     const bodyAt = HEAD_BYTES + name.length
-    // A unit of a string is at most three bytes in UTF-8.
+    // A UTF-16 code unit takes at most three bytes in UTF-8.
     const bytesMax = bodyAt + (typeof body === 'string' ? 3 * body.length : body.length)
     if (bytesMax > BLOCK_BYTES / 4) {
       const content = typeof body === 'string' ? Buffer.from(body) : body
-      const whole = Buffer.allocUnsafeSlow(bodyAt + content.length)
-      writeFrame(whole, 0, { kind, number, detail, name, body: content })
-      this.#cut()
-      this.#pieces.push(whole)
+      const buffer = Buffer.allocUnsafeSlow(bodyAt + content.length)
+      writeFrame(buffer, 0, { kind, number, detail, name, body: content })
+      this.#finishPiece()
+      this.#pieces.push(buffer)
       return
     }
     if (this.#end + bytesMax > this.#block.length) {
-      this.#cut()
+      this.#finishPiece()
       this.#block = Buffer.allocUnsafeSlow(BLOCK_BYTES)
       this.#start = 0
       this.#end = 0
@@ -73,33 +73,39 @@ export class FrameWriter {
     this.#end = writeFrame(this.#block, this.#end, { kind, number, detail, name, body })
   }
 
-  /** All that was added since the last time, in order. */
+  /** Returns the buffers of all frames added since the previous call, in order. */
   take(): readonly Uint8Array[] {
-    this.#cut()
+    this.#finishPiece()
     const pieces = this.#pieces
     this.#pieces = []
     return pieces
   }
 
-  #cut(): void {
+  #finishPiece(): void {
     if (this.#start === this.#end) return
     this.#pieces.push(this.#block.subarray(this.#start, this.#end))
     this.#start = this.#end
   }
 }
 
-type Written = Omit<Frame, 'body'> & { readonly body: string | Uint8Array }
+type OutgoingFrame = Omit<Frame, 'body'> & { readonly body: string | Uint8Array }
 
-/** A frame without the last `restBytes` of its body, which the caller sends without copying. */
-export function frameStart(frame: Written & { readonly body: string }, restBytes: number): Buffer {
+/**
+ * Serializes a frame without the last `restBytes` of its body, which the caller sends without
+ * copying.
+ */
+export function frameStart(
+  frame: OutgoingFrame & { readonly body: string },
+  restBytes: number,
+): Buffer {
   const start = Buffer.allocUnsafe(HEAD_BYTES + frame.name.length + Buffer.byteLength(frame.body))
   writeFrame(start, 0, frame)
   start.writeUInt32BE(start.length - LENGTH_BYTES + restBytes, 0)
   return start
 }
 
-/** Returns where the frame ends. */
-function writeFrame(into: Buffer, at: number, frame: Written): number {
+/** Writes a frame at offset `at`, and returns the offset of its end. */
+function writeFrame(into: Buffer, at: number, frame: OutgoingFrame): number {
   const { kind, number, detail, name, body } = frame
   let end = at + HEAD_BYTES
   for (let index = 0; index < name.length; index++) into[end++] = name.charCodeAt(index)
@@ -117,21 +123,21 @@ function writeFrame(into: Buffer, at: number, frame: Written): number {
   return end
 }
 
-/** Cuts what is received into frames. */
+/** Splits a byte stream into frames. */
 export class FrameReader {
-  readonly #take: (frame: Frame) => void
+  readonly #onFrame: (frame: Frame) => void
   readonly #frameBytesMax: number
-  /** Room for the frame that has begun, or for its head while its length is unknown. */
+  /** Buffer for an incomplete frame, or for its header while the length is unknown. */
   #partial: Buffer | undefined
   #filled = 0
-  #name = ''
+  #lastName = ''
 
-  constructor(take: (frame: Frame) => void, bodyBytesMax = CALL_BYTES_MAX) {
-    this.#take = take
+  constructor(onFrame: (frame: Frame) => void, bodyBytesMax = CALL_BYTES_MAX) {
+    this.#onFrame = onFrame
     this.#frameBytesMax = HEAD_BYTES + NAME_BYTES_MAX + bodyBytesMax
   }
 
-  /** False when it is no frame, after which nothing of this connection can be read. */
+  /** Consumes a chunk. Returns false after an invalid frame, which makes the stream unreadable. */
   push(chunk: Buffer): boolean {
     let rest = chunk
     while (this.#partial !== undefined) {
@@ -146,44 +152,47 @@ export class FrameReader {
     return this.#split(rest)
   }
 
-  /** Passes the whole frames on, and keeps a copy of the one that has only begun. */
-  #split(whole: Buffer): boolean {
+  /** Emits the complete frames, and keeps a copy of a trailing incomplete frame. */
+  #split(buffer: Buffer): boolean {
     let at = 0
     let neededBytes: number
     for (;;) {
       neededBytes = HEAD_BYTES
-      if (whole.length - at < HEAD_BYTES) break
-      const length = whole.readUInt32BE(at)
-      const nameEnd = at + HEAD_BYTES + (whole[at + 5] as number)
+      if (buffer.length - at < HEAD_BYTES) break
+      const length = buffer.readUInt32BE(at)
+      const nameEnd = at + HEAD_BYTES + (buffer[at + 5] as number)
       const end = at + LENGTH_BYTES + length
       if (length > this.#frameBytesMax || nameEnd > end) return false
       neededBytes = end - at
-      if (end > whole.length) break
-      this.#take({
-        kind: whole[at + 4] as number,
-        number: whole.readUInt16BE(at + 6) * 2 ** 32 + whole.readUInt32BE(at + 8),
-        detail: whole.readUInt32BE(at + 12),
-        name: this.#nameIn(whole, at + HEAD_BYTES, nameEnd),
-        body: whole.subarray(nameEnd, end),
+      if (end > buffer.length) break
+      this.#onFrame({
+        kind: buffer[at + 4] as number,
+        number: buffer.readUInt16BE(at + 6) * 2 ** 32 + buffer.readUInt32BE(at + 8),
+        detail: buffer.readUInt32BE(at + 12),
+        name: this.#decodeName(buffer, at + HEAD_BYTES, nameEnd),
+        body: buffer.subarray(nameEnd, end),
       })
       at = end
     }
-    if (at < whole.length) {
+    if (at < buffer.length) {
       this.#partial = Buffer.allocUnsafe(neededBytes)
-      this.#filled = whole.copy(this.#partial, 0, at)
+      this.#filled = buffer.copy(this.#partial, 0, at)
     }
     return true
   }
 
   /**
-   * Most calls have the name of the one before, and a text that is there already costs nothing to
-   * make or to look up.
+   * Decodes a frame's name. Most frames repeat the previous name, and reusing that string saves
+   * allocating and hashing a new one.
    */
-  #nameIn(bytes: Buffer, start: number, end: number): string {
-    const name = this.#name
-    let at = end - start === name.length ? start : end + 1
-    while (at < end && bytes[at] === name.charCodeAt(at - start)) at++
-    if (at !== end) this.#name = bytes.toString('latin1', start, end)
-    return this.#name
+  #decodeName(bytes: Buffer, start: number, end: number): string {
+    const name = this.#lastName
+    if (end - start === name.length) {
+      let at = start
+      while (at < end && bytes[at] === name.charCodeAt(at - start)) at++
+      if (at === end) return name
+    }
+    this.#lastName = bytes.toString('latin1', start, end)
+    return this.#lastName
   }
 }

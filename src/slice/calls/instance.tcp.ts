@@ -3,67 +3,67 @@ import { type CallLink, type OutcomeCallback, unsent } from './link.driver.ts'
 import { postCall } from './post.http.ts'
 
 /**
- * An instance on this machine as its callers reach it: by frames if it knows them, else by plain
- * HTTP.
+ * A client for an instance on this machine. It uses the frame protocol if the instance supports it,
+ * and plain HTTP otherwise.
  */
 export class Instance {
   readonly #port: number
   #link: CallLink | undefined
   #connecting: Promise<CallLink | Error | { readonly status: number }> | undefined
-  #isPlain = false
-  #posted = 0
+  #isPlainHttp = false
+  #pendingPosts = 0
 
   constructor(port: number) {
     this.#port = port
   }
 
-  /** Calls without an answer yet. */
+  /** Returns the number of pending calls. */
   get waiting(): number {
-    return this.#posted + (this.#link?.waiting ?? 0)
+    return this.#pendingPosts + (this.#link?.waiting ?? 0)
   }
 
-  call(method: string, body: string | Uint8Array, waitMs: number, answer: OutcomeCallback): void {
-    if (this.#link?.isOpen) this.#link.call(method, body, waitMs, answer)
-    else void this.#callAfterwards(method, body, performance.now() + waitMs, answer)
+  call(method: string, body: string | Uint8Array, waitMs: number, respond: OutcomeCallback): void {
+    if (this.#link?.isOpen) this.#link.call(method, body, waitMs, respond)
+    else void this.#callWithoutLink(method, body, performance.now() + waitMs, respond)
   }
 
-  /** Takes no more calls; those under way are answered. */
+  /** Stops using the link. Pending calls still complete. */
   close(): void {
     this.#link?.finish()
   }
 
-  async #callAfterwards(
+  async #callWithoutLink(
     method: string,
     body: string | Uint8Array,
     endMs: number,
-    answer: OutcomeCallback,
+    respond: OutcomeCallback,
   ): Promise<void> {
-    if (!this.#isPlain) {
+    if (!this.#isPlainHttp) {
       this.#connecting ??= this.#connect()
       const connected = await this.#connecting
       if (connected instanceof Error) {
-        answer(unsent('no-instance', connected.message))
+        respond(unsent('no-instance', connected.message))
         return
       }
       if (!('status' in connected)) {
-        connected.call(method, body, endMs - performance.now(), answer)
+        connected.call(method, body, endMs - performance.now(), respond)
         return
       }
     }
-    this.#posted++
+    this.#pendingPosts++
     const waitMs = endMs - performance.now()
     const outcome = await postCall({ port: this.#port, method, body, waitMs })
-    this.#posted--
-    answer(outcome)
+    this.#pendingPosts--
+    respond(outcome)
   }
 
   async #connect(): Promise<CallLink | Error | { readonly status: number }> {
     const url = `http://127.0.0.1:${this.#port}`
-    // Programs in other languages answer it without doing anything.
+    // `OPTIONS *` has no side effects in programs that do not support the upgrade.
     const connected = await connectLink({ url, method: 'OPTIONS', path: '*' }, {})
     this.#connecting = undefined
     if (connected instanceof Error) return connected
-    if ('status' in connected) this.#isPlain = true
+    if ('status' in connected) this.#isPlainHttp = true
     else this.#link = connected
     return connected
   }

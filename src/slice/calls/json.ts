@@ -1,4 +1,4 @@
-/** The value of a JSON text; undefined for an empty one. */
+/** Parses JSON. Returns undefined for an empty text, and `MALFORMED` for invalid JSON. */
 export function parse(text: string): unknown {
   try {
     return text === '' ? undefined : JSON.parse(text)

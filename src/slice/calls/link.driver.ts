@@ -3,59 +3,59 @@ import { cachedNowMs } from './cached-time.driver.ts'
 import { CALL_MS_MAX, type CallFailure, wholeMs } from './failure.ts'
 import { FRAME, type Frame, FrameReader, FrameWriter, isFrameName } from './frames.driver.ts'
 
-/** The JSON of a result, or why there is none. */
+/** The JSON result of a call, or its failure. */
 export type Outcome<Body = Uint8Array | string> =
   | { readonly ok: true; readonly value: Body; readonly mayRepeat: boolean }
-  /** `mayRepeat`: a repetition does no harm, since the method is idempotent or has not run. */
+  /** `mayRepeat` is true if a retry is safe, because the method is idempotent or has not run. */
   | { readonly ok: false; readonly error: CallFailure; readonly mayRepeat: boolean }
 
 /**
- * Takes the outcome of a call, once. A callback costs a fraction of a promise, and a call between
- * nodes has several.
+ * Receives the outcome of a call, exactly once. Callbacks are much cheaper than promises, and a
+ * call between nodes would need several promises.
  */
 export type OutcomeCallback = (outcome: Outcome) => void
 
-export type Serve = (name: string, body: Buffer, waitMs: number, answer: OutcomeCallback) => void
+export type Serve = (name: string, body: Buffer, waitMs: number, respond: OutcomeCallback) => void
 
 export type LinkOptions = {
   /**
-   * Sends the bytes after all before them; they never change again. Each piece holds whole frames.
+   * Sends buffers in order. Each buffer holds complete frames, and is never modified afterwards.
    */
   readonly send: (pieces: readonly Uint8Array[]) => void
-  /** How many bytes the other side has yet to take. */
+  /** Returns the number of bytes that are buffered for sending. */
   readonly waitingBytes: () => number
-  /** Undefined: the other side makes no calls. */
+  /** Handles incoming calls. Undefined if the peer makes no calls. */
   readonly serve?: Serve | undefined
-  /** Methods of the other side that are known to be idempotent. Results name further ones. */
+  /** The peer's methods that are known to be idempotent. Results can add more. */
   readonly idempotent?: readonly string[]
-  /** Receives the instances that the other side reports. */
+  /** Receives the instance ports that the peer reports. */
   readonly onPorts?: (byService: LocalPorts) => void
-  /** Called when no more calls will be made and all are answered. */
+  /** Called when no more calls will be made and all pending calls have completed. */
   readonly left?: () => void
 }
 
-/** The ports of the instances on this machine that answer to a name. */
+/** The ports of the instances on this machine, by the name under which they are called. */
 export type LocalPorts = Readonly<Record<string, readonly number[]>>
 
 /**
- * Calls in both directions over one connection. Each turn of the event loop sends its frames at
- * once. Calls under way are in an array of slots: with a `Map` the slowest ones take ten times as
- * long.
+ * Carries calls in both directions over one connection. Frames are sent in one batch per tick.
+ * Pending calls are kept in an array of slots, because a `Map` makes tail latency ten times worse.
  */
 export class CallLink {
   readonly #options: LinkOptions
-  readonly #reader = new FrameReader((frame) => this.#take(frame))
+  readonly #reader = new FrameReader((frame) => this.#onFrame(frame))
   readonly #writer = new FrameWriter()
-  readonly #slots: (Waiting | undefined)[] = []
-  readonly #free: number[] = []
+  readonly #slots: (PendingCall | undefined)[] = []
+  readonly #freeSlots: number[] = []
   readonly #idempotent: Set<string>
   /**
-   * Begins anywhere, so that no answer to an earlier process of this node fits a call of this one.
+   * The upper part of call numbers. It starts at a random value, so that a response meant for an
+   * earlier process of this node does not match a call of this process.
    */
-  #turn = randomInt(TURNS)
-  /** Most calls have the name of the one before. */
+  #sequence = randomInt(SEQUENCE_RANGE)
+  /** The last name that was validated. Most calls repeat the previous name. */
   #checkedName = ''
-  #isFlushing = false
+  #isFlushScheduled = false
   #sweeper: NodeJS.Timeout | undefined
   #waiting = 0
   #serving = 0
@@ -67,64 +67,64 @@ export class CallLink {
     this.#idempotent = new Set(options.idempotent)
   }
 
-  /** Calls without an answer yet. */
+  /** Returns the number of outgoing calls that are waiting for a response. */
   get waiting(): number {
     return this.#waiting
   }
 
-  /** Calls of the other side that are being answered. */
+  /** Returns the number of incoming calls in progress. */
   get serving(): number {
     return this.#serving
   }
 
-  /** False when the other side is about to end, or is gone. */
+  /** Reports whether the link accepts calls. It does not once the peer is stopping or gone. */
   get isOpen(): boolean {
     return !this.#isLeaving && !this.#isClosed
   }
 
   /**
-   * `answer` is called at the latest a moment after `waitMs`; before this returns only when the
-   * call cannot be sent.
+   * Sends a call. `respond` is called at the latest shortly after `waitMs`. It is called
+   * synchronously only if the call cannot be sent.
    */
-  call(name: string, body: string | Uint8Array, waitMs: number, answer: OutcomeCallback): void {
+  call(name: string, body: string | Uint8Array, waitMs: number, respond: OutcomeCallback): void {
     if (this.#isClosed) {
-      answer(unsent('no-instance', 'the instance has stopped'))
+      respond(unsent('no-instance', 'the instance has stopped'))
       return
     }
     if (this.#waiting === CALLS_MAX || this.#options.waitingBytes() > WAITING_BYTES_MAX) {
-      answer(unsent('overloaded', 'too many pending calls to the target slice'))
+      respond(unsent('overloaded', 'too many pending calls to the target slice'))
       return
     }
     if (name !== this.#checkedName && !isFrameName(name)) {
-      answer(
+      respond(
         unsent('unknown', 'slice and method names must be ASCII, at most 255 characters in total'),
       )
       return
     }
     this.#checkedName = name
-    const slot = this.#free.pop() ?? this.#slots.length
-    this.#turn = (this.#turn + 1) % TURNS
-    const number = this.#turn * CALLS_MAX + slot
-    const wait = wholeMs(waitMs)
-    this.#slots[slot] = { number, name, endMs: cachedNowMs() + wait, answer }
+    const slot = this.#freeSlots.pop() ?? this.#slots.length
+    this.#sequence = (this.#sequence + 1) % SEQUENCE_RANGE
+    const number = this.#sequence * CALLS_MAX + slot
+    const timeoutMs = wholeMs(waitMs)
+    this.#slots[slot] = { number, name, endMs: cachedNowMs() + timeoutMs, answer: respond }
     this.#waiting++
-    this.#writer.add(FRAME.call, number, wait, name, body)
+    this.#writer.add(FRAME.call, number, timeoutMs, name, body)
     this.#flushSoon()
     this.#sweeper ??= setInterval(() => this.#sweep(), SWEEP_MS)
   }
 
-  /** Takes what has been received; false when it is not understood, and the connection must end. */
+  /** Consumes received bytes. Returns false if they are invalid; the connection must then close. */
   receive(chunk: Buffer): boolean {
     return this.#reader.push(chunk)
   }
 
-  /** Makes no more calls; the connection ends when those under way are answered. */
+  /** Stops making calls. The connection closes when the pending calls have completed. */
   finish(): void {
     this.#isLeaving = true
     if (this.#waiting === 0) this.#options.left?.()
   }
 
-  /** Asks the other side to make no more calls here. Those under way are answered. */
+  /** Tells the peer to stop sending calls. Calls in progress still get a response. */
   leave(): void {
     this.#writer.add(FRAME.end, 0, 0, '', '')
     this.#flushSoon()
@@ -136,24 +136,24 @@ export class CallLink {
     this.#flushSoon()
   }
 
-  /** The connection is gone. */
+  /** Marks the connection as closed, and fails the pending calls. */
   close(reason = LOST): void {
     this.#isClosed = true
     this.lose(reason)
   }
 
-  /** No answers to the calls under way will come. */
+  /** Fails all pending calls with `outcome-unknown`. */
   lose(reason = LOST): void {
     for (const waiting of this.#slots) {
       if (waiting === undefined) continue
       const mayRepeat = this.#idempotent.has(waiting.name)
       const error = { kind: 'outcome-unknown', detail: reason } as const
-      this.#end(waiting, { ok: false, error, mayRepeat })
+      this.#complete(waiting, { ok: false, error, mayRepeat })
     }
     this.#sweep()
   }
 
-  #take({ kind, number, detail, name, body }: Frame): void {
+  #onFrame({ kind, number, detail, name, body }: Frame): void {
     if (kind === FRAME.call) {
       this.#serve(number, name, body, Math.min(detail, CALL_MS_MAX))
       return
@@ -167,15 +167,15 @@ export class CallLink {
       return
     }
     const waiting = this.#slots[number % CALLS_MAX]
-    // The reply came after its call had timed out.
+    // The response arrived after its call had timed out.
     if (waiting?.number !== number) return
     const mayRepeat = detail === 1
     if (kind === FRAME.result) {
       if (mayRepeat) this.#idempotent.add(waiting.name)
-      this.#end(waiting, { ok: true, value: body, mayRepeat })
+      this.#complete(waiting, { ok: true, value: body, mayRepeat })
     } else {
       const error = { kind: name as CallFailure['kind'], detail: body.toString() }
-      this.#end(waiting, { ok: false, error, mayRepeat })
+      this.#complete(waiting, { ok: false, error, mayRepeat })
     }
   }
 
@@ -183,17 +183,17 @@ export class CallLink {
     const { serve, waitingBytes } = this.#options
     const isFull = this.#serving >= CALLS_MAX || waitingBytes() > WAITING_BYTES_MAX
     if (serve === undefined || isFull) {
-      this.#answer(number, unsent('overloaded', 'too many calls are in progress'))
+      this.#sendResponse(number, unsent('overloaded', 'too many calls are in progress'))
       return
     }
     this.#serving++
     serve(name, body, waitMs, (outcome) => {
       this.#serving--
-      this.#answer(number, outcome)
+      this.#sendResponse(number, outcome)
     })
   }
 
-  #answer(number: number, outcome: Outcome): void {
+  #sendResponse(number: number, outcome: Outcome): void {
     const detail = outcome.mayRepeat ? 1 : 0
     if (outcome.ok) this.#writer.add(FRAME.result, number, detail, '', outcome.value)
     else {
@@ -203,34 +203,34 @@ export class CallLink {
     this.#flushSoon()
   }
 
-  #end({ number, answer }: Waiting, outcome: Outcome): void {
+  #complete({ number, answer: respond }: PendingCall, outcome: Outcome): void {
     const slot = number % CALLS_MAX
     this.#slots[slot] = undefined
-    this.#free.push(slot)
+    this.#freeSlots.push(slot)
     this.#waiting--
-    answer(outcome)
+    respond(outcome)
     if (this.#isLeaving && this.#waiting === 0) this.#options.left?.()
   }
 
   #flushSoon(): void {
-    if (this.#isFlushing) return
-    this.#isFlushing = true
-    // After everything that the current event leads to.
+    if (this.#isFlushScheduled) return
+    this.#isFlushScheduled = true
+    // Flush after the current event, so that all of its frames are sent together.
     process.nextTick(this.#flush)
   }
 
   readonly #flush = (): void => {
-    this.#isFlushing = false
+    this.#isFlushScheduled = false
     const pieces = this.#writer.take()
     if (!this.#isClosed) this.#options.send(pieces)
   }
 
-  /** Ends calls whose time is up: one timer for all. */
+  /** Fails the calls whose deadline has passed. One timer serves all calls. */
   #sweep(): void {
     const nowMs = performance.now()
     for (const waiting of this.#slots) {
       if (waiting === undefined || waiting.endMs > nowMs) continue
-      this.#end(waiting, LATE)
+      this.#complete(waiting, LATE)
     }
     if (this.#waiting > 0) return
     clearInterval(this.#sweeper)
@@ -238,23 +238,25 @@ export class CallLink {
   }
 }
 
-type Waiting = {
+type PendingCall = {
   readonly number: number
   readonly name: string
   readonly endMs: number
   readonly answer: OutcomeCallback
 }
 
-/**
- * Whether another instance may be asked, after it has become known that this one gives no result.
- */
+/** Reports whether a failed call can be retried on another instance. */
 export function isWorthAnother(outcome: Outcome): boolean {
-  return !outcome.ok && outcome.mayRepeat && ELSEWHERE.has(outcome.error.kind)
+  return !outcome.ok && outcome.mayRepeat && RETRYABLE_KINDS.has(outcome.error.kind)
 }
 
-const ELSEWHERE: ReadonlySet<string> = new Set(['overloaded', 'no-instance', 'outcome-unknown'])
+const RETRYABLE_KINDS: ReadonlySet<string> = new Set([
+  'overloaded',
+  'no-instance',
+  'outcome-unknown',
+])
 
-/** A failure of a call that has not run. */
+/** Returns the failure of a call that has not run, and is therefore safe to retry. */
 export function unsent(kind: CallFailure['kind'], detail: string): Outcome<never> {
   return { ok: false, error: { kind, detail }, mayRepeat: true }
 }
@@ -268,16 +270,18 @@ export const LATE: Outcome<never> = {
   mayRepeat: false,
 }
 
-/** Calls under way in one direction; some kilobytes each. More would only wait for each other. */
+/**
+ * Limit of pending calls per direction. Each takes a few kilobytes, and more would only queue up.
+ */
 const CALLS_MAX = 8_192
-/** So that the number of an answer that comes late is not in use again. */
-const TURNS = 2 ** 48 / CALLS_MAX
+/** Range of the sequence, large enough that a late response never matches a reused call number. */
+const SEQUENCE_RANGE = 2 ** 48 / CALLS_MAX
 
-/** Several of the largest messages, and what a local connection carries in some milliseconds. */
+/** Send buffer limit. It fits several of the largest messages, or a few milliseconds of traffic. */
 const WAITING_BYTES_MAX = 16 * 1_024 * 1_024
 
-/** A reason is read by people. A schema that refuses each item of a long list writes megabytes. */
+/** Length limit of a failure message. A schema that rejects a long list can produce megabytes. */
 const REASON_LENGTH_MAX = 16_384
 
-/** How exactly time-outs are kept. */
+/** Interval of the timeout check, and thus the precision of timeouts. */
 const SWEEP_MS = 20

@@ -2,10 +2,13 @@ import { request } from 'node:http'
 import type { Socket } from 'node:net'
 import { MULTIPLEXER_PROTOCOL, Multiplexer } from './multiplexer.tcp.ts'
 
-/** Resolves with undefined when the server has changed its mind, or is gone. */
+/**
+ * Opens a multiplexer. Resolves with undefined if the server rejects the upgrade or is unreachable.
+ * `onLeave` is called when the multiplexer stops accepting new streams.
+ */
 export function connectMultiplexer(
   address: { readonly host: string; readonly port: number },
-  left: () => void,
+  onLeave: () => void,
 ): Promise<Multiplexer | undefined> {
   return new Promise((resolve) => {
     const outgoing = request({
@@ -16,8 +19,8 @@ export function connectMultiplexer(
       timeout: CONNECT_MS,
       headers: { Connection: 'Upgrade', Upgrade: MULTIPLEXER_PROTOCOL },
     })
-    outgoing.on('upgrade', (_, socket: Socket, first) =>
-      resolve(new Multiplexer(socket, first, { left })),
+    outgoing.on('upgrade', (_, socket: Socket, head) =>
+      resolve(new Multiplexer(socket, head, { left: onLeave })),
     )
     outgoing.on('response', (response) => {
       response.destroy()
@@ -29,5 +32,5 @@ export function connectMultiplexer(
   })
 }
 
-/** On one machine it takes a millisecond. */
+/** Connect timeout. A local connection normally takes a millisecond. */
 const CONNECT_MS = 2_000

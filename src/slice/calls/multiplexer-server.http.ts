@@ -3,8 +3,8 @@ import type { Socket } from 'node:net'
 import { MULTIPLEXER_PROTOCOL, Multiplexer } from './multiplexer.tcp.ts'
 
 /**
- * Where routers connect to a server with multiplexers, whose streams are connections like any other
- * to it.
+ * Accepts multiplexers from routers, and hands each of their streams to an HTTP server as an
+ * ordinary connection.
  */
 export class MultiplexerServer {
   readonly #server: Server
@@ -14,18 +14,18 @@ export class MultiplexerServer {
     this.#server = server
   }
 
-  accept(socket: Socket, first: Buffer): void {
+  accept(socket: Socket, head: Buffer): void {
     socket.write(
       `HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: ${MULTIPLEXER_PROTOCOL}\r\n\r\n`,
     )
-    const multiplexer = new Multiplexer(socket, first, {
+    const multiplexer = new Multiplexer(socket, head, {
       opened: (stream) => this.#server.emit('connection', stream),
     })
     this.#multiplexers.add(multiplexer)
     socket.on('close', () => this.#multiplexers.delete(multiplexer))
   }
 
-  /** Has the routers go elsewhere. They close their multiplexers when they have all answers. */
+  /** Tells routers to use other instances. They disconnect once their requests have completed. */
   leave(): void {
     for (const multiplexer of this.#multiplexers) multiplexer.leave()
   }

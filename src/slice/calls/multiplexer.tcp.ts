@@ -2,52 +2,53 @@ import type { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
 import { type Frame, FrameReader, FrameWriter } from './frames.driver.ts'
 
-/** The name of the protocol, for the headers `Upgrade`. */
+/** The protocol name in the `Upgrade` header. */
 export const MULTIPLEXER_PROTOCOL = 'aether-trunk/1'
 
-/** The frames of streams, in the format of calls: the number is that of the stream. */
+/** Frame kinds. Frames have the same format as call frames, with the stream id in `number`. */
 const KIND = {
   data: 1,
   /** No more data in this direction. */
   end: 2,
-  /** The stream is gone. */
+  /** The stream was destroyed. */
   gone: 3,
-  /** The receiver has taken this many bytes: the detail of the frame. */
+  /** Flow control: the receiver has consumed the number of bytes in the frame's `detail`. */
   taken: 4,
-  /** The sender takes no new streams, since its process is about to end. */
+  /** The sender accepts no new streams, because its process is stopping. */
   leave: 5,
 } as const
 
-/** The flow-control window of a stream: as much as a socket holds on one machine. */
+/** Flow-control window of a stream, about the size of a local socket's buffer. */
 const WINDOW_BYTES = 256 * 1_024
 
 type MultiplexerEvents = {
-  /** Called with each stream that the other side opens. */
+  /** Called with each stream that the peer opens. */
   readonly opened?: (stream: MultiplexedStream) => void
   /** Called when no new streams can be opened. */
   readonly left?: () => void
 }
 
 /**
- * Multiplexing: one socket that carries many connections between two processes, its streams.
- * Sending to another process costs more than the rest of a small request, and here one write sends
- * what all streams have.
+ * Carries many streams between two processes over one socket. A write to another process costs more
+ * than the rest of a small request, so the data of all streams is sent in one write.
  */
 export class Multiplexer {
   readonly #socket: Socket
   readonly #events: MultiplexerEvents
   readonly #writer = new FrameWriter()
   readonly #streams = new Map<number, MultiplexedStream>()
-  #last = 0
-  #isFlushing = false
+  #lastStreamId = 0
+  #isFlushScheduled = false
   #isOpen = true
 
-  /** `first` has come with the upgrade. */
-  constructor(socket: Socket, first: Buffer, events: MultiplexerEvents) {
+  /** Takes over an upgraded socket. `head` holds the bytes that arrived with the upgrade. */
+  constructor(socket: Socket, head: Buffer, events: MultiplexerEvents) {
     this.#socket = socket
     this.#events = events
-    const reader = new FrameReader((frame) => this.#take(frame))
-    const receive = (chunk: Buffer) => reader.push(chunk) || socket.destroy()
+    const reader = new FrameReader((frame) => this.#onFrame(frame))
+    const receive = (chunk: Buffer) => {
+      if (!reader.push(chunk)) socket.destroy()
+    }
     socket.setTimeout(0).setNoDelay(true)
     socket.on('error', () => {})
     socket.on('end', () => socket.destroy())
@@ -55,29 +56,29 @@ export class Multiplexer {
       this.#leave()
       for (const stream of this.#streams.values()) stream.destroy()
     })
-    if (first.length > 0) receive(first)
+    if (head.length > 0) receive(head)
     socket.on('data', receive)
   }
 
-  /** False when the other process is about to end, or gone. */
+  /** Reports whether new streams can be opened. They cannot once the peer is stopping or gone. */
   get isOpen(): boolean {
     return this.#isOpen
   }
 
   open(): MultiplexedStream {
-    const stream = this.#add(++this.#last)
-    // The other side knows new streams by their growing numbers, and a later one may be the first
-    // to have data.
-    this.#send(KIND.data, this.#last, 0, '')
+    const stream = this.#add(++this.#lastStreamId)
+    // Announce the stream with an empty frame. The peer recognizes new streams by their increasing
+    // ids, and a later stream could otherwise be the first to send data.
+    this.#send(KIND.data, this.#lastStreamId, 0, '')
     return stream
   }
 
-  /** Has the other side open no new streams, and end the multiplexer after the last one. */
+  /** Tells the peer to open no new streams, and to close the multiplexer after the last stream. */
   leave(): void {
     this.#send(KIND.leave, 0, 0, '')
   }
 
-  /** Opens no new streams, and ends when there is none. */
+  /** Stops opening streams, and closes the socket when no stream is left. */
   close(): void {
     this.#leave()
     this.#endIfEmpty()
@@ -105,20 +106,21 @@ export class Multiplexer {
   }
 
   #endIfEmpty(): void {
-    // After the last frame.
+    // Defer the close until the last frame has been flushed.
     if (!this.#isOpen && this.#streams.size === 0) setImmediate(() => this.#socket.end())
   }
 
-  #take({ kind, number, detail, body }: Frame): void {
+  #onFrame({ kind, number, detail, body }: Frame): void {
     if (kind === KIND.leave) {
       this.close()
       return
     }
     let stream = this.#streams.get(number)
     if (stream === undefined) {
-      // Those of this side are gone when they are unknown.
-      if (kind !== KIND.data || this.#events.opened === undefined || number <= this.#last) return
-      this.#last = number
+      // Ignore frames of destroyed streams. Only a data frame with a new id opens a stream.
+      if (kind !== KIND.data || this.#events.opened === undefined || number <= this.#lastStreamId)
+        return
+      this.#lastStreamId = number
       stream = this.#add(number)
       this.#events.opened(stream)
     }
@@ -130,14 +132,14 @@ export class Multiplexer {
 
   #send(kind: number, number: number, detail: number, body: string | Uint8Array): void {
     this.#writer.add(kind, number, detail, '', body)
-    if (this.#isFlushing) return
-    this.#isFlushing = true
-    // What comes of all that was received in this turn leaves together.
+    if (this.#isFlushScheduled) return
+    this.#isFlushScheduled = true
+    // Send all frames of this event loop turn together.
     setImmediate(this.#flush)
   }
 
   readonly #flush = (): void => {
-    this.#isFlushing = false
+    this.#isFlushScheduled = false
     if (this.#socket.destroyed) return
     this.#socket.cork()
     for (const piece of this.#writer.take()) this.#socket.write(piece)
@@ -147,19 +149,19 @@ export class Multiplexer {
 
 type Send = (kind: number, detail: number, body: string | Uint8Array) => void
 
-/** One of the connections in a multiplexer, which ends and is cut as a socket is. */
+/** A stream of a multiplexer. It can be ended and destroyed like a socket. */
 export class MultiplexedStream extends Duplex {
-  /** As those of a socket that is connected from this machine. */
+  /** Socket properties, with the values of an established local connection. */
   readonly connecting = false
   readonly remoteAddress = '127.0.0.1'
   bytesRead = 0
   bytesWritten = 0
   readonly #send: Send
-  /** What may be sent before the other side has taken more. */
-  #room = WINDOW_BYTES
-  /** What the other side does not know to be taken. */
-  #taken = 0
-  #waiting: (() => void) | undefined
+  /** Bytes that may be sent before the peer must acknowledge more. */
+  #windowBytes = WINDOW_BYTES
+  /** Received bytes that have not been acknowledged yet. */
+  #unacknowledgedBytes = 0
+  #resumeWrite: (() => void) | undefined
 
   constructor(send: Send) {
     super({ decodeStrings: false, highWaterMark: 64 * 1_024 })
@@ -169,17 +171,18 @@ export class MultiplexedStream extends Duplex {
 
   receive(bytes: Buffer): void {
     this.bytesRead += bytes.length
-    this.#taken += bytes.length
-    // What has to wait does not keep the bytes of other streams.
-    if (this.push(this.readableFlowing ? bytes : Buffer.from(bytes))) this.#acknowledge()
+    this.#unacknowledgedBytes += bytes.length
+    // Copy data that will be buffered, since a view would keep other streams' data in memory.
+    const chunk = this.readableFlowing ? bytes : Buffer.from(bytes)
+    if (this.push(chunk)) this.#acknowledge()
   }
 
-  /** The other side has taken so much. */
+  /** Widens the send window by the bytes that the peer has acknowledged. */
   release(bytes: number): void {
-    this.#room += bytes
-    const waiting = this.#waiting
-    this.#waiting = undefined
-    waiting?.()
+    this.#windowBytes += bytes
+    const resumeWrite = this.#resumeWrite
+    this.#resumeWrite = undefined
+    resumeWrite?.()
   }
 
   override _read(): void {
@@ -187,8 +190,9 @@ export class MultiplexedStream extends Duplex {
   }
 
   override _write(chunk: string | Buffer, encoding: BufferEncoding, done: () => void): void {
-    const isAscii = typeof chunk === 'string' && Buffer.byteLength(chunk) === chunk.length
-    this.#pass(isAscii || typeof chunk !== 'string' ? chunk : Buffer.from(chunk, encoding), done)
+    // The window is counted in bytes, which only an ASCII string's length gives.
+    const needsEncoding = typeof chunk === 'string' && Buffer.byteLength(chunk) !== chunk.length
+    this.#writeWithinWindow(needsEncoding ? Buffer.from(chunk, encoding) : chunk, done)
   }
 
   override _final(done: () => void): void {
@@ -198,27 +202,27 @@ export class MultiplexedStream extends Duplex {
 
   override _destroy(cause: Error | null, done: (cause: Error | null) => void): void {
     this.#send(KIND.gone, 0, '')
-    this.#waiting = undefined
+    this.#resumeWrite = undefined
     done(cause)
   }
 
-  #pass(chunk: string | Buffer, done: () => void): void {
-    const part = cut(chunk, 0, this.#room)
-    this.#room -= part.length
+  #writeWithinWindow(chunk: string | Buffer, done: () => void): void {
+    const part = sliceChunk(chunk, 0, this.#windowBytes)
+    this.#windowBytes -= part.length
     this.bytesWritten += part.length
     if (part.length > 0) this.#send(KIND.data, 0, part)
     if (part.length === chunk.length) done()
-    else this.#waiting = () => this.#pass(cut(chunk, part.length), done)
+    else this.#resumeWrite = () => this.#writeWithinWindow(sliceChunk(chunk, part.length), done)
   }
 
   #acknowledge(): void {
-    if (this.#taken < WINDOW_BYTES / 2) return
-    this.#send(KIND.taken, this.#taken, '')
-    this.#taken = 0
+    if (this.#unacknowledgedBytes < WINDOW_BYTES / 2) return
+    this.#send(KIND.taken, this.#unacknowledgedBytes, '')
+    this.#unacknowledgedBytes = 0
   }
 }
 
-function cut(chunk: string | Buffer, start: number, end = chunk.length): string | Buffer {
+function sliceChunk(chunk: string | Buffer, start: number, end = chunk.length): string | Buffer {
   if (start === 0 && end >= chunk.length) return chunk
   return typeof chunk === 'string' ? chunk.slice(start, end) : chunk.subarray(start, end)
 }

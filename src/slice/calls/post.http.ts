@@ -10,7 +10,7 @@ export type Posted = {
   readonly waitMs: number
 }
 
-/** Calls a program that speaks HTTP and no frames, as most do: `POST /<method>`. */
+/** Calls a method with `POST /<method>`, for programs that do not support the frame protocol. */
 export function postCall({ port, method, body, waitMs }: Posted): Promise<Outcome> {
   return new Promise((resolve) => {
     const signal = AbortSignal.timeout(Math.max(1, wholeMs(waitMs)))
@@ -33,29 +33,24 @@ export function postCall({ port, method, body, waitMs }: Posted): Promise<Outcom
       const wasSent = (cause as NodeJS.ErrnoException).code !== 'ECONNREFUSED'
       if (!wasSent) resolve(unsent('no-instance', 'it is not listening'))
       else if (signal.aborted) resolve(failed('timeout', 'the call timed out'))
-      else
-        resolve(
-          failed(
-            'outcome-unknown',
-            `the connection to the called slice was lost: ${cause.message}`,
-          ),
-        )
+      else {
+        const detail = `the connection to the called slice was lost: ${cause.message}`
+        resolve(failed('outcome-unknown', detail))
+      }
     }
     outgoing.on('error', fail)
     outgoing.on('response', (response) => {
       const { statusCode = 0 } = response
-      callBody(response).then((answer) => {
-        if (answer === undefined) resolve(failed('failed', 'the result is too large'))
-        else if (statusCode >= 200 && statusCode < 300)
-          resolve({ ok: true, value: answer, mayRepeat: false })
-        else {
-          const error = failureOf(statusCode, answer.toString())
-          resolve({ ok: false, error, mayRepeat: false })
-        }
-      }, fail)
+      callBody(response).then((result) => resolve(outcomeOf(statusCode, result)), fail)
     })
     outgoing.end(body)
   })
+}
+
+function outcomeOf(status: number, body: Buffer | undefined): Outcome {
+  if (body === undefined) return failed('failed', 'the result is too large')
+  if (status >= 200 && status < 300) return { ok: true, value: body, mayRepeat: false }
+  return { ok: false, error: failureOf(status, body.toString()), mayRepeat: false }
 }
 
 function failed(kind: CallFailure['kind'], detail: string): Outcome<never> {
@@ -63,7 +58,7 @@ function failed(kind: CallFailure['kind'], detail: string): Outcome<never> {
 }
 
 /**
- * Programs close idle connections after some seconds, and a call that meets this is lost: they are
- * closed here before.
+ * Keep-alive agent. It closes idle connections before programs usually do, because a call is lost
+ * if the program closes its connection at the same moment.
  */
 const AGENT = new Agent({ keepAlive: true, timeout: 2_000 })

@@ -3,7 +3,7 @@ import { request as secureRequest } from 'node:https'
 import type { Socket } from 'node:net'
 import { ON_THIS_MACHINE } from '../ask-node.http.ts'
 
-/** The HTTP request that asks a server on this machine for another protocol. */
+/** An HTTP upgrade request to a server on this machine. */
 export type UpgradeTarget = {
   readonly url: string
   readonly method: string
@@ -13,12 +13,15 @@ export type UpgradeTarget = {
 
 export type Upgraded = {
   readonly socket: Socket
-  /** The bytes of the new protocol that came with the response. */
+  /** The first bytes of the new protocol, which arrived with the response. */
   readonly first: Buffer
   readonly headers: IncomingHttpHeaders
 }
 
-/** Resolves with the status when the server refuses, and with the error when it does not answer. */
+/**
+ * Requests a protocol upgrade. Resolves with the HTTP status if the server rejects it, and with the
+ * error if the server does not respond.
+ */
 export function requestUpgrade(
   { url, method, path, headers }: UpgradeTarget,
   protocol: string,
@@ -33,8 +36,8 @@ export function requestUpgrade(
       agent: false,
       headers: { Connection: 'Upgrade', Upgrade: protocol, ...headers },
     })
-    outgoing.on('upgrade', ({ headers }, socket: Socket, first) =>
-      resolve({ socket, first, headers }),
+    outgoing.on('upgrade', ({ headers }, socket: Socket, head) =>
+      resolve({ socket, first: head, headers }),
     )
     outgoing.on('response', (response) => {
       response.destroy()
@@ -46,5 +49,5 @@ export function requestUpgrade(
   })
 }
 
-/** On one machine it takes a millisecond. */
+/** Connect timeout. A local connection normally takes a millisecond. */
 const CONNECT_MS = 2_000

@@ -1,6 +1,6 @@
 /**
- * Calls in both directions over one socket, in the frames of `calls/frames.driver.ts`. A frame's
- * body is JSON of `detail` bytes and then raw bytes. A call with the number 0 gets no reply.
+ * Bidirectional calls over one socket, in the frame format of `calls/frames.driver.ts`. A frame's
+ * body is `detail` bytes of JSON followed by raw bytes. A call with the number 0 gets no reply.
  */
 
 import type { Socket } from 'node:net'
@@ -10,7 +10,7 @@ import { giveBack } from '../../base/transient.ts'
 import { FRAME, type Frame, FrameReader, frameStart } from '../calls/frames.driver.ts'
 import { MESSAGE_BYTES_MAX } from './protocol.ts'
 
-/** The bytes are sent without a copy: leave them unchanged until the other end has replied. */
+/** A message to send. `bytes` is not copied, so do not modify it until the peer has replied. */
 export type Outgoing = {
   readonly json: unknown
   readonly bytes?: readonly Uint8Array[] | undefined
@@ -18,7 +18,7 @@ export type Outgoing = {
 
 export type Incoming<Json = unknown> = { readonly json: Json; readonly bytes: Uint8Array }
 
-/** A message whose JSON is text already. */
+/** A message whose JSON is already serialized. */
 export type Encoded = {
   readonly text: string
   readonly bytes: readonly Uint8Array[]
@@ -27,21 +27,21 @@ export type Encoded = {
 }
 
 export type ChannelEvents = {
-  /** Called in the order of the calls. What it throws reaches the caller as an error. */
+  /** Handles incoming calls, in order. An exception is sent to the caller as an error. */
   serve(method: string, message: Incoming, sizeBytes: number): Promise<Outgoing | undefined>
-  /** The other end is about to stop: finish the calls in flight, then close. */
+  /** Called when the peer is about to stop. Finish the calls in flight, then close the channel. */
   ending?(): void
   closed(): void
 }
 
-type Waiting = {
+type PendingCall = {
   readonly resolve: (reply: Incoming | undefined) => void
   readonly reject: (cause: Error) => void
 }
 
 const NOTIFICATION = 0
 
-/** Throws when the message is too large. */
+/** Serializes a message. Throws if it is too large. */
 export function encode({ json, bytes = [] }: Outgoing): Encoded {
   const text = JSON.stringify(json)
   const textBytes = Buffer.byteLength(text)
@@ -50,12 +50,12 @@ export function encode({ json, bytes = [] }: Outgoing): Encoded {
   return { text, bytes, textBytes, sizeBytes }
 }
 
-/** No read from a socket is larger, so a larger message has its memory to itself. */
+/** Size limit of one socket read. A larger message therefore has a buffer of its own. */
 const READ_BYTES_MAX = 64 * 1_024
 
 /**
- * Frees the memory of a large message, whose bytes nothing may use afterwards. Left to V8, every
- * few megabytes of them would cost a full garbage collection.
+ * Frees the buffer of a large message, which must not be used afterwards. If this were left to V8,
+ * every few megabytes would trigger a full garbage collection.
  */
 export function discard({ length, buffer }: Uint8Array): void {
   if (length > READ_BYTES_MAX) giveBack(new Uint8Array(buffer))
@@ -64,17 +64,20 @@ export function discard({ length, buffer }: Uint8Array): void {
 export class Channel {
   readonly #socket: Socket
   readonly #events: ChannelEvents
-  readonly #waiting = new Map<number, Waiting>()
+  readonly #pending = new Map<number, PendingCall>()
   #lastNumber = NOTIFICATION
   #isClosed = false
 
-  /** `first` is what came with the upgrade. No event is called before the next tick. */
-  constructor(socket: Socket, first: Uint8Array, events: ChannelEvents) {
+  /**
+   * Takes over an upgraded socket. `head` holds the bytes that arrived with the upgrade. No event
+   * fires before the next tick.
+   */
+  constructor(socket: Socket, head: Uint8Array, events: ChannelEvents) {
     this.#socket = socket
     this.#events = events
-    let viewed: ArrayBufferLike | undefined
+    let lastFrameBuffer: ArrayBufferLike | undefined
     const reader = new FrameReader((frame) => {
-      viewed = frame.body.buffer
+      lastFrameBuffer = frame.body.buffer
       this.#receive(frame)
     }, MESSAGE_BYTES_MAX)
     socket.setTimeout(0)
@@ -83,26 +86,33 @@ export class Channel {
     socket.on('end', () => socket.destroy())
     socket.on('close', () => this.#closed())
     if (socket.destroyed) process.nextTick(() => this.#closed())
-    if (first.length > 0) socket.unshift(first)
+    if (head.length > 0) socket.unshift(head)
     socket.on('data', (chunk: Buffer) => {
-      viewed = undefined
-      if (!reader.push(chunk)) socket.destroy()
-      // The reader has copied all of it into a large frame.
-      else if (viewed !== chunk.buffer && chunk.length > READ_BYTES_MAX / 8) giveBack(chunk)
+      lastFrameBuffer = undefined
+      if (!reader.push(chunk)) {
+        socket.destroy()
+        return
+      }
+      // If no frame is a view of the chunk, the reader has copied it, and it can be freed.
+      const wasCopied = lastFrameBuffer !== chunk.buffer
+      if (wasCopied && chunk.length > READ_BYTES_MAX / 8) giveBack(chunk)
     })
   }
 
-  /** What was sent and is not read yet. */
+  /** Returns the number of bytes that are buffered for sending. */
   get unsentBytes(): number {
     return this.#socket.writableLength
   }
 
-  /** Resolves with undefined when the connection is lost; rejects with the other end's error. */
+  /**
+   * Sends a call. Resolves with undefined if the connection is lost, and rejects with the peer's
+   * error.
+   */
   call<Json>(method: string, message: Encoded): Promise<Incoming<Json> | undefined> {
     if (this.#isClosed) return Promise.resolve(undefined)
     const number = ++this.#lastNumber
     const { promise, resolve, reject } = Promise.withResolvers<Incoming | undefined>()
-    this.#waiting.set(number, { resolve, reject })
+    this.#pending.set(number, { resolve, reject })
     this.#send(FRAME.call, number, method, message)
     return promise as Promise<Incoming<Json> | undefined>
   }
@@ -111,7 +121,7 @@ export class Channel {
     this.#send(FRAME.call, NOTIFICATION, method, message)
   }
 
-  /** Asks the other end to close the connection when its calls are answered. */
+  /** Tells the peer to close the connection once its calls have completed. */
   end(): void {
     this.#send(FRAME.end, NOTIFICATION, '', encode({ json: null }))
   }
@@ -120,7 +130,7 @@ export class Channel {
     this.#socket.destroy()
   }
 
-  /** All frames of one turn leave in one system call. */
+  /** Sends a frame. The socket is corked, so all frames of a tick need only one system call. */
   #send(kind: number, number: number, name: string, message: Encoded): void {
     const socket = this.#socket
     if (socket.destroyed) return
@@ -142,10 +152,10 @@ export class Channel {
     else if (kind === FRAME.call) void this.#serve(frame, message)
     else if (kind === FRAME.end) this.#events.ending?.()
     else {
-      const waiting = this.#waiting.get(number)
-      this.#waiting.delete(number)
-      if (kind === FRAME.result) waiting?.resolve(message)
-      else waiting?.reject(new Error(typeof message.json === 'string' ? message.json : 'failed'))
+      const pending = this.#pending.get(number)
+      this.#pending.delete(number)
+      if (kind === FRAME.result) pending?.resolve(message)
+      else pending?.reject(new Error(typeof message.json === 'string' ? message.json : 'failed'))
     }
   }
 
@@ -163,8 +173,8 @@ export class Channel {
     if (this.#isClosed) return
     this.#isClosed = true
     this.#events.closed()
-    for (const { resolve } of this.#waiting.values()) resolve(undefined)
-    this.#waiting.clear()
+    for (const { resolve } of this.#pending.values()) resolve(undefined)
+    this.#pending.clear()
   }
 }
 

@@ -1,55 +1,58 @@
 /**
- * The connection between a service's process and its node: what both ends agree on, apart from the
- * messages in `requests.ts` and `replies.ts`. docs/extend/slice-protocol.md describes it.
+ * Constants and limits of the protocol between a service process and its node. The messages are in
+ * `requests.ts` and `replies.ts`. See docs/extend/slice-protocol.md.
  */
 import { assert } from '../../base/assert.ts'
 import { SCAN_BYTES_MAX, VALUE_BYTES_MAX } from '../../base/port.ts'
 
-/** The value of `Upgrade`. */
+/** The protocol name in the `Upgrade` header. */
 export const CONTEXT_PROTOCOL = 'aether-context/1'
 export const CONTEXT_MOUNT = '/context/'
 
-/** The largest page of a scan fits, even if JSON escapes every character of its keys. */
+/**
+ * Message size limit. The largest scan page fits, even if JSON escapes every character of its keys.
+ */
 export const MESSAGE_BYTES_MAX = 32 * 1_024 ** 2
 
-/** What the calls in flight on one connection may cost together; see `costOf`. */
+/** Flow-control window: the total cost of the calls in flight on one connection. See `costOf`. */
 export const WINDOW_BYTES = 64 * 1_024 ** 2
 
-/** Blobs travel in pieces of up to this size. Each takes a round trip, and one is sent ahead. */
+/** Largest piece of a blob in one message. Each piece takes a round trip, and one is prefetched. */
 export const PIECE_BYTES = 1_024 ** 2
 
-/** One read of an upload in progress: a chunk. */
+/** Size limit of one read from an upload in progress, which equals the chunk size. */
 export const PARTIAL_BYTES_MAX = 4 * 1_024 ** 2
 
-/** A service's keys and values in the control state, which every node holds in memory. */
+/** Limit of a service's keys and values in the control state, which every node holds in memory. */
 export const CONTROL_BYTES_MAX = 1_024 ** 2
 
-/** The node sends a view, perhaps without changes, at least this often. */
+/** Heartbeat interval. The node sends a view at least this often, even if nothing changed. */
 export const HEARTBEAT_MS = 5_000
 
-/** No longer token fits into the head of an HTTP request. */
+/** Token length limit. A longer token would not fit in an HTTP request head. */
 export const TOKEN_LENGTH_MAX = 16 * 1_024
 
-/** The least cost of a call, which limits a window to 1,024 of them. */
+/** Minimum cost of a call, which limits the window to 1,024 calls. */
 const CALL_BYTES_MIN = 64 * 1_024
 
 export type MethodTraits = {
-  /** After its reply was lost, the outcome is unknown. */
+  /** The method changes data, so its outcome is unknown if the reply is lost. */
   readonly isWrite?: true
   /**
-   * The request is not sent again after its reply was lost: the cluster remembers a request id only
-   * for a limited number of later writes, which other nodes may have made meanwhile.
+   * The request is not retried if the reply is lost. The cluster remembers a request id only for a
+   * limited number of later writes, which other nodes may have made in the meantime.
    */
   readonly isSentOnce?: true
   /**
-   * The request waits for something else, perhaps for other calls. The node limits these by number.
+   * The request may wait for a long time, possibly on other calls. The node limits such requests by
+   * count instead of by the window.
    */
   readonly isLongLived?: true
-  /** The most that its reply carries, if that is more than a few numbers. */
+  /** Maximum reply size. Absent if the reply is only a few numbers. */
   readonly replyBytes?: number
 }
 
-/** The methods of the node that have a reply. */
+/** The node's methods that send a reply. */
 export const METHODS = {
   'map.get': { replyBytes: VALUE_BYTES_MAX },
   'map.scan': { replyBytes: SCAN_BYTES_MAX },
@@ -74,19 +77,19 @@ export const METHODS = {
 
 export type Method = keyof typeof METHODS
 
-/** The memory of the node that a call can take until its reply is sent. */
+/** Returns how much of the node's memory a call can occupy until its reply is sent. */
 export function costOf({ isLongLived, replyBytes = 0 }: MethodTraits, sizeBytes: number): number {
   return isLongLived ? 0 : Math.max(CALL_BYTES_MIN, sizeBytes + replyBytes)
 }
 
-/** Returns a function that gives the next value from the bytes of a message. */
+/** Returns a function that reads consecutive values from the bytes of a message. */
 export function valueReader(bytes: Uint8Array): (sizeBytes: number) => Uint8Array {
   let offset = 0
   return (sizeBytes) => {
     assert(offset + sizeBytes <= bytes.length, 'the message is truncated')
     const value = new Uint8Array(bytes.buffer, bytes.byteOffset + offset, sizeBytes)
     offset += sizeBytes
-    // Values are cached, and a view would keep the whole message alive.
+    // Copy small values: they are cached, and a view would keep the whole message in memory.
     return sizeBytes < 0.75 * bytes.buffer.byteLength ? value.slice() : value
   }
 }

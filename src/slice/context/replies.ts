@@ -1,4 +1,6 @@
-/** What the node sends to a service. Values and pieces of blobs follow as the message's bytes. */
+/**
+ * Messages from the node to a service. Values and blob pieces follow as the message's raw bytes.
+ */
 import type { TimeReading } from '../../base/deletion-clock.ts'
 import type {
   BlobStore,
@@ -14,7 +16,7 @@ import type {
 import type { Result } from '../../base/result.ts'
 import type { Principal } from '../index.ts'
 
-type Of<F extends (...input: never) => unknown> = Awaited<ReturnType<F>>
+type ResultOf<F extends (...input: never) => unknown> = Awaited<ReturnType<F>>
 
 type EntryHead = { readonly version: Version; readonly sizeBytes: number }
 
@@ -24,28 +26,28 @@ type Page = {
   readonly version: Version
 }
 
-/** All changes up to `revision`, which moves on with writes of other keys too. */
+/** All changes up to `revision`. Writes to other keys advance the revision too. */
 type Changes = { readonly changes: readonly ControlChange[]; readonly revision: Revision }
 
-/** `createPrincipal` restores its `may`. */
+/** A principal in serialized form. `createPrincipal` restores its `may` method. */
 export type SentPrincipal = Omit<Principal, 'may'>
 
 export type Replies = {
   'map.get': Result<EntryHead | undefined, Unavailable>
   'map.scan': Result<Page, Unavailable>
-  'map.version': Of<MapSpace['version']>
-  'map.write': Of<MapSpace['write']>
-  'blob.put': Of<BlobStore['put']>
+  'map.version': ResultOf<MapSpace['version']>
+  'map.write': ResultOf<MapSpace['write']>
+  'blob.put': ResultOf<BlobStore['put']>
   'blob.partial': Result<void, never>
-  'blob.retain': Of<BlobStore['retain']>
-  'blob.release': Of<BlobStore['release']>
-  'blob.stat': Of<BlobStore['stat']>
-  /** Where the range ends. */
+  'blob.retain': ResultOf<BlobStore['retain']>
+  'blob.release': ResultOf<BlobStore['release']>
+  'blob.stat': ResultOf<BlobStore['stat']>
+  /** The end offset of the opened range. */
   'blob.open': Result<number, Missing | Corrupt | Unavailable>
   'blob.read': Result<void, Missing | Corrupt | Unavailable>
-  'control.get': Of<ControlStore['get']>
-  'control.list': Of<ControlStore['list']>
-  'control.write': Of<ControlStore['write']>
+  'control.get': ResultOf<ControlStore['get']>
+  'control.list': ResultOf<ControlStore['list']>
+  'control.write': ResultOf<ControlStore['write']>
   'control.revision': Result<Revision, never>
   'control.changes': Result<Changes, Unavailable>
   'token.verify': Result<
@@ -57,25 +59,26 @@ export type Replies = {
 }
 
 /**
- * The call `feed.update`. Of the view's `fields`, those that are not in `changed` are as before.
+ * The payload of `feed.update`. `fields` lists all fields of the view, and `changed` has the values
+ * that differ from the previous update.
  */
 export type FeedUpdate = {
   readonly fields: readonly string[]
   readonly changed: Readonly<Record<string, unknown>>
-  /** Absent from nodes up to 0.3.0. */
+  /** Not sent by nodes up to 0.3.0. */
   readonly time?: TimeReading
 }
 
-/** The call `admin.call`. */
+/** The payload of `admin.call`. */
 export type AdminRequest = {
-  /** Names it in `admin.cancel`, `admin.progress` and `admin.audit`. */
+  /** The call id, used in `admin.cancel`, `admin.progress` and `admin.audit`. */
   readonly call: number
   readonly method: string
   readonly input: unknown
   readonly principal: SentPrincipal
 }
 
-/** `methods.call`: a call of a blueprint, which the node has authenticated. */
+/** The payload of `methods.call`: a call from a blueprint that the node has authenticated. */
 export type MethodRequest = {
   readonly blueprint: string
   readonly method: string

@@ -1,30 +1,30 @@
-/** What a service sends to its node. The node checks it; the client imports only the types. */
+/** Schemas of the messages from a service to its node. The client imports only their types. */
 import * as z from 'zod/mini'
 import type { BlobReference, Digest, RequestId } from '../../base/ids.ts'
 import { PARTIAL_BYTES_MAX, TOKEN_LENGTH_MAX } from './protocol.ts'
 
-/** Prometheus keeps each series for months. */
+/** Limit of load figures per report. Prometheus keeps each series for months. */
 const FIGURES_MAX = 1_000
 
 const Count = z.int().check(z.nonnegative())
 
 function branded<T extends string>(pattern: RegExp, name: string) {
-  const fits = (value: unknown) => typeof value === 'string' && pattern.test(value)
-  return z.custom<T>(fits, `is not a valid ${name}`)
+  const matches = (value: unknown) => typeof value === 'string' && pattern.test(value)
+  return z.custom<T>(matches, `is not a valid ${name}`)
 }
 
 const list = <T extends z.ZodMiniType>(item: T) => z.readonly(z.array(item))
 
 const requestId = branded<RequestId>(/./s, 'request id')
 const digest = branded<Digest>(/^[0-9a-f]{64}$/, 'SHA-256 in hex')
-/** The service's part of a new reference. A repeated request has the same, and so adds no other. */
+/** The service's part of a new reference. A retry sends the same nonce, so it adds no reference. */
 const nonce = branded<string>(/^[0-9a-f]{20}$/, 'nonce')
 
 const partition = { space: z.string(), isEventual: z.boolean(), partitionKey: z.string() }
 const Condition = z.union([z.literal('absent'), z.object({ epoch: Count, seq: Count })])
 const entry = { sortKey: z.string(), condition: z.exactOptional(Condition) }
 
-/** The values of the puts follow as the bytes of the message. */
+/** A map operation. The values of puts follow as the message's raw bytes. */
 const MapOperation = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('put'), ...entry, sizeBytes: Count }),
   z.object({ kind: z.literal('delete'), ...entry }),
@@ -38,7 +38,7 @@ const ControlOperation = z.discriminatedUnion('kind', [
 
 const reading = { reader: Count, digest, start: Count, end: z.optional(Count) }
 
-/** Room for a line with several names of the greatest length. */
+/** Audit text. The limit leaves room for several names of maximum length. */
 const AuditText = z.string().check(z.maxLength(2_000))
 
 export const REQUESTS = {

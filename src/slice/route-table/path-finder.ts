@@ -1,17 +1,20 @@
 import type { Match, Route } from './route-table.ts'
 
-/** Paths with parameters, by their parts. */
+/** A node in the trie of paths with parameters, keyed by path segment. */
 type Branch = {
   readonly parts: Map<string, Branch>
-  /** For a part that may be anything. */
+  /** The child for a parameter, which matches any segment. */
   any?: Branch
   routes: readonly Route[]
 }
 
 /**
- * Finds the route of a path among those of one host: an exact path before one with parameters, and
- * that before a prefix; of two with parameters the one whose first different part is no parameter;
- * a longer prefix before a shorter one; and of equal ones that with the method.
+ * Finds the route for a path among the routes of one host. The precedence is:
+ * 1. An exact path.
+ * 2. A path with parameters. At the first segment that differs, a literal beats a parameter.
+ * 3. A prefix, longest first.
+ *
+ * Among equal paths, a route for the request's method beats a route for any method.
  */
 export class PathFinder {
   readonly #exact = new Map<string, Route[]>()
@@ -21,7 +24,7 @@ export class PathFinder {
 
   constructor(routes: readonly Route[]) {
     for (const route of routes) {
-      // As clients send it.
+      // Percent-encode the path as clients do.
       const path = route.path.replace(/[^\x21-\x7e]+/g, encodeURIComponent)
       if (path.includes('/{')) {
         this.#addTemplate(path, route)
@@ -29,15 +32,15 @@ export class PathFinder {
       }
       const isPrefix = path.endsWith('/*')
       const key = isPrefix ? path.slice(0, -2) : path
-      const routesOf = isPrefix ? this.#prefixes : this.#exact
-      routesOf.set(key, [...(routesOf.get(key) ?? []), route])
+      const table = isPrefix ? this.#prefixes : this.#exact
+      table.set(key, [...(table.get(key) ?? []), route])
     }
     this.#prefixLengthMax = Math.max(...[...this.#prefixes.keys()].map((key) => key.length), -1)
   }
 
-  /** `path` has no query. */
+  /** Returns the best route for `path`, which must not include the query. */
   find(method: string, path: string): Match | undefined {
-    const exact = pick(this.#exact.get(path), method)
+    const exact = pickByMethod(this.#exact.get(path), method)
     if (exact !== undefined) return { route: exact, prefix: '' }
     if (this.#templates.parts.size > 0) {
       const found = findIn(this.#templates, path.split('/'), 0, method)
@@ -49,21 +52,26 @@ export class PathFinder {
   #findPrefix(method: string, path: string): Match | undefined {
     const longest = this.#prefixLengthMax
     let end = path.length > longest ? path.lastIndexOf('/', longest) : path.length
-    for (; end >= 0; end = end === 0 ? -1 : path.lastIndexOf('/', end - 1)) {
+    while (end >= 0) {
       const prefix = path.slice(0, end)
-      const route = pick(this.#prefixes.get(prefix), method)
-      if (route === undefined) continue
-      return { route, prefix: route.keepsPrefix || route.source === 'registered' ? '' : prefix }
+      const route = pickByMethod(this.#prefixes.get(prefix), method)
+      if (route !== undefined) {
+        const keepsPrefix = route.keepsPrefix || route.source === 'registered'
+        return { route, prefix: keepsPrefix ? '' : prefix }
+      }
+      end = end === 0 ? -1 : path.lastIndexOf('/', end - 1)
     }
     return undefined
   }
 
   #addTemplate(path: string, route: Route): void {
     let branch = this.#templates
-    for (const part of path.split('/')) {
-      const next = (part.startsWith('{') ? branch.any : branch.parts.get(part)) ?? newBranch()
-      if (part.startsWith('{')) branch.any = next
-      else branch.parts.set(part, next)
+    for (const segment of path.split('/')) {
+      const isParameter = segment.startsWith('{')
+      const existing = isParameter ? branch.any : branch.parts.get(segment)
+      const next = existing ?? newBranch()
+      if (isParameter) branch.any = next
+      else branch.parts.set(segment, next)
       branch = next
     }
     branch.routes = [...branch.routes, route]
@@ -74,25 +82,25 @@ function newBranch(): Branch {
   return { parts: new Map(), routes: [] }
 }
 
-/** Visits each branch once at most, whatever the path. */
+/** Searches the trie depth-first, literals before parameters. Visits each branch at most once. */
 function findIn(
   branch: Branch,
   parts: readonly string[],
   at: number,
   method: string,
 ): Route | undefined {
-  const part = parts[at]
-  if (part === undefined) return pick(branch.routes, method)
-  const next = branch.parts.get(part)
+  const segment = parts[at]
+  if (segment === undefined) return pickByMethod(branch.routes, method)
+  const next = branch.parts.get(segment)
   const found = next && findIn(next, parts, at + 1, method)
-  if (found !== undefined || branch.any === undefined || part === '') return found
+  if (found !== undefined || branch.any === undefined || segment === '') return found
   return findIn(branch.any, parts, at + 1, method)
 }
 
-function pick(routes: readonly Route[] | undefined, method: string): Route | undefined {
+function pickByMethod(routes: readonly Route[] | undefined, method: string): Route | undefined {
   return (
     routes?.find((route) => route.method === method) ??
-    // RFC 9110 §9.3.2: what answers GET answers HEAD.
+    // RFC 9110 §9.3.2: a route for GET also serves HEAD.
     (method === 'HEAD' ? routes?.find((route) => route.method === 'GET') : undefined) ??
     routes?.find((route) => route.method === undefined)
   )

@@ -3,28 +3,31 @@ import { withMergedSlashes } from './request-target.ts'
 import type { Match, Route } from './route-table.ts'
 
 /**
- * Finds the route of a request. The most specific one wins, whatever the order: one with the host
- * before one with a wildcard, a longer wildcard before a shorter one, and both before those for any
- * host. Among them `PathFinder` decides.
+ * Finds the most specific route for a request, regardless of the order of the routes. An exact host
+ * comes first, then wildcard hosts from longest to shortest, then routes for any host. Within a
+ * host, `PathFinder` decides.
  */
 export class RouteFinder {
-  /** By name; those with a wildcard by what follows the star. */
+  /** Path finders by host name. A wildcard host is keyed by the suffix after its `*`. */
   readonly #hosts = new Map<string, PathFinder>()
   readonly #anyHost: PathFinder
 
   constructor(routes: readonly Route[]) {
     const byHost = Map.groupBy(routes, ({ host }) => host?.replace(/^\*/, ''))
-    for (const [host, own] of byHost) {
-      if (host !== undefined) this.#hosts.set(host, new PathFinder(own))
+    for (const [host, hostRoutes] of byHost) {
+      if (host !== undefined) this.#hosts.set(host, new PathFinder(hostRoutes))
     }
     this.#anyHost = new PathFinder(byHost.get(undefined) ?? [])
   }
 
-  /** `requested` is a path without query; `host` is the header, or the authority of the target. */
+  /**
+   * Returns the best route. `requested` is a path without its query. `host` is the `Host` header,
+   * or the authority of an absolute target.
+   */
   find(method: string, requested: string, host = ''): Match | undefined {
     const path = withMergedSlashes(requested)
     if (this.#hosts.size > 0) {
-      const name = nameIn(host)
+      const name = normalizeHost(host)
       for (let from = 0; from >= 0; from = name.indexOf('.', from + 1)) {
         const found = this.#hosts.get(name.slice(from))?.find(method, path)
         if (found !== undefined) return found
@@ -33,7 +36,7 @@ export class RouteFinder {
     return this.#anyHost.find(method, path)
   }
 
-  /** The methods that have a route for the path. */
+  /** Returns the methods that have a route for the path. */
   methodsOf(path: string, host?: string): readonly string[] {
     return METHODS.filter((method) => this.find(method, path, host) !== undefined)
   }
@@ -42,15 +45,16 @@ export class RouteFinder {
 const METHODS = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE', 'OPTIONS']
 
 /**
- * Without the port and the dot at the end, in lower case (RFC 9110 §4.2.3, RFC 3986 §3.2.2). Empty
- * for what no route names.
+ * Returns the lowercase host name without its port and trailing dot (RFC 9110 §4.2.3, RFC 3986
+ * §3.2.2). Returns an empty string for a name that is too long.
  */
-function nameIn(host: string): string {
+function normalizeHost(host: string): string {
   const colon = host.indexOf(':')
   const end = colon < 0 ? host.length : colon
   if (end > HOST_MAX) return ''
-  return host.slice(0, host[end - 1] === '.' ? end - 1 : end).toLowerCase()
+  const hasTrailingDot = host[end - 1] === '.'
+  return host.slice(0, hasTrailingDot ? end - 1 : end).toLowerCase()
 }
 
-/** RFC 1035 §2.3.4, and the dot at the end. */
+/** Length limit of a host name (RFC 1035 §2.3.4), including the trailing dot. */
 const HOST_MAX = 254

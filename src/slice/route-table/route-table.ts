@@ -2,60 +2,61 @@
 export type RouteTable = {
   readonly version: string
   readonly routes: readonly Route[]
-  /** The secret by which routers of the cluster recognise each other. */
+  /** The shared secret with which the cluster's routers authenticate each other. */
   readonly hop: string
 }
 
 export type Route = {
-  /** Undefined: any. */
+  /** The HTTP method, or undefined for any method. */
   readonly method?: string | undefined
   /**
-   * A name in lower case; `*.shop.example` is every name that ends in `.shop.example`. Undefined:
-   * any.
+   * A lowercase host name, or undefined for any host. `*.shop.example` matches every name that ends
+   * in `.shop.example`.
    */
   readonly host?: string | undefined
   /**
-   * `/shop/*` is `/shop` and everything below it; without the star it is this path alone, with any
-   * part for `{name}`.
+   * The path pattern. `/shop/*` matches `/shop` and everything below it. Without `*`, the whole
+   * path must match, and `{name}` matches any one segment.
    */
   readonly path: string
   readonly blueprint: string
   readonly slice: string
-  /** Undefined: requests are passed on as they are. */
+  /** The method call that requests are converted to. If undefined, they are forwarded unchanged. */
   readonly call?: RoutedCall | undefined
   /**
-   * `registered`: instances have asked for these requests, and get their paths whole. A node of
-   * version 0.2.0 does not say it.
+   * Where the route is declared. Instances add `registered` routes at run time, and receive their
+   * full paths. Not sent by 0.2.0 nodes.
    */
   readonly source?: 'blueprint' | 'registered' | undefined
-  /** The program gets the whole path, with the part before `/*`. */
+  /** The program receives the full path, including the prefix before `/*`. */
   readonly keepsPrefix?: true | undefined
-  /** Redirects and cookie paths of the program are passed on unchanged. */
+  /** The program's redirects and cookie paths are not rewritten. */
   readonly skipsRewrite?: true | undefined
-  /** A cookie keeps each client on one instance. An older router ignores it. */
+  /** A cookie pins each client to one instance. Older routers ignore this field. */
   readonly isSticky?: true | undefined
-  /** How long a program may take from the end of the request to the beginning of its answer. */
+  /** Time limit from the end of the request to the start of the program's response. */
   readonly timeoutMs?: number | undefined
-  /** The largest body that is passed on. */
+  /** Size limit of the request body. */
   readonly bodyBytesMax?: number | undefined
   readonly targets: readonly Target[]
   /**
-   * Another version that gets a share of the requests, in percent. A router that does not know it
-   * leaves it out.
+   * A second version that receives a percentage of the requests. Older routers ignore this field.
    */
   readonly canary?: { readonly percent: number; readonly targets: readonly Target[] }
 }
 
 /**
- * The method that is called, with parameters from the path and the query; `body` is what the client
- * sends.
+ * The method that a route calls. Its parameters come from the path and the query, except for
+ * `body`, which is the request body.
  */
 export type RoutedCall = { readonly method: string; readonly parameters: readonly string[] }
 
 export type Target =
-  /** On this node. One that is leaving gets only what other routers still send here. */
+  /**
+   * An instance on this node. While leaving, it gets only requests that other routers still send.
+   */
   | { readonly instance: string; readonly port: number; readonly isLeaving: boolean }
-  /** On another node, by way of its router. */
+  /** An instance on another node, reached through that node's router. */
   | { readonly instance: string; readonly router: string }
 
 /** The route of a request, with the prefix that is removed from the path. */

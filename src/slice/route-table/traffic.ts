@@ -1,48 +1,47 @@
-/** What has passed on a route since the router was started. */
+/** The traffic counters of a route since the router started. */
 export type RouteTraffic = {
-  /** As in a blueprint, such as `GET:/api/orders/{id}`; empty for requests that no route takes. */
+  /** The route as in a blueprint, such as `GET:/api/orders/{id}`. Empty for unrouted requests. */
   readonly route: string
   readonly blueprint: string
   readonly slice: string
-  /** Answers by the first digit of their status. */
+  /** Response counts, indexed by the first digit of the status. */
   readonly requests: number[]
   /**
-   * Answers by the first of `DURATIONS_S` that they did not exceed, and one more for all longer
-   * ones.
+   * Histogram of response times, with one bucket per limit in `DURATIONS_S` and an overflow bucket.
    */
   readonly durations: number[]
   seconds: number
   receivedBytes: number
   sentBytes: number
-  /** How often a program was asked after another one, or once more. */
+  /** Number of retries, on the same program or another. */
   retries: number
-  /** Requests that have no answer yet. */
+  /** Number of requests in flight. */
   underWay: number
 }
 
-/** What an instance has made of its requests. */
+/** The request counters of one instance. */
 export type Answered = {
   readonly instance: string
   readonly requests: number
-  /** The requests that it has answered with 5xx or not at all. */
+  /** Number of requests that got a 5xx response or no response. */
   readonly failures: number
-  /** Those without an answer yet, averaged over a few seconds. Older routers omit it. */
+  /** Requests in flight, averaged over a few seconds. Older routers omit it. */
   readonly underWay?: number | undefined
 }
 
-/** What a router reports to its node. */
+/** The report that a router sends to its node. */
 export type TrafficReport = {
-  /** A new id after each start, when all counts begin anew. */
+  /** Id of the router's run. It changes on each start, when all counters are reset. */
   readonly run: string
-  /** Programs that get no requests since they fail. */
+  /** Number of programs that are ejected because of repeated failures. */
   readonly ejected: number
-  /** The answers of the instances on this node, whichever router the requests came to first. */
+  /** The counters of this node's instances, including requests forwarded by other routers. */
   readonly answered: readonly Answered[]
   /** The traffic of all routes. */
   readonly traffic: readonly RouteTraffic[]
 }
 
-/** The usual ones of Prometheus. */
+/** Histogram bucket limits, which are the Prometheus defaults. */
 export const DURATIONS_S = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10]
 
 export function newTraffic(route: string, blueprint = '', slice = ''): RouteTraffic {
@@ -73,7 +72,7 @@ export function addTraffic(a: RouteTraffic, b: RouteTraffic): RouteTraffic {
   }
 }
 
-/** Equal for the same route. */
+/** Returns a key that identifies the route of the counters. */
 export function nameOfTraffic({ route, blueprint, slice }: RouteTraffic): string {
   return [route, blueprint, slice].join('\n')
 }

@@ -1,5 +1,6 @@
 /**
- * `service.toml`: all that the platform knows of a service. See docs/extend/service-descriptor.md.
+ * Parses `service.toml`, which describes a service to the platform. See
+ * docs/extend/service-descriptor.md.
  */
 
 import * as z from 'zod/mini'
@@ -15,13 +16,13 @@ import { camelCase, readSettings } from '../settings.ts'
 import { faultsInPanels, Panel } from './panel.ts'
 import { type DeclaredSettings, PORT_MAX, Setting, schemaOfValue } from './settings.ts'
 
-/** Where the descriptor is inside a jar. */
+/** Path of the descriptor inside a jar. */
 export const DESCRIPTOR_PATH = 'META-INF/aether/service.toml'
 
-/** Two descriptors share one value of the control state, of 64 KiB, during an upgrade. */
+/** Size limit of a descriptor. During an upgrade, two share one 64 KiB control state value. */
 const STORED_BYTES_MAX = 28 * 1_024
 
-/** The protocol of the runner has room for two sockets. */
+/** Limit of public listeners. The runner's protocol can pass two sockets. */
 const PUBLIC_LISTENERS_MAX = 2
 
 const Name = z.string().check(z.regex(/^[a-z][a-z0-9_]*$/, 'must be a name in snake_case'))
@@ -35,16 +36,16 @@ const Settings = z.pipe(
 )
 
 const Listener = z.strictObject({
-  /** The setting that gives its port. */
+  /** The setting that specifies the listener's port. */
   portSetting: z.optional(SettingName),
   /**
-   * A fixed listener, on loopback and the cluster's address: without the setting, its port is this
-   * far above the node's. With the setting it is bound on the node's `host` too.
+   * Makes this a fixed listener, on loopback and the cluster address. Its default port is the
+   * node's port plus this offset. If the port setting is given, it also binds to the node's `host`.
    */
   portOffset: z.optional(integer(1, 32_767)),
   /**
-   * A public listener, of which there are at most two: without the setting, it takes the first free
-   * port from here on. Connections wait while the process is replaced.
+   * Makes this a public listener, of which there can be two. Its default port is the first free
+   * port from this number on. Connections wait while the process is replaced.
    */
   firstPort: z.optional(integer(1, PORT_MAX - 10)),
   /** The listener exists only when this setting is given. */
@@ -53,7 +54,7 @@ const Listener = z.strictObject({
 
 const VariableName = z.string().check(z.regex(/^[A-Z_][A-Z0-9_]*$/, 'must be a name like MY_URL'))
 
-/** Each blueprint has its own, and it cannot lie outside the data directory. */
+/** A per-blueprint directory. The pattern keeps it inside the data directory. */
 const BLUEPRINT_DIRECTORY = /^(?:[\w-]+\/)*\{blueprint(?:_sha256)?\}$/
 
 const File = z.strictObject({
@@ -67,29 +68,31 @@ const File = z.strictObject({
    * The service's working directory outlives the process. It is neither replicated nor in backups.
    */
   dataDirectory: z._default(z.boolean(), false),
-  /** An admin method whose `items` describe the contents of that directory on all nodes. */
+  /** An admin method whose `items` describe the contents of the data directory on all nodes. */
   dataMethod: z.optional(z.string()),
   /**
-   * With `replace` the old version stops first. With `overlap` both share their sockets until the
-   * new version is healthy, which excludes fixed listeners, a data directory and a placement.
+   * With `replace`, the old version stops first. With `overlap`, both versions share their sockets
+   * until the new version is healthy, which rules out fixed listeners, a data directory and a
+   * placement.
    */
   upgrade: z._default(z.enum(['replace', 'overlap']), 'replace'),
   /** In a cluster, stops the process 20 seconds after its node's last contact with a majority. */
   lease: z._default(z.boolean(), true),
-  /** The service's feed has a placement. */
+  /** The service's feed includes a placement. */
   placement: z._default(z.boolean(), false),
   /** Additional feed sections: `tokens`, `routes` or `tls`. */
   subscribe: z._default(z.array(z.enum(['tokens', 'routes', 'tls'])), []),
   /**
-   * For a service whose processes use `PeerLinks`. They then reject unencrypted peer connections.
+   * Declares that the service's processes use `PeerLinks`. They then reject unencrypted peer
+   * connections.
    */
   links: z.optional(
     z.strictObject({
-      /** What fails while a link does, for the status: `forwarded requests fail`. */
+      /** The effect of a broken link, shown in the status, such as `forwarded requests fail`. */
       effect: z.string(),
     }),
   ),
-  /** For bundled services only: a section of `aether.toml` that stands for its settings. */
+  /** For bundled services only: a section of `aether.toml` that is an alias for its settings. */
   section: z.optional(Name),
   /** For bundled services only: blueprints can require it without `aether infra install`. */
   preinstalled: z._default(z.boolean(), false),
@@ -125,12 +128,14 @@ const File = z.strictObject({
 
 export type Listener = z.output<typeof Listener>
 
-/** A checked descriptor with all defaults. It is stored as JSON in the record of its service. */
+/** A validated descriptor with defaults applied. It is stored as JSON in the service's record. */
 export type ServiceDescriptor = Readonly<Omit<z.output<typeof File>, 'memory'>> & {
   readonly memoryBytes: number
 }
 
-/** Reads a descriptor; an empty one has all defaults. A refusal has each fault with its line. */
+/**
+ * Parses a descriptor. An empty file gives the defaults. An error lists each issue with its line.
+ */
 export function parseDescriptor(
   bytes: Uint8Array,
 ): Result<ServiceDescriptor, { readonly detail: string }> {
@@ -156,7 +161,9 @@ export function parseDescriptor(
   return err({ detail: `service.toml is too large: its content takes ${sizes}` })
 }
 
-/** Replaces each `{name}` of a template in a descriptor; other braces stay. */
+/**
+ * Replaces each `{name}` placeholder in a descriptor's template. Other braces are left unchanged.
+ */
 export function fillTemplate(template: string, values: Readonly<Record<string, string>>): string {
   return template.replace(PLACEHOLDER, (whole, name) =>
     Object.hasOwn(values, name) ? `${values[name]}` : whole,
@@ -167,7 +174,7 @@ const PLACEHOLDER = /\{([a-z][\w:]*)\}/g
 
 type Fault = readonly [path: readonly string[], rule: string]
 
-/** What only shows when the parts of a descriptor are read together. */
+/** Returns the violations of rules that involve several keys of a descriptor. */
 function faultsIn(descriptor: ServiceDescriptor): readonly Fault[] {
   const { settings, blueprintSettings, memorySetting, onDelete, upgrade, admin } = descriptor
   const faults: Fault[] = [
@@ -195,6 +202,13 @@ function faultsIn(descriptor: ServiceDescriptor): readonly Fault[] {
   return faults
 }
 
+/** Parsers of `min` and `max`, for the setting types that can have them. */
+const BOUND_PARSERS: Partial<Record<Setting['type'], typeof wholeNumber>> = {
+  bytes: parseBytes,
+  duration: parseDuration,
+  integer: wholeNumber,
+}
+
 function faultsInSettings(table: string, settings: DeclaredSettings): readonly Fault[] {
   return Object.entries(settings).flatMap(([name, setting]): Fault[] => {
     const path = [table, snakeCase(name)]
@@ -203,13 +217,12 @@ function faultsInSettings(table: string, settings: DeclaredSettings): readonly F
         [[...path, 'type'], 'certificate files can only be declared in the node-level [settings]'],
       ]
     }
-    const parse = { bytes: parseBytes, duration: parseDuration, integer: wholeNumber }[
-      setting.type as string
-    ]
-    const bound = (['min', 'max'] as const).find((key) => {
+    const parse = BOUND_PARSERS[setting.type]
+    const invalidBound = (['min', 'max'] as const).find((key) => {
       return setting[key] !== undefined && parse?.(setting[key]) === undefined
     })
-    if (bound !== undefined) return [[[...path, bound], `does not match the type ${setting.type}`]]
+    if (invalidBound !== undefined)
+      return [[[...path, invalidBound], `does not match the type ${setting.type}`]]
     if (setting.default === undefined) return []
     const { error } = z.safeParse(schemaOfValue(setting), setting.default)
     return error === undefined ? [] : [[[...path, 'default'], `must be a valid ${setting.type}`]]
@@ -228,13 +241,9 @@ function faultsInReference(
 ): readonly Fault[] {
   if (name === undefined) return []
   const found = Object.hasOwn(settings, name) ? settings[name] : undefined
-  if (found !== undefined && (type ?? found.type) === found.type) return []
-  return [
-    [
-      path,
-      `must name one of the service's settings${type === undefined ? '' : ` of type ${type}`}`,
-    ],
-  ]
+  if (found !== undefined && (type === undefined || type === found.type)) return []
+  const ofType = type === undefined ? '' : ` of type ${type}`
+  return [[path, `must name one of the service's settings${ofType}`]]
 }
 
 function faultsInListeners({ listeners, settings, upgrade }: ServiceDescriptor): readonly Fault[] {

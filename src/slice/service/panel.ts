@@ -1,6 +1,6 @@
 /**
- * `[[panels]]` of a descriptor: how the console shows the answers of a service's admin methods.
- * They are data, so that no code of a service runs in an administrator's browser.
+ * The `[[panels]]` of a descriptor, which define how the console shows the responses of a service's
+ * admin methods. Panels are declarative, so no service code runs in an administrator's browser.
  */
 
 import * as z from 'zod/mini'
@@ -12,7 +12,7 @@ const FieldPath = z
   .string()
   .check(z.regex(/^\w+(?:\.\w+)*$/, 'must be a field such as "memory.usedBytes"'))
 
-/** A figure, or a column of a table. */
+/** A single value, or a table column. */
 const PanelField = z.strictObject({
   /** The heading. */
   label: Text,
@@ -23,15 +23,15 @@ const PanelField = z.strictObject({
 })
 export type PanelField = z.output<typeof PanelField>
 
-/** How an answer is shown. */
+/** The keys that define how a response is displayed. */
 const view = {
   /** Single values from the response. */
   figures: z.optional(z.array(PanelField)),
   /** The response field that contains the table's rows. */
   rows: z.optional(FieldPath),
-  /** The fields of those rows. */
+  /** The fields of each row to show as columns. */
   columns: z.optional(z.array(PanelField)),
-  /** Shown in place of a table without rows. */
+  /** The text to show when the table has no rows. */
   empty: z.optional(Text),
   /**
    * A field that lists the sources, such as nodes, that did not respond and are missing from the
@@ -43,10 +43,11 @@ const view = {
 const PanelAction = z.strictObject({
   /** The text on the button. */
   label: Text,
-  /** The admin method that it calls. */
+  /** The admin method that the button calls. */
   method: Text,
   /**
-   * `{field}` in a text stands for a field of the row. A form prompts for the rest of the input.
+   * Input for the method. `{field}` in a string is replaced with that field of the row. A form
+   * prompts for the remaining input.
    */
   input: z.optional(z.record(z.string(), z.union([z.string(), z.number(), z.boolean()]))),
   /** The confirmation prompt before a destructive action. */
@@ -74,7 +75,7 @@ export type PanelView = Pick<Panel, keyof typeof view>
 
 type Fault = readonly [path: readonly string[], rule: string]
 
-/** What only shows when panels are read together with the methods that they name. */
+/** Validates panels against the admin methods that they reference. */
 export function faultsInPanels(
   panels: readonly Panel[],
   methods: readonly AdminMethodInfo[],
@@ -98,7 +99,8 @@ function faultsInPanel(
   methods: readonly AdminMethodInfo[],
 ): readonly Fault[] {
   const usable = methods.filter(({ readOnly, input: { required } }) => {
-    return readOnly && !(Array.isArray(required) && required.length > 0)
+    const needsInput = Array.isArray(required) && required.length > 0
+    return readOnly && !needsInput
   })
   if (usable.every(({ name }) => name !== method)) {
     const rule = `must be a read-only admin method that needs no input; ${choices(usable)}`
@@ -123,7 +125,7 @@ function faultsInAction(
     ]
   }
   const { properties } = method.input
-  // Not every schema library describes its fields.
+  // Some schema libraries do not describe their fields. All input is accepted in that case.
   const known = Object.keys(properties ?? action.input ?? {})
   const unknown = Object.keys(action.input ?? {}).filter((name) => !known.includes(name))
   return [

@@ -1,4 +1,4 @@
 export type { PlacedProcess, Placement } from 'aether/slice'
 
-/** The length of a row, if there are so many members. More copies protect from nothing real. */
+/** Most holders in a placement row. More copies would not protect against any realistic failure. */
 export const HOLDERS_MAX = 5

@@ -1,17 +1,17 @@
 import type { ServiceReport } from 'aether/slice'
 import * as z from 'zod/mini'
 
-/** A status is part of every report that its node sends to the others, so it stays small. */
+/** Limits that keep a status small, since every report between nodes includes it. */
 const TEXT_MAX = 300
 const NAMES_MAX = 100
 
-/** More instances than a node can run. */
+/** Limit of reported instances, which is more than a node can run. */
 const INSTANCES_MAX = 10_000
 
 const Text = z.string().check(z.maxLength(TEXT_MAX))
 const Names = z.optional(z.array(Text).check(z.maxLength(NAMES_MAX)))
 
-/** As `JobStatus`. */
+/** The schema of `JobStatus`. */
 export const JobReport = z.object({
   name: Text,
   lastRunMs: z.optional(z.number()),
@@ -43,7 +43,7 @@ const Report = z.object({
   ),
 })
 
-/** What a process has sent; undefined when it is no report. */
+/** Parses a report from a service process. Returns undefined if it is invalid. */
 export function readServiceReport(given: unknown): ServiceReport | undefined {
   return z.safeParse(Report, given).data
 }

@@ -1,4 +1,4 @@
-/** The settings that a service declares, and the schema that checks what operators give. */
+/** The settings that a service declares, and the schemas that validate their values. */
 import type { SettingValues } from 'aether/slice'
 import * as z from 'zod/mini'
 import { parseBytes, parseDuration } from '../../base/quantity.ts'
@@ -9,7 +9,7 @@ const Amount = z.union([z.number(), z.string()], {
   error: 'must be a number, or a string with a unit such as "64MB"',
 })
 
-/** One setting, as a descriptor declares it. */
+/** The declaration of one setting in a descriptor. */
 export const Setting = z.strictObject({
   /** `string`, `boolean`, `integer`, `bytes`, `duration`, `port`, `networks` or `certificates`. */
   type: z.enum([
@@ -30,18 +30,18 @@ export const Setting = z.strictObject({
   min: z.optional(Amount),
   /** The maximum value. */
   max: z.optional(Amount),
-  /** The setting reaches the process through the feed, so a change restarts nothing. */
+  /** The process receives the setting through the feed, so a change needs no restart. */
   reload: z.optional(z.boolean()),
 })
 
 export type Setting = z.output<typeof Setting>
 
-/** By name in camelCase. */
+/** Setting declarations by camelCase name. */
 export type DeclaredSettings = Readonly<Record<string, Setting>>
 
 export type { SettingValues }
 
-/** The schema of a table of these settings. */
+/** Returns the schema of a table with the declared settings. */
 export function schemaOfSettings(declared: DeclaredSettings) {
   const shape = Object.entries(declared).map(([name, setting]) => {
     const schema = schemaOfValue(setting)
@@ -51,7 +51,7 @@ export function schemaOfSettings(declared: DeclaredSettings) {
   return z.strictObject(Object.fromEntries(shape)) as z.ZodMiniType<SettingValues>
 }
 
-/** The values in `table` that fit the declared settings; the others get their defaults. */
+/** Returns the valid values in `table`. Missing and invalid settings get their defaults. */
 export function validSettings(declared: DeclaredSettings, table: object): SettingValues {
   const values = Object.entries(declared).map(([name, setting]) => {
     const schema = SCHEMAS.get(setting) ?? schemaOfSettings({ value: setting })
@@ -63,15 +63,17 @@ export function validSettings(declared: DeclaredSettings, table: object): Settin
   return Object.fromEntries(values)
 }
 
-/** The node reads the settings of every service each second, and a schema is costly to build. */
+/**
+ * Schema cache. The node reads all service settings every second, and schemas are slow to build.
+ */
 const SCHEMAS = new WeakMap<Setting, z.ZodMiniType<SettingValues>>()
 
-/** Whether the process gets the setting through the feed instead of at its start. */
+/** Reports whether the process receives the setting through the feed instead of at startup. */
 export function isReloaded({ type, reload = false }: Setting): boolean {
   return reload || type === 'certificates'
 }
 
-/** Whether a checked value is there. An empty list is not. */
+/** Reports whether a validated value is set. An empty list counts as unset. */
 export function isGiven(value: unknown): boolean {
   return Array.isArray(value) ? value.length > 0 : value !== undefined
 }
@@ -108,12 +110,15 @@ function boundedQuantity(
   example: string,
 ) {
   const from = min === undefined ? '' : ` from ${JSON.stringify(min)}`
-  const to = max === undefined ? '' : `${from === '' ? ' up' : ''} to ${JSON.stringify(max)}`
-  const error = `must be ${what}${from + to || ` such as "${example}"`}`
+  const preposition = min === undefined ? 'up to' : 'to'
+  const to = max === undefined ? '' : ` ${preposition} ${JSON.stringify(max)}`
+  const range = from + to
+  const hint = range === '' ? ` such as "${example}"` : range
+  const error = `must be ${what}${hint}`
   return quantity(parse, error, parse(min ?? ''), parse(max ?? ''))
 }
 
-/** A list of one needs no brackets. */
+/** Returns a list schema that also accepts a single string. */
 function oneOrMore(each: z.ZodMiniType<string, string>) {
   const single = z.pipe(
     z.string(),

@@ -4,31 +4,41 @@ import { boundedMap } from '../../base/bounded-map.ts'
 import type { Clock, MonotonicClock } from '../../base/clock.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 
-/** Longer than a restart of the node. Other nodes may have revoked tokens meanwhile. */
-const AWAY_MS = 60_000
+/**
+ * How long cached tokens are trusted while the node is disconnected. It covers a node restart.
+ * After that, other nodes may have revoked tokens.
+ */
+const DISCONNECTED_MS_MAX = 60_000
 
-/** How long an answer of the node is used, and so how long a revoked personal token goes on. */
-const ANSWER_MS = 1_000
+/** How long a verdict from the node is cached, and so how long a revoked personal token works. */
+const VERDICT_TTL_MS = 1_000
 
-/** Shorter than clients wait for a login. */
-const ASK_TIMEOUT_MS = 5_000
+/** Timeout of a verification. It is shorter than the login timeout of clients. */
+const VERIFY_TIMEOUT_MS = 5_000
 
-/** Wrong tokens must not fill the connection to the node, which the service's data needs. */
-const ASKING_MAX = 64
+/**
+ * Limit of concurrent verifications, so that invalid tokens cannot crowd out the service's data.
+ */
+const VERIFICATIONS_MAX = 64
 
-/** More tokens in use than these are only verified more often. */
-const ANSWERS_MAX = 10_000
+/** Capacity of the verdict cache. With more tokens in use, they are just verified more often. */
+const CACHED_VERDICTS_MAX = 10_000
 
 export type TokenHolder = TokenOwner & {
-  /** Whether the token was revoked, has expired, or can no longer be checked. Cheap. */
+  /**
+   * Reports whether the token is revoked, has expired, or cannot be checked anymore. It is cheap.
+   */
   isRevoked(): boolean
 }
 
-/** Clients give up on a wrong token, so `unavailable` has to reach them as "try again". */
+/**
+ * The reason why a token was not accepted. Clients do not retry an invalid token, so report
+ * `unavailable` to them as a retryable error.
+ */
 export type TokenRefusal =
   | { readonly kind: 'unknown' }
   | { readonly kind: 'expired'; readonly detail: string }
-  /** `asked` resolves when the node has answered: check the token once more then. */
+  /** `asked` resolves when the node has responded. Check the token again then. */
   | { readonly kind: 'unavailable'; readonly detail: string; readonly asked?: Promise<void> }
 
 export type TokenCheckParts = {
@@ -38,19 +48,19 @@ export type TokenCheckParts = {
 }
 
 type Verdict = Result<TokenOwner, TokenRefusal>
-type Listed = { readonly owner: TokenOwner; readonly expiresMs?: number }
-type Answer = { readonly verdict: Verdict; readonly untilMs: number }
+type ListedToken = { readonly owner: TokenOwner; readonly expiresMs?: number }
+type CachedVerdict = { readonly verdict: Verdict; readonly untilMs: number }
 
 /**
- * Tells a service whose token a client shows. Those in the view need no request, so they work while
- * the node restarts. The node is asked about the others: personal tokens, and ones just created.
+ * Authenticates the tokens of a service's clients. Tokens listed in the view need no request, so
+ * they work while the node restarts. The node verifies personal and newly created tokens.
  */
 export class TokenCheck {
   readonly #parts: TokenCheckParts
-  /** All three are by the token's digest, so that the time of a look-up reveals nothing. */
-  #listed: ReadonlyMap<string, Listed> | undefined
-  readonly #answers = boundedMap<string, Answer>(ANSWERS_MAX)
-  readonly #asking = new Map<string, Promise<void>>()
+  /** The tokens in the view. All maps here are keyed by token digest, to prevent timing attacks. */
+  #listed: ReadonlyMap<string, ListedToken> | undefined
+  readonly #verdicts = boundedMap<string, CachedVerdict>(CACHED_VERDICTS_MAX)
+  readonly #verifications = new Map<string, Promise<void>>()
   #isAlone = false
 
   constructor(parts: TokenCheckParts) {
@@ -58,7 +68,7 @@ export class TokenCheck {
   }
 
   use(view: ServiceView): void {
-    this.#listed = listedIn(view)
+    this.#listed = listedTokensOf(view)
     this.#isAlone = view.isAlone
   }
 
@@ -69,10 +79,11 @@ export class TokenCheck {
     const wasListed = this.#listed?.has(digest)
     const isRevoked = () => {
       if (wasListed && !this.#listed?.has(digest)) return true
-      const now = this.#verdictOn(token, digest)
-      if (now.ok) return false
-      const isBeingAsked = now.error.kind === 'unavailable' && now.error.asked !== undefined
-      return !isBeingAsked || this.#answers.get(digest)?.verdict.ok === false
+      const current = this.#verdictOn(token, digest)
+      if (current.ok) return false
+      const isBeingVerified =
+        current.error.kind === 'unavailable' && current.error.asked !== undefined
+      return !isBeingVerified || this.#verdicts.get(digest)?.verdict.ok === false
     }
     return ok({ ...verdict.value, isRevoked })
   }
@@ -84,35 +95,37 @@ export class TokenCheck {
     if (listed !== undefined) {
       const { owner, expiresMs = Infinity } = listed
       if (expiresMs <= clock.nowMs()) return expired(expiresMs)
-      const mayBeRevoked = !this.#isAlone && feed.disconnectedMs > AWAY_MS
-      return mayBeRevoked && owner.kind !== 'application' ? NODE_AWAY : ok(owner)
+      const mayBeRevoked = !this.#isAlone && feed.disconnectedMs > DISCONNECTED_MS_MAX
+      if (mayBeRevoked && owner.kind !== 'application') return NODE_UNREACHABLE
+      return ok(owner)
     }
-    const answer = this.#answers.get(digest)
-    if (answer !== undefined && timers.nowMs() < answer.untilMs) return answer.verdict
-    if (feed.disconnectedMs > 0) return NODE_AWAY
-    if (!this.#asking.has(digest) && this.#asking.size >= ASKING_MAX) return NO_ANSWER
-    const asked = this.#asking.get(digest) ?? this.#ask(token, digest)
-    this.#asking.set(digest, asked)
+    const cached = this.#verdicts.get(digest)
+    if (cached !== undefined && timers.nowMs() < cached.untilMs) return cached.verdict
+    if (feed.disconnectedMs > 0) return NODE_UNREACHABLE
+    if (!this.#verifications.has(digest) && this.#verifications.size >= VERIFICATIONS_MAX)
+      return CANNOT_VERIFY
+    const asked = this.#verifications.get(digest) ?? this.#verify(token, digest)
+    this.#verifications.set(digest, asked)
     return err({ kind: 'unavailable', detail: 'The token is being checked: try again.', asked })
   }
 
-  async #ask(token: string, digest: string): Promise<void> {
+  async #verify(token: string, digest: string): Promise<void> {
     const { feed, timers } = this.#parts
     const { promise, resolve } = Promise.withResolvers<Verdict>()
-    const timer = timers.after(ASK_TIMEOUT_MS, () => resolve(NO_ANSWER))
+    const timer = timers.after(VERIFY_TIMEOUT_MS, () => resolve(CANNOT_VERIFY))
     feed.verify(token).then(
       (verified) => resolve(verdictOf(verified)),
-      () => resolve(NO_ANSWER),
+      () => resolve(CANNOT_VERIFY),
     )
     const verdict = await promise
     timer.cancel()
-    this.#answers.set(digest, { verdict, untilMs: timers.nowMs() + ANSWER_MS })
-    this.#asking.delete(digest)
+    this.#verdicts.set(digest, { verdict, untilMs: timers.nowMs() + VERDICT_TTL_MS })
+    this.#verifications.delete(digest)
   }
 }
 
-function listedIn({ blueprints, tokens = [], expiringTokens = [] }: ServiceView) {
-  const listed = new Map<string, Listed>()
+function listedTokensOf({ blueprints, tokens = [], expiringTokens = [] }: ServiceView) {
+  const listed = new Map<string, ListedToken>()
   for (const { sha256, name, blueprint, expiresMs } of [...tokens, ...expiringTokens]) {
     const owner: TokenOwner =
       blueprint === undefined
@@ -127,7 +140,7 @@ function listedIn({ blueprints, tokens = [], expiringTokens = [] }: ServiceView)
 }
 
 function verdictOf(verified: Awaited<ReturnType<Feed['verify']>>): Verdict {
-  if (!verified.ok) return NO_ANSWER
+  if (!verified.ok) return CANNOT_VERIFY
   const principal = verified.value?.principal
   if (principal?.may('administer')) return ok({ kind: 'administrator', name: principal.name })
   if (principal?.releases === undefined) return err({ kind: 'unknown' })
@@ -144,5 +157,7 @@ function unavailable(detail: string): Verdict {
 }
 
 const STARTING = unavailable('The service has not loaded the tokens yet: try again.')
-const NODE_AWAY = unavailable('The node is unreachable, so the token cannot be checked: try again.')
-const NO_ANSWER = unavailable('The node cannot check the token right now: try again.')
+const NODE_UNREACHABLE = unavailable(
+  'The node is unreachable, so the token cannot be checked: try again.',
+)
+const CANNOT_VERIFY = unavailable('The node cannot check the token right now: try again.')

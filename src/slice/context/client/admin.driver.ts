@@ -5,10 +5,10 @@ import { createPrincipal } from '../../principal.ts'
 import type { AdminRequest } from '../replies.ts'
 import type { NodeConnection } from './connection.tcp.ts'
 
-/** Faster than a person reads. */
+/** Shortest interval between progress events. A person cannot read them any faster. */
 const PROGRESS_MS = 100
 
-/** Runs the admin methods for the node. Nothing but this connection reaches them. */
+/** Serves the admin methods to the node. They are reachable only through this connection. */
 export function serveAdmin(
   connection: NodeConnection,
   methods: readonly AdminMethod[],

@@ -16,13 +16,13 @@ import { Namespace } from '../server/namespace.ts'
 import type { NodeConnection } from './connection.tcp.ts'
 import { Upload } from './upload.driver.ts'
 
-/** As often as the node itself tries a refused release again. */
+/** Retry interval of a failed release, the same as the node's own. */
 const RELEASE_RETRY_MS = 5_000
 
-/** What follows the service's prefix in a reference. */
+/** Size of the random part of a reference, which follows the service's prefix. */
 const NONCE_BYTES = 10
 
-/** The service's blobs, through its node. */
+/** A service's blob store, accessed through its node. */
 export class RemoteBlobs implements ServiceBlobs {
   readonly #connection: NodeConnection
   readonly #namespace: Namespace
@@ -78,7 +78,7 @@ export class RemoteBlobs implements ServiceBlobs {
     return (await this.#connection.call('blob.stat', { digest })).json
   }
 
-  /** This process has no cache of blobs. */
+  /** Always returns undefined, because this process has no blob cache. */
   cached(): undefined {}
 
   pin(): () => void {
@@ -86,63 +86,66 @@ export class RemoteBlobs implements ServiceBlobs {
   }
 
   async get(digest: Digest, range?: ByteRange): ReturnType<BlobStore['get']> {
-    const reading = { reader: ++this.#lastId, digest, start: range?.start ?? 0, end: range?.end }
-    const opened = (await this.#connection.call('blob.open', reading)).json
-    if (opened.ok) return ok(new RemoteReader(this.#connection, reading, opened.value))
-    // A node that was too slow may still open it.
-    this.#connection.notify('blob.close', { reader: reading.reader })
+    const request = { reader: ++this.#lastId, digest, start: range?.start ?? 0, end: range?.end }
+    const opened = (await this.#connection.call('blob.open', request)).json
+    if (opened.ok) return ok(new RemoteReader(this.#connection, request, opened.value))
+    // After a timeout, the node may still open the reader.
+    this.#connection.notify('blob.close', { reader: request.reader })
     return opened
   }
 }
 
-/** Each request names its position, so that a node that has restarted can open the blob again. */
+/**
+ * Reads a blob from the node. Each request carries its position, so that a restarted node can
+ * reopen the blob.
+ */
 class RemoteReader implements BlobReader {
   readonly #connection: NodeConnection
-  readonly #reading: Request<'blob.read'> & { end: number }
-  /** The piece that is read while the caller works on the one before. */
-  #ahead: ReturnType<BlobReader['next']> | undefined
-  /** The piece that the caller has now. */
-  #given: Uint8Array | undefined
+  readonly #request: Request<'blob.read'> & { end: number }
+  /** The next piece, which is prefetched while the caller processes the current piece. */
+  #prefetched: ReturnType<BlobReader['next']> | undefined
+  /** The piece that the caller is processing. */
+  #current: Uint8Array | undefined
   #isClosed = false
 
-  constructor(connection: NodeConnection, reading: Request<'blob.read'>, end: number) {
+  constructor(connection: NodeConnection, request: Request<'blob.read'>, end: number) {
     this.#connection = connection
-    this.#reading = { ...reading, end }
+    this.#request = { ...request, end }
   }
 
   async next(): ReturnType<BlobReader['next']> {
-    this.#discardGiven()
-    const piece = await (this.#ahead ?? this.#read())
-    if (piece.ok) this.#given = piece.value
-    this.#ahead = piece.ok ? this.#read() : undefined
-    this.#ahead?.catch(() => {})
+    this.#discardCurrent()
+    const piece = await (this.#prefetched ?? this.#read())
+    if (piece.ok) this.#current = piece.value
+    this.#prefetched = piece.ok ? this.#read() : undefined
+    this.#prefetched?.catch(() => {})
     return piece
   }
 
   close(): void {
     this.#isClosed = true
-    this.#discardGiven()
+    this.#discardCurrent()
     this.#closeOnNode()
   }
 
-  #discardGiven(): void {
-    if (this.#given !== undefined) discard(this.#given)
-    this.#given = undefined
+  #discardCurrent(): void {
+    if (this.#current !== undefined) discard(this.#current)
+    this.#current = undefined
   }
 
   async #read(): ReturnType<BlobReader['next']> {
-    const reading = this.#reading
-    if (this.#isClosed || reading.start >= reading.end) return ok(undefined)
-    const { json, bytes } = await this.#connection.call('blob.read', reading)
-    // A request that has waited in the queue has opened the blob again.
+    const request = this.#request
+    if (this.#isClosed || request.start >= request.end) return ok(undefined)
+    const { json, bytes } = await this.#connection.call('blob.read', request)
+    // If the request was still queued when the reader closed, it has reopened the blob on the node.
     if (this.#isClosed) this.#closeOnNode()
     if (!json.ok) return json
-    reading.start += bytes.length
+    request.start += bytes.length
     return ok(bytes)
   }
 
   #closeOnNode(): void {
-    this.#connection.notify('blob.close', { reader: this.#reading.reader })
+    this.#connection.notify('blob.close', { reader: this.#request.reader })
   }
 }
 

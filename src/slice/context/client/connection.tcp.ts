@@ -21,17 +21,17 @@ export type ConnectionOptions = {
   readonly url: string
   readonly token: string
   readonly log: Log
-  /** How long a call waits for the node; `WAIT_MS` if absent. */
+  /** How long a call waits for the node. Defaults to `WAIT_MS`. */
   readonly waitMs?: number
 }
 
 export type CallOptions = {
   readonly bytes?: readonly Uint8Array[]
-  /** Asked after the connection was lost, for a call that may be repeated only up to some point. */
+  /** Reports whether the call can still be retried. Called after the connection was lost. */
   readonly mayRepeat?: () => boolean
 }
 
-/** Only writes have an unknown outcome. */
+/** The transport errors of a method. Only a write can have an unknown outcome. */
 type Failure<M extends Method> = (typeof METHODS)[M] extends { isWrite: true }
   ? Unavailable | OutcomeUnknown
   : Unavailable
@@ -49,24 +49,24 @@ type Call = CallOptions & {
   isSettled: boolean
 }
 
-/** Covers the restart of a node, and a failover after it. */
+/** Default timeout of a call. It covers a node restart and the following failover. */
 const WAIT_MS = 30_000
 const RECONNECT_MS = 100
 
-/** What waits for the window or for the node. A caller with more does not wait for its replies. */
+/** Limits of the send queue. Only a caller that does not await its replies exceeds them. */
 const QUEUE_CALLS_MAX = 16_384
 const QUEUE_BYTES_MAX = 64 * 1_024 ** 2
 
 const NO_BYTES = new Uint8Array(0)
 
 /**
- * The connection of a service to its node. Calls leave in their order, as far as the window allows,
- * and wait while the node restarts.
+ * A service's connection to its node. Calls are sent in order as the flow-control window allows,
+ * and are queued while the node restarts.
  */
 export class NodeConnection {
   readonly #options: ConnectionOptions
   readonly #handlers = new Map<string, (json: never) => Promise<Outgoing | undefined>>()
-  /** What is sent first on each new connection, by method. */
+  /** The messages that are sent first on each new connection, by method. */
   readonly #announced = new Map<RequestName, Encoded>()
   readonly #onDisconnect: (() => void)[] = []
   readonly #queue = new Set<Call>()
@@ -82,7 +82,10 @@ export class NodeConnection {
     this.#options = options
   }
 
-  /** The node's result, or why there is none. Rejects when the node finds a mistake in the call. */
+  /**
+   * Calls a method of the node. Resolves with its result or a transport error, and rejects if the
+   * node finds the call invalid.
+   */
   call<M extends Method>(
     method: M,
     json: Request<M>,
@@ -109,12 +112,12 @@ export class NodeConnection {
     })
   }
 
-  /** Sends a message without a reply; it is dropped while the node is away. */
+  /** Sends a message that gets no reply. It is dropped while the node is disconnected. */
   notify<Name extends RequestName>(method: Name, json: Request<Name>): void {
     this.#channel?.notify(method, encode({ json }))
   }
 
-  /** As `notify`, and the latest message of this method is sent again on each new connection. */
+  /** Sends a message like `notify`, and resends the method's latest message on each reconnect. */
   announce<Name extends RequestName>(method: Name, json: Request<Name>): void {
     this.#connecting ??= this.#connect()
     const message = encode({ json })
@@ -122,7 +125,7 @@ export class NodeConnection {
     this.#channel?.notify(method, message)
   }
 
-  /** Answers the node's calls of a method. */
+  /** Registers the handler for the node's calls of a method. */
   handle<Json>(method: string, handler: (json: Json) => Promise<Outgoing | undefined>): void {
     this.#handlers.set(method, handler)
   }
@@ -150,7 +153,7 @@ export class NodeConnection {
       const upgraded = await requestUpgrade(target, CONTEXT_PROTOCOL)
       if ('socket' in upgraded) {
         loggedStatus = 503
-        await this.#use(upgraded.socket, upgraded.first)
+        await this.#runChannel(upgraded.socket, upgraded.first)
       } else if ('status' in upgraded && upgraded.status !== loggedStatus) {
         loggedStatus = upgraded.status
         log.warn({ status: upgraded.status }, "the node rejected this service's connection")
@@ -159,10 +162,10 @@ export class NodeConnection {
     }
   }
 
-  /** Resolves when the connection is lost. */
-  async #use(socket: Socket, first: Buffer): Promise<void> {
+  /** Uses a connected socket, and resolves when the connection is lost. */
+  async #runChannel(socket: Socket, head: Buffer): Promise<void> {
     const closed = Promise.withResolvers<void>()
-    const channel = new Channel(socket, first, {
+    const channel = new Channel(socket, head, {
       serve: async (method, { json }) => {
         const handler = this.#handlers.get(method)
         if (handler === undefined) throw new Error(`this service has no handler for ${method}`)
@@ -198,7 +201,9 @@ export class NodeConnection {
   }
 
   #sendQueued(): void {
-    if (this.#isClosed) for (const call of this.#queue) this.#fail(call, 'the service is stopping')
+    if (this.#isClosed) {
+      for (const call of this.#queue) this.#fail(call, 'the service is stopping')
+    }
     const channel = this.#channel
     if (channel === undefined) return
     if (this.#isEnding) {
@@ -223,10 +228,13 @@ export class NodeConnection {
     }
     try {
       const reply = await channel.call<Reply['json']>(call.method, call.message)
-      if (reply !== undefined) this.#settle(call).resolve(reply)
-      else if (call.traits.isSentOnce || call.mayRepeat?.() === false) {
+      if (reply !== undefined) {
+        this.#settle(call).resolve(reply)
+      } else if (call.traits.isSentOnce || call.mayRepeat?.() === false) {
         this.#fail(call, 'the connection to the node was lost')
-      } else if (!call.isSettled) this.#enqueue(call)
+      } else if (!call.isSettled) {
+        this.#enqueue(call)
+      }
     } catch (cause) {
       this.#settle(call).reject(cause)
     }

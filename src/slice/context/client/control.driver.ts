@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { ControlChange, ControlStore, Revision } from '../../../base/port.ts'
 import type { NodeConnection } from './connection.tcp.ts'
 
-/** The service's keys of the control state, through its node. */
+/** Returns a store for the service's keys in the control state, accessed through its node. */
 export function remoteControl(connection: NodeConnection): ControlStore {
   return {
     get: async (key) => (await connection.call('control.get', { key })).json,
@@ -19,22 +19,22 @@ const RETRY_MS = 250
 const DONE = { done: true, value: undefined } as const
 
 /**
- * Asks for the changes after the last revision that it has seen. The node keeps nothing for it, so
- * it goes on without a gap after the node has restarted.
+ * A watch that polls for the changes after the last revision it has seen. The node keeps no state
+ * for it, so it resumes without a gap after a node restart.
  */
 class RemoteWatch implements AsyncIterableIterator<ControlChange, undefined> {
   readonly #connection: NodeConnection
   readonly #prefix: string
   #revision: Promise<Revision | undefined>
   #received: ControlChange[] = []
-  #lastTurn: Promise<unknown> = Promise.resolve()
+  #previousNext: Promise<unknown> = Promise.resolve()
   #isEnded = false
   #interrupt = () => {}
 
   constructor(connection: NodeConnection, prefix: string, from: Revision | undefined) {
     this.#connection = connection
     this.#prefix = prefix
-    // Asked at once, so that the watch shows the writes that the caller makes next.
+    // Request the revision immediately, so that the watch includes the caller's next writes.
     this.#revision = from === undefined ? this.#currentRevision() : Promise.resolve(from)
   }
 
@@ -42,17 +42,17 @@ class RemoteWatch implements AsyncIterableIterator<ControlChange, undefined> {
     return this
   }
 
-  /** Calls that overlap are answered in their order. */
+  /** Returns the next change. Concurrent calls are resolved in order. */
   next(): Promise<IteratorResult<ControlChange, undefined>> {
-    const turn = this.#lastTurn.then(
+    const result = this.#previousNext.then(
       () =>
         new Promise<IteratorResult<ControlChange, undefined>>((resolve, reject) => {
           this.#interrupt = () => resolve(DONE)
-          this.#take().then(resolve, reject)
+          this.#nextChange().then(resolve, reject)
         }),
     )
-    this.#lastTurn = turn.catch(() => this.return())
-    return turn
+    this.#previousNext = result.catch(() => this.return())
+    return result
   }
 
   async return(): Promise<IteratorResult<ControlChange, undefined>> {
@@ -65,7 +65,7 @@ class RemoteWatch implements AsyncIterableIterator<ControlChange, undefined> {
     return !this.#isEnded && !this.#connection.isClosed
   }
 
-  async #take(): Promise<IteratorResult<ControlChange, undefined>> {
+  async #nextChange(): Promise<IteratorResult<ControlChange, undefined>> {
     while (this.#isOpen) {
       const change = this.#received.shift()
       if (change !== undefined) return { done: false, value: change }

@@ -9,21 +9,21 @@ import { HEARTBEAT_MS, TOKEN_LENGTH_MAX } from '../protocol.ts'
 import type { FeedUpdate } from '../replies.ts'
 import type { NodeConnection } from './connection.tcp.ts'
 
-/** A node that has missed three heartbeats is frozen, although its socket is open. */
+/** Silence after which the node is considered frozen, even if its socket is still open. */
 const SILENT_MS = 3 * HEARTBEAT_MS
 
-/** The view that the node pushes, and the reports for it. */
+/** Receives the views that the node pushes, and sends the service's reports to the node. */
 export class RemoteFeed implements Feed {
   readonly deletionClock = new ExtrapolatedClock({ nowMs: () => Date.now() }, systemClock)
   readonly #connection: NodeConnection
   readonly #log: Log
   readonly #listeners: ((view: ServiceView) => void)[] = []
-  readonly #first = Promise.withResolvers<void>()
+  readonly #firstView = Promise.withResolvers<void>()
   #view: ServiceView | undefined
-  /** By the SHA-256 of the token; made on first use after each change. */
+  /** Token owners by the token's SHA-256. Built lazily after each view change. */
   #owners: ReadonlyMap<string, TokenOwner> | undefined
   #report: ServiceReport = {}
-  #heardMs = performance.now()
+  #lastContactMs = performance.now()
   #isConnected = false
 
   constructor(connection: NodeConnection, log: Log) {
@@ -31,37 +31,37 @@ export class RemoteFeed implements Feed {
     this.#log = log
     connection.handle('feed.update', async (update: FeedUpdate) => void this.#update(update))
     connection.onDisconnect(() => {
-      if (this.disconnectedMs === 0) this.#heardMs = performance.now()
+      if (this.disconnectedMs === 0) this.#lastContactMs = performance.now()
       this.#isConnected = false
     })
   }
 
   get disconnectedMs(): number {
-    const silentMs = performance.now() - this.#heardMs
+    const silentMs = performance.now() - this.#lastContactMs
     return this.#isConnected && silentMs < SILENT_MS ? 0 : Math.max(1, silentMs)
   }
 
   async watch(listener: (view: ServiceView) => void): Promise<void> {
     this.#connection.announce('feed.subscribe', {})
-    await this.#first.promise
+    await this.#firstView.promise
     this.#listeners.push(listener)
     listener(this.#view as ServiceView)
   }
 
   report({ jobs, ...report }: ServiceReport): void {
-    // Jobs come often, and go alone: during an upgrade the status of the older process must not
-    // replace that of the newer again and again.
+    // Job statuses are frequent, so they are sent separately. Otherwise, during an upgrade, the old
+    // process would keep overwriting the status of the new process.
     if (jobs !== undefined) this.#connection.notify('feed.report', { jobs })
     if (Object.keys(report).length === 0) return
-    const whole = { ...this.#report, ...report }
-    this.#connection.announce('feed.report', whole)
-    this.#report = whole
+    const merged = { ...this.#report, ...report }
+    this.#connection.announce('feed.report', merged)
+    this.#report = merged
   }
 
   identify(token: string): TokenOwner | undefined {
     if (this.#view === undefined) return undefined
     this.#owners ??= ownersIn(this.#view)
-    // By digest, so that the time of the look-up reveals nothing about the tokens.
+    // Look up by digest, so that the timing reveals nothing about the tokens.
     return this.#owners.get(hash('sha256', token, 'hex'))
   }
 
@@ -75,15 +75,17 @@ export class RemoteFeed implements Feed {
   #update({ fields, changed, time }: FeedUpdate): void {
     const wallMs = Date.now()
     this.deletionClock.set(time ?? { wallMs, reachedMs: wallMs, stampMs: wallMs })
-    this.#heardMs = performance.now()
+    this.#lastContactMs = performance.now()
     this.#isConnected = true
     const before = this.#view ?? {}
-    if (Object.keys(changed).length === 0 && fields.length === Object.keys(before).length) return
+    const isUnchanged =
+      Object.keys(changed).length === 0 && fields.length === Object.keys(before).length
+    if (isUnchanged) return
     const all: Readonly<Record<string, unknown>> = { ...before, ...changed }
     const view = Object.fromEntries(fields.map((field) => [field, all[field]])) as ServiceView
     this.#view = view
     this.#owners = undefined
-    this.#first.resolve()
+    this.#firstView.resolve()
     for (const listener of this.#listeners) {
       try {
         listener(view)

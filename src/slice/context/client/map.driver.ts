@@ -12,7 +12,7 @@ import { ok } from '../../../base/result.ts'
 import { valueReader } from '../protocol.ts'
 import type { NodeConnection } from './connection.tcp.ts'
 
-/** The service's spaces of the map, through its node. */
+/** A service's spaces in the map, accessed through its node. */
 export class RemoteMap implements DistributedMap {
   readonly #connection: NodeConnection
   readonly #spaces = new Map<string, RemoteSpace>()
@@ -53,7 +53,7 @@ class RemoteSpace implements MapSpace {
     return ok({ value: valueReader(bytes)(json.value.sizeBytes), version: json.value.version })
   }
 
-  /** This process holds no replica. */
+  /** Validates the keys and returns undefined, because this process holds no replica. */
   peek(...keys: readonly string[]): undefined {
     for (const key of keys) {
       assert(Buffer.byteLength(key) <= KEY_BYTES_MAX, `the key exceeds ${KEY_BYTES_MAX} bytes`)

@@ -19,7 +19,7 @@ import { remoteControl } from './control.driver.ts'
 import { RemoteFeed } from './feed.driver.ts'
 import { RemoteMap } from './map.driver.ts'
 
-/** The parts of `SliceContext` that only a service has. It connects on first use. */
+/** The parts of `SliceContext` that only services have. It connects to the node on first use. */
 export class ServiceClient {
   readonly environment: ServiceEnvironment
   readonly map: DistributedMap
@@ -51,22 +51,24 @@ export class ServiceClient {
   }
 
   auditPurge(subject: string, detail: string): void {
-    const log = () =>
+    const warn = () =>
       this.#log.warn(
         { subject, detail },
         'could not confirm that a purge was recorded in the audit log',
       )
-    this.#connection
-      .call('audit.purge', { subject, detail })
-      .then(({ json }) => json.ok || log(), log)
+    this.#connection.call('audit.purge', { subject, detail }).then(({ json }) => {
+      if (!json.ok) warn()
+    }, warn)
   }
 
-  /** Call it when the service has started. */
+  /** Serves the admin methods to the node. Call it once the service has started. */
   serveAdmin(methods: readonly AdminMethod[]): void {
     serveAdmin(this.#connection, methods, this.#log)
   }
 
-  /** Serves the methods only to the node, since the process's own port authenticates no caller. */
+  /**
+   * Serves the methods through the node only, since the process's own port has no authentication.
+   */
   serveMethods(name: string, methods: Readonly<Record<string, Method>>): void {
     const failed = (method: string, cause: unknown) =>
       this.#log.error({ error: errorStack(cause) }, `${method} failed`)
@@ -79,7 +81,7 @@ export class ServiceClient {
     this.#connection.announce('methods.ready', { idempotent: [...callee.idempotent] })
   }
 
-  /** Fails the waiting calls and ends the watches. */
+  /** Fails the pending calls and stops the watches. */
   close(): void {
     this.#connection.close()
   }

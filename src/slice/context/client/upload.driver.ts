@@ -4,12 +4,12 @@ import type { Outgoing } from '../channel.tcp.ts'
 import { PARTIAL_BYTES_MAX, PIECE_BYTES } from '../protocol.ts'
 import type { NodeConnection } from './connection.tcp.ts'
 
-/** Most blobs are smaller, and need no buffer of a whole piece. */
-const SMALL_BYTES = 64 * 1_024
+/** Initial buffer size. Most blobs are smaller, and do not need a buffer for a full piece. */
+const INITIAL_BUFFER_BYTES = 64 * 1_024
 
 /**
- * One `put`. Its request carries the first piece; the node pulls each further one when it has room,
- * so the source is read no faster than the disks write.
+ * One blob upload. The `blob.put` request carries the first piece. The node pulls each further
+ * piece when it has room, so the source is read no faster than the disks can write.
  */
 export class Upload implements PartialBlob {
   sizeBytes = 0
@@ -18,13 +18,15 @@ export class Upload implements PartialBlob {
   readonly #connection: NodeConnection
   readonly #id: number
   readonly #source: AsyncIterator<Uint8Array>
-  /** Reused, since the node has received a piece before it pulls the next. */
-  #piece = Buffer.allocUnsafe(SMALL_BYTES)
-  /** What the source has given beyond the last piece. */
+  /**
+   * The piece buffer. It is reused, since the node pulls a piece only after it has the previous.
+   */
+  #piece = Buffer.allocUnsafe(INITIAL_BUFFER_BYTES)
+  /** Bytes from the source that did not fit into the previous piece. */
   #rest: Uint8Array = new Uint8Array(0)
-  #isAtEnd = false
+  #isSourceDone = false
   #isReading = false
-  #isEnded = false
+  #isFinished = false
   #wasPulled = false
 
   constructor(connection: NodeConnection, id: number, bytes: AsyncIterable<Uint8Array>) {
@@ -43,24 +45,24 @@ export class Upload implements PartialBlob {
       }
       return stored
     } finally {
-      this.#isEnded = true
+      this.#isFinished = true
       this.#whole.resolve(undefined)
-      const stopped = this.#isAtEnd ? undefined : this.#source.return?.().catch(() => {})
-      // A generator that waits for its input returns only after that has come.
+      const stopped = this.#isSourceDone ? undefined : this.#source.return?.().catch(() => {})
+      // A generator that is waiting for input cannot return until the input arrives.
       if (!this.#isReading) await stopped
     }
   }
 
-  /** The reply to `blob.pull`. An error of the source reaches the node as its reason. */
+  /** Builds the reply to `blob.pull`. If the source throws, the node receives the error message. */
   async pull(storedBytes: number): Promise<Outgoing> {
     this.#wasPulled = true
     this.sizeBytes = storedBytes
     const piece = await this.#nextPiece()
-    return { json: { isLast: this.#isAtEnd }, bytes: [piece] }
+    return { json: { isLast: this.#isSourceDone }, bytes: [piece] }
   }
 
   async read(position: number, into: Uint8Array): Promise<number> {
-    if (this.#isEnded || !this.#wasPulled) return 0
+    if (this.#isFinished || !this.#wasPulled) return 0
     const sizeBytes = Math.min(into.length, PARTIAL_BYTES_MAX)
     const request = { upload: this.#id, position, sizeBytes }
     const { bytes } = await this.#connection.call('blob.partial', request)
@@ -77,11 +79,11 @@ export class Upload implements PartialBlob {
     }
     const { json } = await this.#connection.call(
       'blob.put',
-      { upload: this.#id, nonce, expected, isLast: this.#isAtEnd },
+      { upload: this.#id, nonce, expected, isLast: this.#isSourceDone },
       { bytes: [first], mayRepeat: () => !this.#wasPulled },
     )
-    // Without its last piece the node cannot have stored it.
-    if (!json.ok && json.error.kind === 'outcome-unknown' && !this.#isAtEnd) {
+    // The node cannot have stored the blob without its last piece.
+    if (!json.ok && json.error.kind === 'outcome-unknown' && !this.#isSourceDone) {
       return err({ kind: 'unavailable', reason: json.error.reason })
     }
     return json
@@ -89,13 +91,13 @@ export class Upload implements PartialBlob {
 
   async #nextPiece(): Promise<Uint8Array> {
     let filled = 0
-    while (filled < PIECE_BYTES && !this.#isEnded) {
+    while (filled < PIECE_BYTES && !this.#isFinished) {
       if (this.#rest.length === 0) {
         this.#isReading = true
         const step = await this.#source.next().finally(() => {
           this.#isReading = false
         })
-        this.#isAtEnd = step.done === true
+        this.#isSourceDone = step.done === true
         if (step.done) break
         this.#rest = step.value
       }

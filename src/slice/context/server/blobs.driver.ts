@@ -16,7 +16,7 @@ import type { Request } from '../requests.ts'
 import { type Handlers, unavailable } from './handlers.driver.ts'
 import type { Namespace } from './namespace.ts'
 
-/** What the blob store has beyond its port for choosing and reading references. */
+/** Blob store operations for choosing and reading references, which `BlobStore` does not offer. */
 export type BlobReferences = {
   put(
     bytes: AsyncIterable<Uint8Array>,
@@ -24,7 +24,7 @@ export type BlobReferences = {
     begun: (blob: PartialBlob) => void,
     reference: BlobReference,
   ): ReturnType<BlobStore['put']>
-  /** Undefined when the blob is missing or its references are not counted. */
+  /** Returns a blob's references, or undefined if it is missing or not reference-counted. */
   references(digest: Digest): Promise<Result<readonly BlobReference[] | undefined, Unavailable>>
   addReferences(
     digest: Digest,
@@ -39,20 +39,20 @@ export type BlobParts = {
   readonly channel: Channel
 }
 
-/** A quarter of the node's uploads, so that services leave room for `mvn deploy`. */
+/** Upload limit: a quarter of the node's, so that services leave room for `mvn deploy`. */
 const UPLOADS_MAX = 64
 
-/** Each holds a megabyte or two. */
+/** Limit of open readers. Each holds one or two megabytes. */
 const READERS_MAX = 256
 
 const MISSING = err({ kind: 'missing' } as const)
 
-/** The blobs for one connection, confined to those to which its service holds a reference. */
+/** Handles the blob requests of one connection, limited to blobs that its service references. */
 export class BlobHandlers {
   readonly #parts: BlobParts
-  /** Undefined until the store has begun the upload. */
+  /** Uploads by id. The value is undefined until the store has started the upload. */
   readonly #uploads = new Map<number, PartialBlob | undefined>()
-  readonly #readers = new Map<number, Reading>()
+  readonly #readers = new Map<number, PieceReader>()
 
   constructor(parts: BlobParts) {
     this.#parts = parts
@@ -86,7 +86,7 @@ export class BlobHandlers {
     'blob.close': async ({ reader }) => void this.#close(reader),
   }
 
-  /** Uploads end by themselves, when they pull from the closed connection. */
+  /** Closes the readers. Uploads fail on their own when they pull from the closed connection. */
   close(): void {
     for (const reader of this.#readers.keys()) this.#close(reader)
   }
@@ -107,13 +107,13 @@ export class BlobHandlers {
     }
   }
 
-  /** The service fills the next piece while the store takes this one. */
+  /** Yields an upload's pieces, pulling the next piece while the store writes the current one. */
   async *#pieces({ upload, isLast }: Request<'blob.put'>, first: Uint8Array) {
     let piece = { json: { isLast }, bytes: first }
     while (!piece.json.isLast) {
       const json = { upload, storedBytes: this.#uploads.get(upload)?.sizeBytes ?? 0 }
       const pulled = this.#parts.channel.call<{ isLast: boolean }>('blob.pull', encode({ json }))
-      // The promise is not awaited when the store refuses the piece before.
+      // Avoid an unhandled rejection: `pulled` is never awaited if the store rejects this piece.
       pulled.catch(() => {})
       yield piece.bytes
       discard(piece.bytes)
@@ -134,19 +134,22 @@ export class BlobHandlers {
     return exists.value ? ok({ ...blob.value, reference }) : MISSING
   }
 
-  /** The blobs of others are `missing`. One whose references are not counted may be anybody's. */
+  /**
+   * Returns a blob's metadata, or `missing` if only other owners reference it. A blob that is not
+   * reference-counted is visible to every service.
+   */
   async #stat(digest: Digest): Promise<Replies['blob.stat']> {
     const { blobs, references, namespace } = this.#parts
-    // In this order: a blob that another has put in between must not pass as uncounted.
+    // Check existence first, so that a blob stored concurrently is not mistaken for uncounted.
     const blob = await blobs.stat(digest)
     if (!blob.ok) return blob
-    const held = await references.references(digest)
-    if (!held.ok) return held
-    if (held.value === undefined) return blobs.stat(digest)
-    return held.value.some((reference) => namespace.owns(reference)) ? blob : MISSING
+    const blobReferences = await references.references(digest)
+    if (!blobReferences.ok) return blobReferences
+    if (blobReferences.value === undefined) return blobs.stat(digest)
+    return blobReferences.value.some((reference) => namespace.owns(reference)) ? blob : MISSING
   }
 
-  /** The reader of that number, opened anew unless it stands at `start`. */
+  /** Returns the reader with this id, and reopens it unless it is positioned at `start`. */
   async #open({ reader, digest, start, end }: Request<'blob.open'>) {
     const known = this.#readers.get(reader)
     if (known?.isAt(start)) return ok(known)
@@ -154,8 +157,8 @@ export class BlobHandlers {
     if (this.#readers.size >= READERS_MAX) {
       return unavailable(`this service has too many open readers (limit: ${READERS_MAX})`)
     }
-    const reading = new Reading(start)
-    this.#readers.set(reader, reading)
+    const pieceReader = new PieceReader(start)
+    this.#readers.set(reader, pieceReader)
     let isOpen = false
     try {
       const blob = await this.#stat(digest)
@@ -163,11 +166,11 @@ export class BlobHandlers {
       const range = { start, end: end ?? blob.value.sizeBytes }
       const opened = await this.#parts.blobs.get(digest, range)
       if (!opened.ok) return opened
-      reading.use(opened.value, range.end)
+      pieceReader.use(opened.value, range.end)
       isOpen = true
-      return ok(reading)
+      return ok(pieceReader)
     } finally {
-      if (!isOpen && this.#readers.get(reader) === reading) this.#close(reader)
+      if (!isOpen && this.#readers.get(reader) === pieceReader) this.#close(reader)
     }
   }
 
@@ -177,13 +180,13 @@ export class BlobHandlers {
   }
 }
 
-/** A reader of the store, cut into pieces for the connection. It may be closed at any moment. */
-class Reading {
+/** Splits the output of a `BlobReader` into message-sized pieces. It may be closed at any time. */
+class PieceReader {
   end = 0
   #reader: BlobReader | undefined
   #position: number
   #rest: Uint8Array = new Uint8Array(0)
-  /** Reused, since the service has received a piece before it asks for the next. */
+  /** The piece buffer. It is reused, since the service reads one piece at a time. */
   #piece = Buffer.alloc(0)
   #isBusy = true
   #isClosed = false
@@ -204,8 +207,8 @@ class Reading {
   }
 
   /**
-   * Empty at the end. A copy, since a closed reader's memory serves others while a reply still
-   * waits.
+   * Returns the next piece, which is empty at the end. The piece is a copy, because a closed
+   * reader's memory is reused while a reply may still be waiting to be sent.
    */
   async next() {
     if (this.#rest.length === 0 && this.#reader !== undefined) {

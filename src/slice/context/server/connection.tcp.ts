@@ -24,7 +24,7 @@ import { mapHandlers } from './map.driver.ts'
 import { MethodCalls } from './method-calls.driver.ts'
 import { Namespace } from './namespace.ts'
 
-/** What the node offers to services. */
+/** The node's stores and functions that are exposed to services. */
 export type ContextParts = {
   readonly map: DistributedMap
   readonly blobs: BlobStore
@@ -40,23 +40,25 @@ export type ContextParts = {
 
 type Verified = { readonly principal: Principal; readonly validUntilMs: number }
 
-/** A service learns of a revoked token within this time. */
+/** Longest time that a service may cache a verified token, and so may miss its revocation. */
 const VERIFIED_MS = 60_000
 
-/** Twice the window: the replies to long-lived calls and the feed are outside of it. */
+/**
+ * Send buffer limit. Twice the window, since long-lived calls and the feed do not count toward it.
+ */
 const UNSENT_BYTES_MAX = 2 * WINDOW_BYTES
 
-/** The node's end of the connection with one process of a service. */
+/** The node's end of the connection to one service process. */
 export class ServiceConnection {
   readonly service: string
   readonly #closed = Promise.withResolvers<void>()
   readonly closed = this.#closed.promise
-  /** The process has started, and takes calls of its admin methods. */
+  /** True once the process has started and accepts admin calls. */
   isAdminReady = false
   onAdminReady = (): void => {}
-  /** Undefined until the process accepts the calls of blueprints. */
+  /** Undefined until the process accepts calls from blueprints. */
   methods: MethodCalls | undefined
-  /** The latest report, and when it came by `performance.now()`. */
+  /** The latest load report, and its arrival time on the `performance.now()` clock. */
   load: { readonly figures: readonly LoadFigure[]; readonly atMs: number } = {
     figures: [],
     atMs: 0,
@@ -114,7 +116,7 @@ export class ServiceConnection {
     }
   }
 
-  /** The process closes the connection when its calls are answered, and holds further ones back. */
+  /** Tells the process to queue new calls, and to disconnect once its calls have completed. */
   end(): void {
     this.#channel.end()
     this.#control.end()
@@ -169,9 +171,9 @@ export class ServiceConnection {
     const hasReply = Object.hasOwn(METHODS, method)
     const traits: MethodTraits = hasReply ? METHODS[method as Method] : {}
     const costBytes = hasReply ? costOf(traits, sizeBytes) : 0
-    const isBeyondWindow = this.#inFlightBytes + costBytes > WINDOW_BYTES
-    if (isBeyondWindow || this.#channel.unsentBytes > UNSENT_BYTES_MAX) {
-      this.#parts.log.warn({ service: this.service }, IGNORES_WINDOW)
+    const exceedsWindow = this.#inFlightBytes + costBytes > WINDOW_BYTES
+    if (exceedsWindow || this.#channel.unsentBytes > UNSENT_BYTES_MAX) {
+      this.#parts.log.warn({ service: this.service }, WINDOW_EXCEEDED)
       this.close()
       return undefined
     }
@@ -180,7 +182,7 @@ export class ServiceConnection {
     try {
       return await this.#dispatch(method, message)
     } catch (cause) {
-      // The caller learns of its own mistakes from the reply, if there is one.
+      // An invalid request needs no log entry if the reply reports it to the caller.
       if (!hasReply || !(cause instanceof AssertionError)) {
         const fields = { service: this.service, method, reason: errorMessage(cause) }
         this.#parts.log.warn(fields, 'a request from a service failed')
@@ -207,7 +209,7 @@ export class ServiceConnection {
   }
 }
 
-const IGNORES_WINDOW =
+const WINDOW_EXCEEDED =
   'a service sent more concurrent requests than allowed: closing its connection'
 
 const OLDER_NODES = unavailable(

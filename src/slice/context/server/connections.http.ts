@@ -14,34 +14,37 @@ import { type ContextParts, ServiceConnection } from './connection.tcp.ts'
 /** How long a stopping node lets calls and uploads finish. */
 const DRAIN_MS = 5_000
 
-/** How long an admin call waits for a process that starts, or reconnects to a restarted node. */
+/** How long an admin call waits for a process that is starting or reconnecting. */
 const ADMIN_WAIT_MS = 5_000
 
-/** A replaced process is back within about a second. */
+/** Backoff between call attempts. A replaced process is back within about a second. */
 const CALL_BACK_OFF = { firstMs: 20, maxMs: 250 }
 
-/** Calls keep their input in the node's memory until they end, for retries. */
+/** Memory limit for the calls to one service. The node keeps each call's input for retries. */
 const CALLS_BYTES_MAX = 64 * 1_024 ** 2
 const CALL_OVERHEAD_BYTES = 4_096
 
-/** One process, and another during an upgrade. Each connection can fill a window of memory. */
+/**
+ * Connection limit per service, which has two processes during an upgrade. Each connection can use
+ * a full window of memory.
+ */
 const CONNECTIONS_MAX = 4
 
-/** The connections of the services that run on this node in processes of their own. */
+/** The connections from the service processes on this node. */
 export class ServiceConnections {
   readonly #parts: ContextParts
-  /** The oldest first. */
+  /** Open connections, oldest first. */
   readonly #connections = new Set<ServiceConnection>()
   readonly #changes = new ChangeSignal(systemClock)
   #isClosing = false
-  /** The memory of the calls in progress, by service. */
+  /** Memory used by calls in progress, by service. */
   readonly #callBytes = new Map<string, number>()
 
   constructor(parts: ContextParts) {
     this.#parts = parts
   }
 
-  /** Answers the request for a connection. */
+  /** Handles a service's request to open a connection. */
   serve(exchange: Exchange): void {
     const { request, principal } = exchange
     const service = /^service\.(.+)$/.exec(principal.instanceOf ?? '')?.[1]
@@ -51,10 +54,13 @@ export class ServiceConnections {
         { ...problem, detail: 'Only service processes can use this endpoint.' },
         headers,
       )
-    } else if (request.headers.upgrade !== CONTEXT_PROTOCOL) exchange.refuse(UPGRADE_REQUIRED)
-    else if (this.#isClosing) exchange.refuse(STOPPING)
-    else if (this.#of(service).length >= CONNECTIONS_MAX) exchange.refuse(TOO_MANY)
-    else {
+    } else if (request.headers.upgrade !== CONTEXT_PROTOCOL) {
+      exchange.refuse(UPGRADE_REQUIRED)
+    } else if (this.#isClosing) {
+      exchange.refuse(STOPPING)
+    } else if (this.#connectionsOf(service).length >= CONNECTIONS_MAX) {
+      exchange.refuse(TOO_MANY)
+    } else {
       request.socket.write(SWITCHING)
       const connection = new ServiceConnection(request.socket, service, this.#parts)
       this.#connections.add(connection)
@@ -70,7 +76,7 @@ export class ServiceConnections {
     input: unknown,
     call: AdminCall,
   ): Promise<Result<unknown, AdminRefusal>> {
-    const find = () => this.#of(service).findLast(({ isAdminReady }) => isAdminReady)
+    const find = () => this.#connectionsOf(service).findLast(({ isAdminReady }) => isAdminReady)
     await this.#changes.until(() => this.#isClosing || find() !== undefined, ADMIN_WAIT_MS)
     const connection = this.#isClosing || call.signal.aborted ? undefined : find()
     if (connection !== undefined) return connection.callAdmin(method, input, call)
@@ -79,8 +85,8 @@ export class ServiceConnections {
   }
 
   /**
-   * Runs a blueprint's call in the service's newest process on this node. Retries until the deadline
-   * as long as the method has not run, or is idempotent.
+   * Runs a blueprint's call in the service's newest process on this node. Retries until the
+   * deadline as long as the method has not run, or is idempotent.
    */
   async callMethod(service: string, request: MethodRequest): Promise<Outcome> {
     const heldBytes = () => this.#callBytes.get(service) ?? 0
@@ -99,19 +105,19 @@ export class ServiceConnections {
     // A later attempt that did not run must not hide an earlier attempt that may have run.
     let uncertain: Outcome | undefined
     for (let attempt = 1; ; attempt++) {
-      const methods = this.#of(service).findLast((it) => it.methods)?.methods
+      const methods = this.#connectionsOf(service).findLast((it) => it.methods)?.methods
       const waitMs = Math.max(0, endMs - performance.now())
       const outcome = (await methods?.call({ ...request, waitMs })) ?? notRunning(service)
       if (outcome.ok || !isWorthAnother(outcome)) return outcome
       if (outcome.error.kind === 'outcome-unknown') uncertain = outcome
       const pauseMs = backOffMs(CALL_BACK_OFF, attempt)
-      // The reason has to reach the caller before its own timeout does.
+      // Give up early enough for the failure to reach the caller before its own timeout.
       if (this.#isClosing || performance.now() + 2 * pauseMs >= endMs) return uncertain ?? outcome
       await this.#changes.next(pauseMs)
     }
   }
 
-  /** The figures to scale by, as the newest process of each service has reported them. */
+  /** Returns the autoscaling figures reported by the newest process of each service. */
   load(): readonly (LoadFigure & { readonly service: string; readonly ageMs: number })[] {
     const reporting = [...this.#connections].filter(({ load }) => load.figures.length > 0)
     const newest = new Map(reporting.map(({ service, load }) => [service, load]))
@@ -120,20 +126,20 @@ export class ServiceConnections {
     )
   }
 
-  /** Takes no more connections, and resolves when all are closed. */
+  /** Stops accepting connections, and resolves when all connections have closed. */
   async close(): Promise<void> {
     this.#isClosing = true
     this.#changes.notify()
     const connections = [...this.#connections]
     for (const connection of connections) connection.end()
-    const limit = setTimeout(() => {
+    const drainTimer = setTimeout(() => {
       for (const connection of connections) connection.close()
     }, DRAIN_MS)
     await Promise.all(connections.map(({ closed }) => closed))
-    clearTimeout(limit)
+    clearTimeout(drainTimer)
   }
 
-  #of(service: string): readonly ServiceConnection[] {
+  #connectionsOf(service: string): readonly ServiceConnection[] {
     return [...this.#connections].filter((it) => it.service === service)
   }
 }

@@ -15,22 +15,24 @@ export type ControlHistory = ControlStore & {
     | undefined
 }
 
-/** A watch that its consumer has left is forgotten after this time. */
+/** Long-poll timeout. It also bounds how long an abandoned watch stays open. */
 const POLL_MS = 25_000
 
-/** Each is woken by every write of the cluster. */
+/** Limit of open watches. Every write to the control state wakes each of them. */
 const WATCHES_MAX = 256
 
-/** About what the node keeps for an entry beside its key and value. */
+/** Approximate memory overhead of an entry, in addition to its key and value. */
 const ENTRY_BYTES = 100
 
-/** The control state for one connection, confined to the keys that begin with `prefix`. */
+/**
+ * Handles the control state requests of one connection, limited to keys that begin with `prefix`.
+ */
 export class ControlHandlers {
   readonly #control: ControlHistory
   readonly #prefix: string
-  /** Each ends a waiting `control.changes`. */
+  /** One wake-up function for each waiting `control.changes` request. */
   readonly #waiting = new Set<() => void>()
-  /** What the writes in flight put. */
+  /** Total size of the puts in flight. */
   #writingBytes = 0
   #isEnding = false
 
@@ -43,24 +45,24 @@ export class ControlHandlers {
     'control.get': async ({ key }) => ({ json: await this.#control.get(this.#prefix + key) }),
     'control.list': async ({ prefix }) => {
       const listed = await this.#control.list(this.#prefix + prefix)
-      return { json: listed.ok ? ok(listed.value.map((it) => this.#outside(it))) : listed }
+      return { json: listed.ok ? ok(listed.value.map((it) => this.#stripPrefix(it))) : listed }
     },
     'control.write': async (request) => ({ json: await this.#write(request) }),
     'control.revision': async () => ({ json: ok(this.#control.revision) }),
     'control.changes': async (request) => ({ json: await this.#changes(request) }),
   }
 
-  /** Answers the waiting watches, and lets no further one wait. */
+  /** Completes the waiting watches, and makes later watches return immediately. */
   end(): void {
     this.#isEnding = true
     for (const wake of this.#waiting) wake()
   }
 
   async #write(request: Request<'control.write'>): Promise<Replies['control.write']> {
-    const operations = request.operations.map((it) => this.#inside(it))
-    const preconditions = request.preconditions.map((it) => this.#inside(it))
+    const operations = request.operations.map((it) => this.#addPrefix(it))
+    const preconditions = request.preconditions.map((it) => this.#addPrefix(it))
     const putBytes = sizeOf(operations.filter((it) => it.kind === 'put'))
-    // Counted before the list, which may lack writes that end while it is read.
+    // Read this before listing, because the list may miss writes that complete in the meantime.
     const othersBytes = this.#writingBytes
     this.#writingBytes += putBytes
     try {
@@ -68,11 +70,12 @@ export class ControlHandlers {
       if (!present.ok) return present
       const changed = new Set(operations.map(({ key }) => key))
       const keptBytes = sizeOf(present.value.filter(({ key }) => !changed.has(key)))
-      if (putBytes > 0 && keptBytes + othersBytes + putBytes > CONTROL_BYTES_MAX) return FULL
+      if (putBytes > 0 && keptBytes + othersBytes + putBytes > CONTROL_BYTES_MAX)
+        return QUOTA_EXCEEDED
       const { requestId } = request
       const written = await this.#control.write(operations, { preconditions, requestId })
       if (written.ok || written.error.kind !== 'conflict') return written
-      return err(this.#outside(written.error))
+      return err(this.#stripPrefix(written.error))
     } finally {
       this.#writingBytes -= putBytes
     }
@@ -83,7 +86,8 @@ export class ControlHandlers {
       return unavailable(`too many open watches (limit: ${WATCHES_MAX})`)
     const prefix = this.#prefix + request.prefix
     let revision = request.after
-    // Of all keys: a burst of other writes could push a quiet watch's revision out of the history.
+    // Watch all keys, or a burst of other writes could push an idle watch's revision out of the
+    // history.
     const watch = this.#control.watch('', revision)[Symbol.asyncIterator]()
     const wake = () => void watch.return?.()
     const timer = setTimeout(wake, this.#isEnding ? 0 : POLL_MS)
@@ -106,23 +110,23 @@ export class ControlHandlers {
     for (const write of writes) {
       if (sizeBytes >= CONTROL_BYTES_MAX) break
       const own = write.changes.filter(({ key }) => key.startsWith(prefix))
-      changes.push(...own.map((it) => this.#outside(it)))
+      changes.push(...own.map((it) => this.#stripPrefix(it)))
       sizeBytes += sizeOf(own)
       revision = write.revision
     }
     return ok({ changes, revision })
   }
 
-  #inside<T extends { readonly key: string }>(keyed: T): T {
+  #addPrefix<T extends { readonly key: string }>(keyed: T): T {
     return { ...keyed, key: this.#prefix + keyed.key }
   }
 
-  #outside<T extends { readonly key: string }>(keyed: T): T {
+  #stripPrefix<T extends { readonly key: string }>(keyed: T): T {
     return { ...keyed, key: keyed.key.slice(this.#prefix.length) }
   }
 }
 
-const FULL = unavailable(
+const QUOTA_EXCEEDED = unavailable(
   `a service can store at most ${CONTROL_BYTES_MAX} bytes in the cluster's control state: delete keys, or store the data in the map (Aether's main key-value store)`,
 )
 

@@ -3,9 +3,9 @@ import { type Channel, encode } from '../channel.tcp.ts'
 import { HEARTBEAT_MS } from '../protocol.ts'
 import type { FeedUpdate } from '../replies.ts'
 
-/** Where the views come from and the reports go: the platform. */
+/** The platform's side of the feed, which provides views and receives reports. */
 export type FeedSource = {
-  /** Calls `listener` with the current view and after each change, until the result is called. */
+  /** Calls `listener` with the current view and after each change. Returns a function to stop. */
   watch(service: string, listener: (view: object) => void): () => void
   report(service: string, report: unknown): void
 }
@@ -45,7 +45,7 @@ export class FeedSender {
     this.#isSending = true
     const json = difference(this.#sent ?? {}, view)
     this.#sent = view
-    // Without the update the process would misread the next one; it gets all after reconnecting.
+    // After a lost update the process would misread the next diff. Reconnecting resends the view.
     await this.#update(json).catch(() => this.#channel.close())
     this.#isSending = false
     if (this.#latest !== view) void this.#send()

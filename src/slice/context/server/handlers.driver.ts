@@ -8,7 +8,7 @@ type Reply<Name> = Name extends Method
   ? { readonly json: Replies[Name]; readonly bytes?: readonly Uint8Array[] }
   : undefined
 
-/** What answers the checked requests whose names begin with `Prefix`. */
+/** Handlers for the validated requests whose names begin with `Prefix`. */
 export type Handlers<Prefix extends string = ''> = {
   readonly [Name in RequestName & `${Prefix}${string}`]: (
     request: Request<Name>,

@@ -6,10 +6,13 @@ import type { Request } from '../requests.ts'
 import type { Handlers } from './handlers.driver.ts'
 import type { Namespace } from './namespace.ts'
 
-/** The node keeps an object for each space. Topics and buckets are partition keys, not spaces. */
+/**
+ * Limit of spaces per service, since the node keeps an object for each. Topics and buckets are
+ * partition keys, so they do not count.
+ */
 const SPACES_MAX = 64
 
-/** The map for one connection, confined to the spaces of its service. */
+/** Returns the handlers for one connection's map requests, limited to its service's spaces. */
 export function mapHandlers(map: DistributedMap, namespace: Namespace): Handlers<'map.'> {
   const used = new Set<string>()
 

@@ -3,11 +3,13 @@ import { LATE, type Outcome, unsent } from '../../calls/link.driver.ts'
 import { type Channel, encode } from '../channel.tcp.ts'
 import type { MethodRequest } from '../replies.ts'
 
-/** A process that hangs must not fill the node's memory with calls that have timed out. */
+/**
+ * Limit of pending calls, so that a hung process cannot fill the node's memory with expired calls.
+ */
 const PENDING_MAX = 8_192
 const UNSENT_BYTES_MAX = 16 * 1_024 ** 2
 
-/** Sends the calls of blueprints to one process of a service. */
+/** Forwards calls from blueprints to one service process. */
 export class MethodCalls {
   readonly #channel: Channel
   readonly #idempotent: readonly string[]
@@ -18,7 +20,7 @@ export class MethodCalls {
     this.#idempotent = idempotent
   }
 
-  /** Makes one attempt, which ends by the deadline. Never rejects. */
+  /** Makes one attempt, which completes by the deadline. Never rejects. */
   async call(request: MethodRequest): Promise<Outcome> {
     if (this.#pending >= PENDING_MAX || this.#channel.unsentBytes > UNSENT_BYTES_MAX) {
       return unsent('overloaded', 'the service cannot keep up with incoming calls')

@@ -2,10 +2,10 @@ import { createHash } from 'node:crypto'
 import { assert } from '../../../base/assert.ts'
 import type { BlobReference } from '../../../base/ids.ts'
 
-/** What the 64 characters of a space's name leave for the two names. */
+/** Combined length limit of the service name and the space name. A stored name has at most 64. */
 const NAMES_LENGTH_MAX = 58
 
-/** Where the data of one service is stored. These names are in data directories and backups. */
+/** The storage names of one service. They are persisted in data directories and backups. */
 export class Namespace {
   readonly controlPrefix: string
   readonly #service: string
@@ -17,7 +17,10 @@ export class Namespace {
     this.#referencePrefix = createHash('sha256').update(service).digest('hex').slice(0, 12)
   }
 
-  /** `s5-flags-values`. The length keeps `a-b` with `c` apart from `a` with `b-c`. */
+  /**
+   * Returns the stored name of a space, such as `s5-flags-values`. The service name's length
+   * distinguishes the service `a-b` with the space `c` from the service `a` with the space `b-c`.
+   */
   space(name: string, isEventual: boolean): string {
     const service = this.#service
     const lengthMax = NAMES_LENGTH_MAX - service.length
@@ -29,8 +32,9 @@ export class Namespace {
   }
 
   /**
-   * All services share the blobs, so equal bytes are stored once. A reference begins with a hash of
-   * its service's name: who may read a blob follows from its manifest, also after a restore.
+   * Returns a blob reference that begins with a hash of the service name. All services share the
+   * blob store, so equal content is stored once. The prefix lets a blob's manifest show who may
+   * read it, even after a restore.
    */
   reference(nonce: string): BlobReference {
     return (this.#referencePrefix + nonce) as BlobReference
