@@ -4,43 +4,48 @@ import type { Result } from './ports.js'
 export type AdminSpec<Checked> = {
   readonly name: string
   readonly description: string
-  /** What the caller needs; `administer` if absent. */
+  /** The permission that the caller needs. Defaults to `administer`. */
   readonly right?: Action
-  /** It changes nothing, so it takes GET too and is not audited. */
+  /** The method changes nothing, so it also accepts GET and is not audited. */
   readonly readOnly?: boolean
-  /** `subject` is a template such as `flag {name}`, filled from the input. */
+  /** The audit entry. `subject` is a template such as `flag {name}`, filled in from the input. */
   readonly audit?: { readonly action: string; readonly subject?: string }
-  /** Of an object. It is in the OpenAPI document if its library knows Standard JSON Schema. */
+  /**
+   * The schema of the input object. It appears in the OpenAPI document if its library supports
+   * Standard JSON Schema.
+   */
   readonly input?: Schema<unknown, Checked>
-  /** Only for the OpenAPI document. */
+  /** The schema of the result. It is used only for the OpenAPI document. */
   readonly output?: Schema
 }
 
 export type AdminMethod = {
-  /** What `aether slice build` writes into the descriptor. */
+  /** Returns the description that `aether slice build` writes into the descriptor. */
   describe(): { readonly name: string }
-  /** Checks the input and runs the method in this process. */
+  /** Validates the input and runs the method in this process. */
   invoke(input: unknown, call: AdminCall): Promise<Result<unknown, object>>
 }
 
 export type AdminCall = {
   readonly principal: Principal
-  /** Aborts when the client disconnects or the node stops. */
+  /** Aborted when the client disconnects or the node stops. */
   readonly signal: AbortSignal
-  /** Shown to the caller of a long method. It may be called for every item. */
+  /**
+   * Reports the progress of a long-running method to the caller. It may be called for every item.
+   */
   progress(event: { message: string; done?: number | undefined; total?: number | undefined }): void
   /** Writes an audit entry, for a method whose `audit` has no subject. */
   audit(subject: string, options?: { readonly action?: string }): Promise<void>
 }
 
-/** Who has called, as the node has authenticated them. */
+/** The caller, as authenticated by the node. */
 export type Principal = {
-  /** The name of a token or user; never the token. */
+  /** The name of a token or user. Never the token itself. */
   readonly name: string
   readonly isAnonymous: boolean
-  /** The one blueprint that a release token may update. */
+  /** The only blueprint that a release token may update. */
   readonly releases?: string | undefined
-  /** Whether the action is allowed on `target`, by default on everything. */
+  /** Reports whether the action is allowed on `target`, which defaults to everything. */
   may(action: Action, target?: { readonly repository?: string; readonly groupId?: string }): boolean
 }
 

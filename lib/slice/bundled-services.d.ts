@@ -1,13 +1,16 @@
 /** The methods of the bundled services. Each works on the data of the calling blueprint. */
 import type { Duration, Method } from './index-types.js'
 
-/** `context.service<Caching<Price>>('caching')`: the same entries as `context.cache` has. */
+/**
+ * The type for `context.service<Caching<Price>>('caching')`. It shares entries with
+ * `context.cache`.
+ */
 export type Caching<Value = unknown> = {
   readonly methods: {
     readonly get: Method<CacheKey, Value | undefined>
     readonly put: Method<CacheKey & { readonly value: Value }, void>
     readonly putWithTtl: Method<CacheKey & { readonly value: Value; readonly ttl: Duration }, void>
-    /** False if there was no entry. */
+    /** Deletes an entry. Returns false if there was none. */
     readonly remove: Method<CacheKey, boolean>
     readonly clear: Method<{ readonly cache: string }, void>
   }
@@ -15,13 +18,13 @@ export type Caching<Value = unknown> = {
 
 type CacheKey = { readonly cache: string; readonly key: string }
 
-/** `context.service<Messaging<Order>>('messaging')`: values are JSON. */
+/** The type for `context.service<Messaging<Order>>('messaging')`. Values are JSON. */
 export type Messaging<Value = unknown> = {
   readonly methods: {
     readonly send: Method<{ readonly queue: string } & Outgoing<Value>, Position>
     readonly publish: Method<{ readonly topic: string } & Outgoing<Value>, Position>
     readonly append: Method<{ readonly stream: string } & Outgoing<Value>, Position>
-    /** Returns the value of the reply. */
+    /** Sends a request, and returns the value of the reply. */
     readonly request: Method<{ readonly queue: string } & Outgoing<Value>>
     readonly reply: Method<
       { readonly queue: string; readonly replyTo: string; readonly value: unknown },
@@ -45,7 +48,7 @@ type Outgoing<Value> = {
 
 type Position = { readonly partition: number; readonly offset: number }
 
-/** A message that is not JSON has `raw` instead of `value`. */
+/** A stored message. If it is not JSON, it has `raw` instead of `value`. */
 type Stored<Value> = Partial<Outgoing<Value>> &
   Position & {
     readonly timestampMs: number
@@ -76,11 +79,14 @@ type ReceiveOptions = Batch & {
   readonly from?: Start
 }
 
-/** `context.service<HttpRouting>('http-routing')`. Routes are registered with `context.http`. */
+/**
+ * The type for `context.service<HttpRouting>('http-routing')`. To register routes, use
+ * `context.http`.
+ */
 export type HttpRouting = {
   readonly methods: {
     readonly routes: Method<void, readonly ActiveRoute[]>
-    /** Counts the requests since the router on the caller's node was started. */
+    /** Returns the request counts since the router on the caller's node started. */
     readonly traffic: Method<void, readonly RouteRequests[]>
   }
 }
@@ -90,7 +96,7 @@ type ActiveRoute = {
   readonly host?: string | undefined
   readonly path: string
   readonly slice: string
-  /** The number of instances that get its requests. */
+  /** The number of instances that serve the route. */
   readonly instances: number
 }
 

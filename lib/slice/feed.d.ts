@@ -1,118 +1,128 @@
-/** What a node and the process of a service tell each other while it runs. All of it is JSON. */
+/** The data that a node and a running service process exchange. All of it is JSON. */
 import type { Principal } from './admin.js'
 import type { Result, Unavailable } from './ports.js'
 import type { PreSharedKey } from './pre-shared-key-types.js'
 
-/** `context.feed`: the cluster as a service sees it, and what the service reports back. */
+/**
+ * The type of `context.feed`, which delivers the service's view of the cluster and takes reports.
+ */
 export type Feed = {
   /**
-   * Calls `listener` with the current view and after each change, and resolves after the first
-   * call. While the node restarts, the last view stays valid.
+   * Calls `listener` with the current view and after each change. Resolves after the first call.
+   * The last view stays valid while the node restarts.
    */
   watch(listener: (view: ServiceView) => void): Promise<void>
-  /** Sent at once, and again to a node that has restarted. */
+  /** Sends a report immediately, and resends it after a node restart. */
   report(report: ServiceReport): void
   /**
-   * Whose token this is, by the latest view of `watch`; undefined for an unknown one, and for one
-   * that expires. It needs no request, so applications can connect while the node restarts.
+   * Returns the owner of a token, using the latest view from `watch`. Returns undefined for an
+   * unknown token, and for any token with an expiry time. It sends no request, so applications can
+   * connect while the node restarts.
    */
   identify(token: string): TokenOwner | undefined
   /**
-   * Asks the node about a token of any kind, those of users and CI jobs too, and gives its rights.
-   * Undefined for an unknown or expired one. Ask again after `validUntilMs`, since 1970.
+   * Verifies any kind of token with the node, including those of users and CI jobs, and returns its
+   * principal. Returns undefined for an unknown or expired token. Verify it again after
+   * `validUntilMs`, a Unix time in milliseconds.
    */
   verify(token: string): Promise<Result<Credential | undefined, Unavailable>>
   /**
-   * How long ago the node was lost; 0 while it is connected. Tokens may have been revoked since.
+   * Time since the connection to the node was lost, or 0 while connected. Tokens may have been
+   * revoked during that time.
    */
   readonly disconnectedMs: number
 }
 
 export type Credential = { readonly principal: Principal; readonly validUntilMs: number }
 
-/** Administrators and release tokens are known only with `subscribe = ["tokens"]`. */
+/** The owner of a token. Administrator and release tokens require `subscribe = ["tokens"]`. */
 export type TokenOwner =
   | { readonly kind: 'application'; readonly blueprint: string }
   | { readonly kind: 'release'; readonly name: string; readonly blueprint: string }
   | { readonly kind: 'administrator'; readonly name: string }
 
-/** A figure by which a blueprint can be scaled, such as the lag of its consumers. */
+/** A metric for autoscaling a blueprint, such as the lag of its consumers. */
 export type LoadFigure = {
   readonly blueprint: string
-  /** In snake_case, with its unit: `lag_messages`; of one part, `lag_messages:orders`. */
+  /** A snake_case name with a unit, `lag_messages`, and an optional part, `lag_messages:orders`. */
   readonly name: string
   readonly value: number
 }
 
-/** What the process finds in the variable `AETHER_SERVICE`. It restarts when this changes. */
+/** The content of the variable `AETHER_SERVICE`. The process is restarted when it changes. */
 export type ServiceEnvironment = {
-  /** The name of its node. */
+  /** The name of the node that runs the process. */
   readonly node: string
-  /** Whether the node serves only its own machine. */
+  /** True if the node serves only its own machine. */
   readonly isLocal: boolean
-  /** The name or address under which other machines reach its public listeners. */
+  /** The name or address at which other machines reach the public listeners. */
   readonly host: string
-  /** The name of a load balancer in front of those, for the URLs that are shown. */
+  /** The host name of a load balancer in front of the public listeners, for displayed URLs. */
   readonly publicHost?: string | undefined
   readonly listeners: Readonly<Record<string, BoundListener>>
 }
 
 export type BoundListener = {
-  /** Each is an argument for `server.listen`. */
+  /** The addresses to bind. Pass each to `server.listen`. */
   readonly bind: readonly (
     | { readonly host: string; readonly port: number }
     | { readonly fd: number }
   )[]
-  /** Of a fixed listener. */
+  /** The port of a fixed listener. */
   readonly port?: number | undefined
-  /** `host:port` of a fixed listener for the processes of other nodes, if there are any. */
+  /** The `host:port` at which processes on other nodes reach a fixed listener, in a cluster. */
   readonly address?: string | undefined
 }
 
-/** The cluster as a service sees it. The node sends all of it again after each change. */
+/** A service's view of the cluster. The listener receives the whole view after each change. */
 export type ServiceView = {
   /** The name of this node. */
   readonly self: string
-  /** There never is another node. */
+  /** True on a single node, which never has peers. */
   readonly isAlone: boolean
   readonly members: readonly ServiceMember[]
-  /** Known to the processes of this service alone. */
+  /** A secret that only the processes of this service know. */
   readonly peerSecret: string
-  /** For `aether/slice/service`. Absent on a single node, and on nodes up to 0.4.0. */
+  /** Encryption settings for `aether/slice/service`. Absent on a single node and up to 0.4.0. */
   readonly links?: LinkSettings | undefined
-  /** The settings with `reload`. Those of the type `certificates` are lists of `Certificate`. */
+  /** The settings declared with `reload`. A `certificates` setting is a list of `Certificate`. */
   readonly settings: SettingValues
   /** The blueprints that require the service, by name. */
   readonly blueprints: Readonly<Record<string, ServiceClient>>
-  /** With `subscribe = ["tokens"]`: those that never expire. */
+  /** The tokens that never expire. Requires `subscribe = ["tokens"]`. */
   readonly tokens?: readonly ServiceToken[] | undefined
-  /** The others, apart so that a service which does not look at `expiresMs` accepts none. */
+  /**
+   * The tokens that expire. They are separate, so a service that ignores `expiresMs` accepts none.
+   */
   readonly expiringTokens?: readonly ServiceToken[] | undefined
-  /** With `placement = true`, in a cluster, once it has been committed. */
+  /** The committed placement. Requires `placement = true` and a cluster. */
   readonly placement?: Placement | undefined
-  /** With `subscribe = ["routes"]`. */
+  /** The route table. Requires `subscribe = ["routes"]`. */
   readonly routes?: object | undefined
-  /** With `subscribe = ["tls"]`: what the node uses between nodes and for its own clients. */
+  /** The node's certificates for other nodes and for clients. Requires `subscribe = ["tls"]`. */
   readonly tls?: NodeTls | undefined
 }
 
-/** How the processes of a service encrypt what they send each other. */
+/** The encryption settings for connections between the processes of a service. */
 export type LinkSettings = {
-  /** Derived from the cluster's secret for this service; two while that changes, the new one first. */
+  /**
+   * This service's keys, derived from the cluster secret. During a rotation there are two keys,
+   * with the new key first.
+   */
   readonly keys: readonly PreSharedKey[]
-  /** Where a version may run that has no keys. While there is none, nothing goes in the clear. */
+  /** Nodes that may run a version without keys. If there are none, all traffic is encrypted. */
   readonly olderNodes: readonly string[]
 }
 
-/** What the heartbeats to the process of another node have shown. */
+/** The state of the link to a process on another node, as measured by heartbeats. */
 export type LinkReport = {
   readonly node: string
   readonly address: string
-  /** Why it is not reached, in up to 300 characters. */
+  /** The reason why the process is unreachable, in up to 300 characters. */
   readonly failure?: string | undefined
 }
 
-/** PEM texts. */
+/** The node's certificates and keys, in PEM format. */
 export type NodeTls = {
   readonly cluster?: (KeyPair & { readonly authority: string }) | undefined
   readonly http?: KeyPair | undefined
@@ -124,122 +134,123 @@ export type ServiceMember = {
   readonly node: string
   readonly zone?: string | undefined
   readonly isUp: boolean
-  /** What the process on that node has reported last. */
+  /** The latest status that the process on that node has reported. */
   readonly status?: ServiceStatus | undefined
 }
 
 /** A blueprint that requires the service. */
 export type ServiceClient = {
-  /** Of `{token}` in its variables, in hex. */
+  /** The hex SHA-256 of the `{token}` in the blueprint's variables. */
   readonly tokenSha256: string
-  /** `{secret}` in its variables, for protocols that sign with a shared key. */
+  /** The `{secret}` in the blueprint's variables, for protocols that sign with a shared key. */
   readonly secret: string
-  /** While the secret changes: the old one, which is to be accepted too. */
+  /** The previous secret during a rotation. Accept it too. */
   readonly previousSecret?: string | undefined
-  /** What the blueprint sets for this service. */
+  /** The blueprint's settings for this service. */
   readonly settings: SettingValues
 }
 
-/** A token of an administrator, or one that releases a blueprint. */
+/** An administrator token, or a release token of a blueprint. */
 export type ServiceToken = {
-  /** In hex; the token itself is stored nowhere. */
+  /** The hex SHA-256 of the token. The token itself is never stored. */
   readonly sha256: string
   readonly name: string
-  /** The blueprint to which it is bound; undefined for an administrator's. */
+  /** The blueprint of a release token. Undefined for an administrator token. */
   readonly blueprint?: string | undefined
-  /** Since 1970. Refuse the token from then on. */
+  /** Expiry as a Unix time in milliseconds. Reject the token from then on. */
   readonly expiresMs?: number | undefined
 }
 
-/** What a process tells the processes of other nodes, and the placement. */
+/** The status that a process publishes to its peers and to the placement. */
 export type ServiceStatus = {
-  /** `host:port` at which they reach it. */
+  /** The `host:port` at which peers reach the process. */
   readonly address?: string | undefined
-  /** Random for each start. Only a process with one is placed. */
+  /** A random id for each start. Only a process that reports it takes part in the placement. */
   readonly boot?: string | undefined
-  /** The latest epoch for which all that it owns is complete on the other nodes of its rows. */
+  /** The latest epoch for which the process has replicated all data that it owns to its rows. */
   readonly settled?: number | undefined
-  /** The nodes whose processes it reaches. */
+  /** The nodes whose processes this process can reach. */
   readonly reached?: readonly string[] | undefined
-  /** Abilities that older versions of the service lack; see `Placement.features`. */
+  /** Capabilities that older versions of the service do not have. See `Placement.features`. */
   readonly features?: readonly string[] | undefined
   /**
-   * Why it does not serve although it runs, in up to 300 characters. `aether cluster status` and
-   * `infra list` show it. Unlike a failed health check, it restarts nothing.
+   * The reason why the running process is not serving, in up to 300 characters. It is shown by
+   * `aether cluster status` and `infra list`. Unlike a failed health check, it causes no restart.
    */
   readonly problem?: string | undefined
-  /** The node adds them from `ServiceReport.links`. */
+  /** The link states, which the node copies from `ServiceReport.links`. */
   readonly links?: readonly LinkReport[] | undefined
 }
 
-/** What a process tells its node. A part that is left out stays as it was. */
+/** A report from a process to its node. An omitted field keeps its previous value. */
 export type ServiceReport = {
   readonly status?: ServiceStatus | undefined
-  /** `PeerLinks` reports them. Nodes up to 0.4.0 ignore them. */
+  /** The link states, reported by `PeerLinks`. Nodes up to 0.4.0 ignore them. */
   readonly links?: readonly LinkReport[] | undefined
-  /** From a service that subscribes to the routes and serves them. */
+  /** The routing status of a service that subscribes to the routes and serves them. */
   readonly routing?: RoutingStatus | undefined
-  /** At most 100, for the node's `/metrics` and the console. Nodes up to 0.3.0 ignore them. */
+  /** Up to 100 job statuses for `/metrics` and the console. Nodes up to 0.3.0 ignore them. */
   readonly jobs?: readonly JobStatus[] | undefined
 }
 
-/** A background job. Times are milliseconds since 1970, and those of the end of a run. */
+/** The status of a background job. Times are Unix times in milliseconds at the end of a run. */
 export type JobStatus = {
   readonly name: string
   readonly lastRunMs?: number | undefined
   readonly lastSuccessMs?: number | undefined
-  /** Since the process has started. */
+  /** The number of failures since the process started. */
   readonly failures: number
   readonly consecutiveFailures: number
-  /** The reason of the last failure, also if runs have succeeded since. At most 300 characters. */
+  /** The error of the last failed run, even if later runs succeeded. At most 300 characters. */
   readonly lastError?: string | undefined
 }
 
 export type RoutingStatus = {
-  /** Where clients and the processes of other nodes reach it. */
+  /** The URL at which clients and the processes on other nodes reach the router. */
   readonly url: string
-  /** Of the routes that it uses. */
+  /** The version of the route table in use. */
   readonly version: string
-  /** The instances that have requests under way; one that leaves waits for them. */
+  /** The instances with requests in flight. An instance is not stopped until they complete. */
   readonly busy: readonly string[]
 }
 
-/** A certificate with its key, as the node has read them from their files. */
+/** A certificate and its key, which the node has read from files. */
 export type Certificate = {
-  /** The hosts that it is for, in lower case; `*.shop.example` stands for one more label. */
+  /** The lowercase host names. The `*` in `*.shop.example` matches one label. */
   readonly names: readonly string[]
-  /** Of its key: clients choose between certificates of different kinds. */
+  /** The key type, such as `ec` or `rsa`. A host can have a certificate of each type. */
   readonly kind: string
   readonly untilMs: number
-  /** PEM: the certificate itself, then those that lead to its authority. */
+  /** The PEM certificate, followed by its intermediate certificates. */
   readonly chain: string
-  /** PEM, without a passphrase. */
+  /** The PEM private key, without a passphrase. */
   readonly key: string
 }
 
-/** Checked values by name in camelCase: bytes and milliseconds as numbers, defaults filled in. */
+/** Validated settings by camelCase name, with defaults. Sizes are bytes, and durations are ms. */
 export type SettingValues = Readonly<Record<string, unknown>>
 
 /**
- * Which processes of a service own what, as committed. `holdersOf` finds the holders of a key in
- * it.
+ * The committed assignment of keys to the processes of a service. Use `holdersOf` to look up a key.
  */
 export type Placement = {
-  /** Grows with every change. An epoch and a row name one owner for good. */
+  /** Increases with every change. A row has exactly one owner in each epoch. */
   readonly epoch: number
   readonly members: readonly PlacedProcess[]
-  /** Each row has a letter for each holder, the owner first: its index in `members`, in base 36. */
+  /** Each row has one character per holder, owner first: the index in `members`, in base 36. */
   readonly rows: readonly string[]
-  /** The rows after the rebalance that is under way. They take over when all have settled. */
+  /**
+   * The rows after the rebalance in progress. They replace `rows` once all members have settled.
+   */
   readonly target?: readonly string[] | undefined
   /** The features that all members have reported. */
   readonly features?: readonly string[] | undefined
 }
 
-/** Another `boot` is another process, without what the one before had in memory. */
+/** A process in a placement. A different `boot` is a new process, without the old one's memory. */
 export type PlacedProcess = {
   readonly node: string
   readonly boot: string
-  /** Its node is being drained: it stays a member, and hands over its rows. */
+  /** Set while the node is being drained. The process stays a member, and hands over its rows. */
   readonly isDraining?: true | undefined
 }

@@ -25,8 +25,8 @@ export type BlueprintCall = Call & { readonly blueprint: string }
 
 export type MethodOptions = {
   /**
-   * Whether a second run with the same input does no harm. Only then a call is repeated when its
-   * answer was lost.
+   * True if running the method twice with the same input is harmless. Only idempotent calls are
+   * retried when their response is lost.
    */
   readonly idempotent?: boolean
 }
@@ -34,14 +34,15 @@ export type MethodOptions = {
 export type CallErrorOptions = { readonly method?: string; readonly cause?: unknown }
 
 /**
- * - `refused-input`: the method does not accept this input; it has done nothing.
- * - `failed`: the method has thrown an error, which is in its log.
- * - `timeout`: there was no answer in time. It may have run, or still do so.
- * - `outcome-unknown`: the connection or the instance was lost. It may have run.
- * - `overloaded`: too many calls are under way; it has not run.
- * - `no-instance`: no instance of the service is healthy; it has not run.
- * - `unknown`: there is no such service or method, or its name means several.
- * - `forbidden`: the caller's token does not allow this.
+ * The reason why a call failed.
+ * - `refused-input`: the method rejected the input, and did nothing.
+ * - `failed`: the method threw an error, which is in its log.
+ * - `timeout`: no response arrived in time. The method may have run, or may still run.
+ * - `outcome-unknown`: the connection or the instance was lost. The method may have run.
+ * - `overloaded`: too many calls are in progress. The method did not run.
+ * - `no-instance`: the service has no healthy instance. The method did not run.
+ * - `unknown`: there is no such service or method, or the name is ambiguous.
+ * - `forbidden`: the caller's token does not allow the call.
  */
 export type CallErrorKind =
   | 'refused-input'
@@ -53,11 +54,11 @@ export type CallErrorKind =
   | 'unknown'
   | 'forbidden'
 
-/** A call as its method sees it. */
+/** The context of a call, passed to its method. */
 export type Call = {
-  /** How long the caller still waits. Calls made by the method end by then too. */
+  /** Time until the caller's deadline. Calls that the method makes inherit this deadline. */
   readonly remainingMs: number
-  /** Aborts when the caller no longer waits. */
+  /** Aborted when the caller stops waiting. */
   readonly signal: AbortSignal
 }
 
@@ -65,34 +66,34 @@ export type Slice = {
   readonly methods?: Readonly<Record<string, Method>>
   /** Replaces `methods` in a service whose descriptor has `blueprint_methods = true`. */
   readonly blueprintMethods?: Readonly<Record<string, Method>>
-  /** Of a service: what operators can call, and applications cannot. */
+  /** The methods of a service that operators can call. Applications cannot call them. */
   readonly admin?: readonly AdminMethod[]
-  /** Nothing reaches the slice before this has resolved. */
+  /** Starts the slice. It receives no calls or requests until this resolves. */
   start?(context: SliceContext): void | Promise<void>
-  /** Called when all requests were answered; the process ends afterwards. */
+  /** Called after all requests have completed. The process exits afterwards. */
   stop?(): void | Promise<void>
 }
 
 export type Method<Input = never, Output = unknown> = {
   readonly idempotent: boolean
   /**
-   * Runs the method in this process; rejects with `refused-input` when the schema refuses the
-   * input.
+   * Runs the method in this process. Rejects with `refused-input` if the input does not match the
+   * schema.
    */
   invoke(input: Input, call?: Call): Promise<Output>
 }
 
 /**
- * Everything that the platform gives to a slice. What is marked *services only* throws in a slice
+ * Everything that the platform provides to a slice. Members marked *services only* throw in a slice
  * of a blueprint.
  */
 export type SliceContext = {
   readonly identity: {
-    /** The name under which others call it. */
+    /** The name by which other slices call this slice. */
     readonly name: string
-    /** `groupId:artifactId:version` */
+    /** The slice's coordinates, as `groupId:artifactId:version`. */
     readonly artifact: string
-    /** The SHA-256 of its jar. */
+    /** The SHA-256 of the slice's jar. */
     readonly digest: string
   }
   /** The slice's `config` in the blueprint, or the settings of a service. */
@@ -100,53 +101,56 @@ export type SliceContext = {
   readonly log: Log
   readonly metrics: Metrics
   /**
-   * The methods of another slice: `context.service<typeof import('inventory').slice>('inventory')`.
-   * A name means the slice of the own blueprint, then a service of the platform, then a slice of
-   * another blueprint in the same environment; `shop/inventory` is exactly that one.
+   * Returns a client for another slice: `context.service<typeof
+   * import('inventory').slice>('inventory')`.
+   * A plain name is looked up in the same blueprint, then among the platform's services, then in
+   * other blueprints of the same environment. `shop/inventory` specifies the blueprint.
    */
   service<S extends Slice = AnySlice>(name: string): Service<S>
   /**
-   * `map(name)` is a map of JSON values that all instances of the blueprint or service share. What
-   * was written is on a majority of the nodes. `map.space(name)`, for services only, has bytes,
-   * partition keys and atomic writes of several entries, and no limit of size.
+   * `map(name)` returns a map of JSON values that all instances of the blueprint or service share.
+   * Writes are stored on a majority of the nodes. `map.space(name)`, for services only, offers byte
+   * values, partition keys, atomic writes of several entries, and unlimited total size.
    */
   readonly map: (<Value = unknown>(name: string) => DurableMap<Value>) & DistributedMap
   /**
-   * A cache that all instances of the blueprint share; the blueprint requires `caching`. The
-   * options are the same wherever it is used: another slice with others is refused.
+   * Returns a cache that all instances of the blueprint share. The blueprint must require
+   * `caching`. All slices must use the same options for a cache, and conflicting options are
+   * rejected.
    */
   cache<Value = unknown>(name: string, options?: CacheOptions): Cache<Value>
   readonly http: HttpRoutes
-  /** Milliseconds since 1970. */
+  /** The wall clock, as a Unix time in milliseconds. */
   readonly clock: { nowMs(): number }
-  /** A new id, unique in the cluster; keep it for the retries of one write. */
+  /** Returns an id that is unique in the cluster. Reuse it for all retries of one write. */
   newRequestId(): RequestId
   /** Services only: the blobs to which this service holds a reference. */
   readonly blobs: ServiceBlobs
-  /** Services only: this service's own keys of the control state, 1 MiB in all. */
+  /** Services only: this service's keys in the control state, limited to 1 MiB in total. */
   readonly control: ControlStore
   /**
-   * Services only: the time for deleting by age. Use it after `feed.watch` has resolved, since it
-   * arrives with the feed. Absent on nodes up to 0.3.0.
+   * Services only: the clock for age-based deletion. It is updated through the feed, so use it only
+   * after `feed.watch` has resolved. Absent on nodes up to 0.3.0.
    */
   readonly deletionClock?: DeletionClock
   /**
-   * Services only: writes to the audit log that the service has deleted data by itself, as for its
-   * age. Each text has at most 2,000 characters. Absent on nodes up to 0.3.0.
+   * Services only: records in the audit log that the service deleted data automatically, for
+   * example because it expired. Each text has at most 2,000 characters. Absent on nodes up to
+   * 0.3.0.
    */
   readonly auditPurge?: (subject: string, detail: string) => void
-  /** Services only: its node, and where to listen. */
+  /** Services only: the node's name, and the addresses to listen on. */
   readonly environment: ServiceEnvironment
   /** Services only: members, peers, blueprints and tokens. */
   readonly feed: Feed
   /**
-   * Services only: replaces the figures of this process, at most 1,000. Repeat it every five
-   * seconds, since the autoscaler ignores old figures.
+   * Services only: replaces this process's load figures, at most 1,000. Call it every five seconds,
+   * since the autoscaler ignores stale figures.
    */
   reportLoad(figures: readonly LoadFigure[]): void
 }
 
-/** The methods of a slice as others call them. They reject with a `CallError`. */
+/** A client for the methods of a slice. Its functions reject with a `CallError`. */
 export type Service<S extends Slice> = {
   readonly [Name in keyof S['methods']]: S['methods'][Name] extends Method<
     infer Input,
@@ -157,13 +161,17 @@ export type Service<S extends Slice> = {
 }
 
 /**
- * The repository: `context.service<ArtifactRepo>('artifact-repo')`, in a blueprint that requires it
- * and was granted rights. `content` is base64 of at most 3 MB; reads use `public` by default.
+ * The type for `context.service<ArtifactRepo>('artifact-repo')`. The blueprint must require the
+ * service and be granted permissions. `content` is base64 of at most 3 MB. Reads use the repository
+ * `public` by default.
  */
 export type ArtifactRepo = {
   readonly methods: {
     readonly exists: Method<WantedArtifact, boolean>
-    /** Of a hosted `groupId:artifactId`, ascending. Incomplete ones only if none is complete. */
+    /**
+     * Lists the versions of a hosted `groupId:artifactId` in ascending order. Incomplete versions
+     * are listed only if no version is complete.
+     */
     readonly versions: Method<WantedArtifact, readonly string[]>
     readonly resolve: Method<
       WantedArtifact,
@@ -173,10 +181,10 @@ export type ArtifactRepo = {
   }
 }
 
-/** `artifact` is coordinates such as `groupId:artifactId:version`. */
+/** An artifact to look up. `artifact` holds coordinates such as `groupId:artifactId:version`. */
 export type WantedArtifact = { readonly artifact: string; readonly repository?: string }
 
-/** A slice of which no types are known. */
+/** A slice whose method types are unknown. */
 export type AnySlice = {
   // biome-ignore lint/suspicious/noExplicitAny: its users know what it takes and returns.
   readonly methods: Readonly<Record<string, Method<any, any>>>
@@ -184,13 +192,13 @@ export type AnySlice = {
 
 export type CallOptions = {
   /**
-   * How long to wait for the result: 10 s if absent, and never longer than the call that this one
-   * is made for.
+   * How long to wait for the result, 10 s by default. Inside a method, it is capped by the deadline
+   * of the incoming call.
    */
   readonly timeoutMs?: number
 }
 
-/** What is left of a value that was sent as JSON: a `Date` becomes text, for example. */
+/** The type of a value after a JSON round trip. For example, a `Date` becomes a string. */
 export type Json<T> = T extends { toJSON(): infer Sent }
   ? Sent
   : T extends (...args: never) => unknown
@@ -199,22 +207,22 @@ export type Json<T> = T extends { toJSON(): infer Sent }
       ? { [Key in keyof T]: Json<T[Key]> }
       : T
 
-/** Fields are written as they are, so never pass a secret. */
+/** A structured logger. Fields are logged verbatim, so never pass a secret. */
 export type Log = {
   info(fields: object, message: string): void
   warn(fields: object, message: string): void
   error(fields: object, message: string): void
 }
 
-/** Numbers for the node's `/metrics`, under names in Prometheus's form such as `orders_total`. */
+/** Metrics for the node's `/metrics` endpoint, with Prometheus names such as `orders_total`. */
 export type Metrics = {
-  /** Returns a function that counts. */
+  /** Registers a counter, and returns a function that increments it. */
   counter<Label extends string = never>(
     name: string,
     help: string,
     labels?: readonly Label[],
   ): (labels?: Readonly<Record<Label, string>>, by?: number) => void
-  /** Returns a function that sets the current value. */
+  /** Registers a gauge, and returns a function that sets its value. */
   gauge<Label extends string = never>(
     name: string,
     help: string,
@@ -223,19 +231,20 @@ export type Metrics = {
 }
 
 /**
- * Values are JSON of at most 256 KB, keys text of at most 1,024 bytes. Reads see every write that
- * has resolved. Rejects with a `CallError`: `outcome-unknown` when a write may have happened.
+ * A replicated key-value store. Keys are strings of at most 1,024 bytes, and values are JSON of at
+ * most 256 KB. Reads see every write that has resolved. Methods reject with a `CallError`, whose
+ * kind is `outcome-unknown` if a write may have happened.
  */
 export type DurableMap<Value> = {
   get(key: string): Promise<Entry<Value> | undefined>
   /**
-   * Resolves with the new version, or with undefined when `condition` did not hold and nothing was
-   * written.
+   * Writes a value, and resolves with its new version. If `condition` does not hold, it writes
+   * nothing and resolves with undefined.
    */
   set(key: string, value: Value, condition?: Condition): Promise<string | undefined>
-  /** False when `condition` did not hold. */
+  /** Deletes an entry. Resolves with false if `condition` does not hold. */
   delete(key: string, condition?: Condition): Promise<boolean>
-  /** The entries whose keys begin with `prefix`, ascending, read a page at a time. */
+  /** Lists the entries whose keys begin with `prefix`, in ascending order, a page at a time. */
   list(prefix?: string): AsyncIterable<Entry<Value> & { readonly key: string }>
 }
 
@@ -243,32 +252,33 @@ export type Entry<Value> = { readonly value: Value; readonly version: string }
 
 export type CacheOptions = {
   /**
-   * On how many nodes each entry is: 2 if absent. The death of all but one takes nothing with it.
+   * The number of nodes that hold each entry, 2 by default. An entry survives as long as one of
+   * them does.
    */
   readonly replicas?: number
   /**
-   * How many must have a write before it resolves: 1 if absent. With fewer than a majority, a
-   * node's death may take the latest writes.
+   * The number of replicas that must have a write before it resolves, 1 by default. With less than
+   * a majority, a node failure can lose the latest writes.
    */
   readonly writeQuorum?: number
   /**
-   * `persistent` keeps the entries in files too, so that they outlive all nodes; `memory` if
-   * absent.
+   * The storage engine, `memory` by default. `persistent` also writes the entries to files, so they
+   * survive a restart of all nodes.
    */
   readonly engine?: 'memory' | 'persistent'
-  /** For entries that are set without a `ttl`; they stay if absent. */
+  /** The time to live of entries that are set without a `ttl`. By default they do not expire. */
   readonly defaultTtl?: Duration
   /**
-   * Which entry goes when there is no room: the one that was not used for longest, or the one that
-   * is used least. With `none` they all stay, and the cache takes nothing more.
+   * Which entry is evicted when the cache is full: the least recently used, or the least frequently
+   * used. With `none`, a full cache rejects new entries.
    */
   readonly eviction?: 'lru' | 'lfu' | 'none'
   /**
-   * Spreads the keys over all nodes, so that the cache can be larger than the memory of one.
-   * Changing it empties the cache.
+   * Spreads the keys over all nodes, so that the cache can exceed one node's memory. Changing this
+   * option empties the cache.
    */
   readonly partitioned?: boolean
-  /** Such as `'64MB'`: with all that is kept about the entries. */
+  /** The memory limit, such as `'64MB'`, including the overhead of each entry. */
   readonly maxBytes?: number | string
   readonly maxEntries?: number
 }
@@ -279,41 +289,42 @@ export type Duration = number | string
 export type TtlOption = { readonly ttl?: Duration }
 
 /**
- * Values are JSON; entries may go at any time. Rejects with a `CallError`: `outcome-unknown` when a
- * write may have happened or got lost, `refused-input` when options or values are not accepted.
+ * A cache of JSON values, which may be evicted at any time. Methods reject with a `CallError`. Its
+ * kind is `outcome-unknown` if a write may have happened or been lost, and `refused-input` for
+ * invalid options or values.
  */
 export type Cache<Value> = {
   get(key: string): Promise<Value | undefined>
   set(key: string, value: Value, options?: TtlOption): Promise<void>
   /**
-   * The value, or what `load` returns, which is kept. While one instance loads, all others wait for
-   * it, also when nodes die; if it dies itself, another one loads within ten seconds. A result
-   * `undefined` is not kept.
+   * Returns the cached value, or calls `load` and caches its result unless that is `undefined`.
+   * While one instance loads, all others wait for it, even if nodes fail. If the loading instance
+   * dies, another takes over within ten seconds.
    */
   getOrSet(key: string, load: () => Value | Promise<Value>, options?: TtlOption): Promise<Value>
   has(key: string): Promise<boolean>
-  /** False when there was no entry. */
+  /** Deletes an entry. Resolves with false if there was none. */
   delete(key: string): Promise<boolean>
   clear(): Promise<void>
-  /** In the order of the keys. */
+  /** Returns the values in the order of `keys`. */
   getMany(keys: readonly string[]): Promise<readonly (Value | undefined)[]>
   setMany(
     entries: Iterable<readonly [key: string, value: Value]>,
     options?: TtlOption,
   ): Promise<void>
-  /** How many there were. */
+  /** Deletes entries, and resolves with the number that existed. */
   deleteMany(keys: readonly string[]): Promise<number>
-  /** Counts; resolves with the new value. An entry that is absent counts as 0. */
+  /** Adds `by` to a counter, and resolves with the new value. A missing entry counts as 0. */
   increment(key: string, by?: number): Promise<number>
-  /** Compare and set: replaces the value only while it is `from`; `undefined` is no entry. */
+  /** Compare-and-set: replaces the value only if it equals `from`. `undefined` means no entry. */
   replace(key: string, from: Value | undefined, to: Value, options?: TtlOption): Promise<boolean>
   /**
-   * Calls the listener with the key of each entry that was evicted or has expired, until the result
-   * is called.
+   * Calls `listener` with the key of each entry that is evicted or expires. Returns a function that
+   * removes the listener.
    */
   on(event: 'evict' | 'expire', listener: (key: string) => void): () => void
   stats(): Promise<CacheStats>
-  /** The same as `set`, `set` with a `ttl`, and `delete`. */
+  /** `put`, `putWithTtl` and `remove` are aliases of `set`, `set` with a `ttl`, and `delete`. */
   put(key: string, value: Value): Promise<void>
   putWithTtl(key: string, value: Value, ttl: Duration): Promise<void>
   remove(key: string): Promise<boolean>
@@ -328,7 +339,7 @@ export type CacheStats = {
   readonly expirations: number
 }
 
-/** Write only if the key has no value yet, or still the version that was read. */
+/** A write condition: the key has no value, or still has the version that was read. */
 export type Condition = { readonly ifAbsent: true } | { readonly ifVersion: string }
 
 /** Standard Schema, version 1 (standardschema.dev). */

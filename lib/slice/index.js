@@ -1,6 +1,6 @@
 /**
- * What the author of a slice imports as `aether/slice`. It is plain JavaScript, since npm builds
- * nothing when it installs from Git.
+ * The entry point `aether/slice` for slice authors. It is plain JavaScript, because npm runs no
+ * build when it installs from Git.
  */
 
 export { HttpError } from './reply.js'
@@ -14,8 +14,8 @@ export { route } from './route.js'
 /** @import { Result } from './ports.js' */
 
 /**
- * What a module exports as `slice`: the platform starts it, calls its methods, and stops it.
- * Returned unchanged.
+ * Defines the `slice` export of a module, which the platform starts, calls and stops. Returns its
+ * argument unchanged.
  * @template {Slice} const S
  * @param {S} slice
  * @returns {S}
@@ -25,8 +25,9 @@ export function defineSlice(slice) {
 }
 
 /**
- * A method that other slices call. `schema` is of any library that knows Standard Schema (Zod,
- * Valibot, ArkType); input that it refuses never reaches `run`. What `run` returns is sent as JSON.
+ * Defines a method that other slices can call. `schema` comes from any Standard Schema library
+ * (Zod, Valibot, ArkType), and invalid input never reaches `run`. The result of `run` is sent as
+ * JSON.
  * @template Given, Checked, Output
  * @param {Schema<Given, Checked>} schema
  * @param {(input: Checked, call: Call) => Output | Promise<Output>} run
@@ -40,7 +41,7 @@ export function defineMethod(schema, run, { idempotent = false } = {}) {
       const checking = schema['~standard'].validate(input)
       const checked = checking instanceof Promise ? await checking : checking
       if (checked.issues === undefined) return run(checked.value, /** @type {Call} */ (call))
-      throw new CallError('refused-input', checked.issues.map(describe).join('; '))
+      throw new CallError('refused-input', checked.issues.map(describeIssue).join('; '))
     },
   }
 }
@@ -52,9 +53,10 @@ export function defineMethod(schema, run, { idempotent = false } = {}) {
 export const defineBlueprintMethod = /** @type {DefineBlueprintMethod} */ (defineMethod)
 
 /**
- * A method of a service for its operators: `POST /api/v1/services/<service>/<name>`, or
- * `aether admin <service> <name>`. The node checks the caller's right and writes the audit entry.
- * Throw a `CallError` to refuse: `refused-input` is 400, `unknown` 404, `overloaded` 503.
+ * Defines a method that a service's operators call with `POST /api/v1/services/<service>/<name>` or
+ * `aether admin <service> <name>`. The node checks the caller's permission and writes the audit
+ * entry. To return an error, throw a `CallError`: `refused-input` becomes 400, `unknown` 404, and
+ * `overloaded` 503.
  * @template [Checked=undefined]
  * @param {AdminSpec<Checked>} spec
  * @param {(input: Checked, call: AdminCall) =>
@@ -62,8 +64,8 @@ export const defineBlueprintMethod = /** @type {DefineBlueprintMethod} */ (defin
  * @returns {AdminMethod}
  */
 export function defineAdminMethod({ input, output, right = 'administer', ...spec }, run) {
-  const byName = { action: 'call', subject: `admin method ${spec.name}` }
-  const audit = spec.audit ?? (spec.readOnly ? undefined : byName)
+  const defaultAudit = { action: 'call', subject: `admin method ${spec.name}` }
+  const audit = spec.audit ?? (spec.readOnly ? undefined : defaultAudit)
   return {
     describe: () => ({
       ...spec,
@@ -75,20 +77,21 @@ export function defineAdminMethod({ input, output, right = 'administer', ...spec
     async invoke(given, call) {
       /** @type {Validation} */
       const { value, issues } = (await input?.['~standard'].validate(given)) ?? {}
-      if (issues !== undefined) return refused('refused-input', issues.map(describe).join('; '))
+      if (issues !== undefined)
+        return adminError('refused-input', issues.map(describeIssue).join('; '))
       try {
         return { ok: true, value: (await run(/** @type {Checked} */ (value), call)) ?? {} }
       } catch (cause) {
-        // An error of a call that the method has made is not its answer.
+        // Only the method's own `CallError` goes to the caller, not the error of a nested call.
         if (!(cause instanceof CallError) || cause.method !== undefined) throw cause
-        return refused(cause.kind, cause.message)
+        return adminError(cause.kind, cause.message)
       }
     },
   }
 }
 
 /**
- * By Standard JSON Schema, if the library has it.
+ * Converts a schema to JSON Schema. Returns undefined if its library does not support that.
  * @param {ConvertibleSchema | undefined} schema
  * @param {'input' | 'output'} side
  */
@@ -104,12 +107,12 @@ function jsonSchemaOf(schema, side) {
  * @param {string} detail
  * @returns {Result<never, object>}
  */
-function refused(kind, detail) {
+function adminError(kind, detail) {
   return { ok: false, error: { kind: ADMIN_KINDS[kind] ?? kind, detail } }
 }
 
 /**
- * The kinds of refusals in the management API.
+ * The error kinds of the management API, by call error kind.
  * @type {Partial<Record<CallErrorKind, string>>}
  */
 const ADMIN_KINDS = {
@@ -121,8 +124,8 @@ const ADMIN_KINDS = {
 }
 
 /**
- * Why a call has no result. Throw one in a method to tell the caller why; it learns nothing of
- * other errors.
+ * The error of a failed call. Throw it in a method to give the caller a reason. The details of
+ * other errors are hidden from the caller.
  */
 export class CallError extends Error {
   /** @override */
@@ -133,8 +136,8 @@ export class CallError extends Error {
    */
   kind
   /**
-   * The method that was called, as `inventory.reserve`; `context` for maps, caches and routes;
-   * undefined for an error of your own.
+   * The method that failed, such as `inventory.reserve`. It is `context` for maps, caches and
+   * routes, and undefined for an error that you throw yourself.
    * @readonly
    * @type {string | undefined}
    */
@@ -152,7 +155,7 @@ export class CallError extends Error {
   }
 
   /**
-   * A slice contains this file, and so does the platform: each has a class of its own.
+   * Matches by name, because the slice and the platform each bundle their own copy of this class.
    * @override
    * @param {unknown} value
    */
@@ -162,7 +165,7 @@ export class CallError extends Error {
 }
 
 /** @param {SchemaIssue} issue */
-function describe({ message, path = [] }) {
+function describeIssue({ message, path = [] }) {
   const keys = path.map((part) => (typeof part === 'object' ? part.key : part))
   return keys.length === 0 ? message : `${keys.join('.')}: ${message}`
 }

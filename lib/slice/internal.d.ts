@@ -1,11 +1,11 @@
-/** Types that the modules of the library share, and that the package does not export. */
+/** Types that the library's modules share. The package does not export them. */
 import type { Socket } from 'node:net'
 import type { ServiceView } from './feed.js'
 import type { Schema, SchemaIssue } from './index-types.js'
 import type { Route } from './route-types.js'
 import type { PeerConnection } from './service-types.js'
 
-/** Either case of a `SchemaResult`, for destructuring. */
+/** Both cases of a `SchemaResult` merged into one type, for destructuring. */
 export type Validation = { value?: unknown; issues?: readonly SchemaIssue[] | undefined }
 
 /** A schema whose library may implement Standard JSON Schema. */

@@ -1,4 +1,4 @@
-/** The loop of a consumer: receive, handle, acknowledge. */
+/** The consumer loop: receive, handle, acknowledge. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { inspect } from 'node:util'
 import { decode, durationMs, positionOf } from './messaging-format.js'
@@ -9,11 +9,14 @@ import { currentTransport } from './messaging-transport.js'
 const WAIT_MS = 20_000
 const RETRY_PAUSE_MS = 1_000
 
-/** A temporary subscription is deleted after a minute without a request. */
+/**
+ * Longest interval between extensions. A temporary subscription is deleted after an idle minute.
+ */
 const EXTEND_MS_MAX = 15_000
 
 /**
- * Resolves after the first `receive`, which creates the subscription and checks the options.
+ * Starts a consumer. Resolves after the first `receive`, which creates the subscription and
+ * validates the options.
  * @param {ConsumerSource} source
  */
 export async function startConsumer(source) {
@@ -29,21 +32,21 @@ class Consumer {
   #transport = currentTransport()
   #stopping = new AbortController()
   /**
-   * The receipts of the messages that it holds.
+   * The receipts of the messages that were received and are not finished yet.
    * @type {Set<string>}
    */
-  #held = new Set()
+  #unfinished = new Set()
   /** @type {Set<Promise<void>>} */
   #running = new Set()
   /** @type {(value?: undefined) => void} */
-  #onRoom = () => {}
+  #onCapacity = () => {}
   /** @type {string[] | undefined} */
-  #nextAck
+  #pendingAcks
   #lastAck = Promise.resolve()
-  #ended = Promise.resolve()
+  #stopped = Promise.resolve()
 
   /**
-   * `isOrdered`: the messages of one `receive` are handled one after the other.
+   * With `source.isOrdered`, the messages of each batch are handled sequentially.
    * @param {ConsumerSource} source
    */
   constructor(source) {
@@ -62,13 +65,13 @@ class Consumer {
   async start() {
     const first = await this.#receive(0)
     this.#transport.consumers.add(this)
-    this.#ended = this.#run(first)
+    this.#stopped = this.#run(first)
   }
 
   stop() {
     this.#stopping.abort()
-    this.#onRoom()
-    return this.#ended
+    this.#onCapacity()
+    return this.#stopped
   }
 
   /** @param {DeliveredMessage[] | undefined} first */
@@ -77,59 +80,59 @@ class Consumer {
     const extendMs = Math.min(this.#request.ackTimeoutMs / 3, EXTEND_MS_MAX)
     const timer = setInterval(() => this.#extend(), extendMs).unref()
     for (let messages = first; messages !== undefined; messages = await this.#next(signal)) {
-      for (const { receipt } of messages) this.#held.add(receipt)
+      for (const { receipt } of messages) this.#unfinished.add(receipt)
       if (this.#source.isOrdered) await this.#handleInOrder(messages)
       else for (const message of messages) this.#begin(message)
     }
     await Promise.all(this.#running)
     clearInterval(timer)
-    if (this.#source.isTemporary) await this.#tell('delete', {})
+    if (this.#source.isTemporary) await this.#postOrLog('delete', {})
     this.#transport.consumers.delete(this)
   }
 
   /**
-   * Undefined once it is stopped.
+   * Receives the next batch once there is capacity. Resolves with undefined after a stop.
    * @param {AbortSignal} signal
    */
   async #next(signal) {
-    while (this.#held.size >= this.#prefetch && !signal.aborted) {
+    while (this.#unfinished.size >= this.#prefetch && !signal.aborted) {
       await new Promise((resolve) => {
-        this.#onRoom = resolve
+        this.#onCapacity = resolve
       })
     }
     if (signal.aborted) return undefined
     try {
       return await this.#receive(WAIT_MS)
     } catch (cause) {
-      if (!signal.aborted) this.#report('cannot receive', /** @type {Error} */ (cause).message)
+      if (!signal.aborted) this.#logError('cannot receive', /** @type {Error} */ (cause).message)
       return sleep(RETRY_PAUSE_MS, [], { signal }).catch(() => undefined)
     }
   }
 
   /** @param {number} waitMs */
   async #receive(waitMs) {
-    const body = { ...this.#request, max: this.#prefetch - this.#held.size, waitMs }
+    const body = { ...this.#request, max: this.#prefetch - this.#unfinished.size, waitMs }
     const path = /** @type {const} */ (`${this.#source.path}/receive`)
     return (await this.#transport.post(path, body, this.#stopping.signal)).messages
   }
 
   /** @param {DeliveredMessage} message */
   #begin(message) {
-    const running = this.#handleAlone(message).finally(() => {
+    const running = this.#handleAndSettle(message).finally(() => {
       this.#running.delete(running)
-      this.#held.delete(message.receipt)
-      this.#onRoom()
+      this.#unfinished.delete(message.receipt)
+      this.#onCapacity()
     })
     this.#running.add(running)
   }
 
   /** @param {DeliveredMessage} message */
-  async #handleAlone(message) {
+  async #handleAndSettle(message) {
     const error = await this.#handle(message)
     if (this.#request.delivery === 'at-most-once') return
-    // The sender of a request has got the error, and may ask again.
+    // A failed request is not redelivered: its sender received the error, and can retry.
     if (error === undefined || message.replyTo !== undefined) await this.#ack(message.receipt)
-    else await this.#tell('nack', { receipts: [message.receipt], error })
+    else await this.#postOrLog('nack', { receipts: [message.receipt], error })
   }
 
   /** @param {DeliveredMessage[]} messages */
@@ -140,13 +143,14 @@ class Consumer {
       done++
       if (this.#stopping.signal.aborted) break
     }
-    if (done > 0) await this.#tell('ack', { receipts: [messages[done - 1]?.receipt] })
-    if (done < messages.length) await this.#tell('nack', { receipts: [messages[done]?.receipt] })
-    this.#held.clear()
+    if (done > 0) await this.#postOrLog('ack', { receipts: [messages[done - 1]?.receipt] })
+    if (done < messages.length)
+      await this.#postOrLog('nack', { receipts: [messages[done]?.receipt] })
+    this.#unfinished.clear()
   }
 
   /**
-   * Resolves with the text of the handler's error, if it has thrown one.
+   * Runs the handler. Resolves with the error text if it throws, and with undefined otherwise.
    * @param {DeliveredMessage} received
    */
   async #handle(received) {
@@ -156,7 +160,7 @@ class Consumer {
       await handle(value, message, { replyTo: received.replyTo, transport: this.#transport })
       return undefined
     } catch (cause) {
-      this.#report(
+      this.#logError(
         `attempt ${received.attempt} at offset ${received.offset} failed`,
         inspect(cause),
       )
@@ -165,46 +169,48 @@ class Consumer {
   }
 
   /**
-   * Acknowledgements that come during one request share the next.
+   * Acknowledges a message. Acknowledgements made during a request are batched into the next
+   * request.
    * @param {string} receipt
    */
   #ack(receipt) {
-    if (this.#nextAck === undefined) {
+    if (this.#pendingAcks === undefined) {
       /** @type {string[]} */
       const receipts = []
-      this.#nextAck = receipts
+      this.#pendingAcks = receipts
       this.#lastAck = this.#lastAck.then(() => {
-        this.#nextAck = undefined
-        return this.#tell('ack', { receipts })
+        this.#pendingAcks = undefined
+        return this.#postOrLog('ack', { receipts })
       })
     }
-    this.#nextAck.push(receipt)
+    this.#pendingAcks.push(receipt)
     return this.#lastAck
   }
 
   #extend() {
     const { ackTimeoutMs } = this.#request
-    if (this.#held.size > 0) void this.#tell('extend', { receipts: [...this.#held], ackTimeoutMs })
+    if (this.#unfinished.size > 0)
+      void this.#postOrLog('extend', { receipts: [...this.#unfinished], ackTimeoutMs })
   }
 
   /**
-   * If this fails, the messages come again after their time-out.
+   * Sends an operation, and only logs a failure. The messages are redelivered after their timeout.
    * @param {string} operation
    * @param {object} body
    */
-  async #tell(operation, body) {
+  async #postOrLog(operation, body) {
     try {
       await this.#transport.post(`${this.#source.path}/${operation}`, body)
     } catch (cause) {
-      this.#report(`cannot ${operation}`, /** @type {Error} */ (cause).message)
+      this.#logError(`cannot ${operation}`, /** @type {Error} */ (cause).message)
     }
   }
 
   /**
-   * @param {string} what
-   * @param {string} why
+   * @param {string} action
+   * @param {string} reason
    */
-  #report(what, why) {
-    process.stderr.write(`The consumer of ${this.#source.path.slice(1)}: ${what}: ${why}\n`)
+  #logError(action, reason) {
+    process.stderr.write(`The consumer of ${this.#source.path.slice(1)}: ${action}: ${reason}\n`)
   }
 }

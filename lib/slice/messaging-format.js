@@ -1,4 +1,4 @@
-/** Between the values of a slice and the messages of the HTTP interface. */
+/** Converts between a slice's values and the messages of the messaging HTTP API. */
 import { messagingError } from './messaging-transport.js'
 import { msOf } from './quantity.js'
 
@@ -16,19 +16,20 @@ export function encode(value, { key, headers }, format = 'json') {
   if (value === null) return { value, key, headers }
   if (format === 'bytes') {
     if (!(value instanceof Uint8Array))
-      throw refusal('a value in the bytes format must be a Uint8Array')
+      throw invalidInput('a value in the bytes format must be a Uint8Array')
     /** @param {string | Uint8Array} field */
     const base64 = (field) => Buffer.from(field).toString('base64')
     const encoded = { key: key && base64(key), headers: headers && mapValues(headers, base64) }
     return { value: base64(value), ...encoded, encoding: 'base64' }
   }
   const text = format === 'text' ? value : JSON.stringify(value)
-  if (typeof text !== 'string') throw refusal(`the value cannot be encoded in the ${format} format`)
+  if (typeof text !== 'string')
+    throw invalidInput(`the value cannot be encoded in the ${format} format`)
   return { value: text, key, headers }
 }
 
 /**
- * Throws when the value is not in that format.
+ * Decodes a message. Throws if its value is not in the given format.
  * @template [Value=unknown]
  * @param {StoredMessage} message
  * @param {Format} [format]
@@ -73,19 +74,19 @@ export function positionOf(position) {
 export function durationMs(duration) {
   if (duration === undefined || duration === 0) return duration
   const ms = msOf(duration)
-  if (ms === undefined) throw refusal(`'${duration}' is not a duration such as '30s'`)
+  if (ms === undefined) throw invalidInput(`'${duration}' is not a duration such as '30s'`)
   return ms
 }
 
 /**
  * @param {Record<string, string>} object
- * @param {(value: string) => string} change
+ * @param {(value: string) => string} transform
  */
-function mapValues(object, change) {
-  return Object.fromEntries(Object.entries(object).map(([name, value]) => [name, change(value)]))
+function mapValues(object, transform) {
+  return Object.fromEntries(Object.entries(object).map(([name, value]) => [name, transform(value)]))
 }
 
 /** @param {string} detail */
-function refusal(detail) {
+function invalidInput(detail) {
   return messagingError({ kind: 'invalid', detail })
 }

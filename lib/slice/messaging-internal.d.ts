@@ -1,4 +1,4 @@
-/** The HTTP interface of the messaging service, and the types that its client's modules share. */
+/** Types of the messaging service's HTTP API, and types that the client's modules share. */
 import type {
   ConsumeOptions,
   Consumer,
@@ -50,7 +50,7 @@ type Responses = Record<'send' | 'publish' | 'append', { positions: MessagePosit
   redrive: { count: number }
 }
 
-/** The last segment of a path names the operation. */
+/** The response type for a path, whose last segment names the operation. */
 export type ResponseTo<Path> = {
   [Name in keyof Responses]: Path extends `${string}/${Name}` ? Responses[Name] : never
 }[keyof Responses]

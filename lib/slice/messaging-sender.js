@@ -4,21 +4,21 @@ import { currentTransport, messagingError } from './messaging-transport.js'
 /** @import { EncodedMessage, MessagePosition, PendingSend } from './messaging-internal.js' */
 /** @import { SendPath } from './messaging-internal.js' */
 
-/** The service's limit for one request. */
+/** The service's limit of messages per request. */
 const MESSAGES_MAX = 1_000
 
-/** At three bytes a character still below the service's limit for a batch. */
-const REQUEST_LENGTH = 256 * 1_024
+/** Characters per request. Even at three bytes each, this is below the service's batch limit. */
+const REQUEST_LENGTH_MAX = 256 * 1_024
 
-/** Of the messages that wait for their request. */
-const WAITING_LENGTH_MAX = 32 * 1_024 ** 2
+/** Limit of the total length of queued messages, in characters. */
+const QUEUED_LENGTH_MAX = 32 * 1_024 ** 2
 
-/** Sends to one destination, a request at a time. What comes meanwhile shares the next one. */
+/** Sends messages to one destination, one request at a time, and batches those that queue up. */
 export class Sender {
   #path
   /** @type {PendingSend[]} */
-  #waiting = []
-  #waitingLength = 0
+  #queue = []
+  #queuedLength = 0
   #isSending = false
 
   /** @param {SendPath} path */
@@ -43,7 +43,7 @@ export class Sender {
    * @returns {Promise<MessagePosition | undefined>}
    */
   async #enqueue(message, confirm) {
-    if (this.#waitingLength > WAITING_LENGTH_MAX) {
+    if (this.#queuedLength > QUEUED_LENGTH_MAX) {
       throw messagingError({
         kind: 'overloaded',
         detail: 'too many messages are waiting to be sent',
@@ -51,29 +51,29 @@ export class Sender {
     }
     const { length } = JSON.stringify(message)
     const transport = currentTransport()
-    this.#waitingLength += length
+    this.#queuedLength += length
     return new Promise((resolve, reject) => {
-      this.#waiting.push({ message, confirm, length, transport, resolve, reject })
+      this.#queue.push({ message, confirm, length, transport, resolve, reject })
       if (!this.#isSending) void this.#drain()
     })
   }
 
   async #drain() {
     this.#isSending = true
-    // The calls of this turn share the first request.
+    // Yield once, so that messages sent in the same tick share the first request.
     await undefined
-    while (this.#waiting.length > 0) await this.#post(this.#takeBatch())
+    while (this.#queue.length > 0) await this.#post(this.#takeBatch())
     this.#isSending = false
   }
 
   #takeBatch() {
     let total = 0
-    const end = this.#waiting.findIndex(({ length }, at) => {
+    const end = this.#queue.findIndex(({ length }, at) => {
       total += length
-      return at === MESSAGES_MAX || (at > 0 && total > REQUEST_LENGTH)
+      return at === MESSAGES_MAX || (at > 0 && total > REQUEST_LENGTH_MAX)
     })
-    const batch = this.#waiting.splice(0, end < 0 ? this.#waiting.length : end)
-    for (const { length } of batch) this.#waitingLength -= length
+    const batch = this.#queue.splice(0, end < 0 ? this.#queue.length : end)
+    for (const { length } of batch) this.#queuedLength -= length
     return batch
   }
 
@@ -86,10 +86,12 @@ export class Sender {
       const { positions } = await transport.post(this.#path, { messages, confirm })
       for (const [at, { resolve }] of batch.entries()) resolve(positions[at])
     } catch (cause) {
-      // Nothing was stored, and one message that is refused must not take the others with it.
+      // Nothing was stored. Resend one by one, so that one invalid message does not fail the rest.
       if (/** @type {CallError} */ (cause).kind === 'refused-input' && batch.length > 1) {
-        for (const one of batch) await this.#post([one])
-      } else for (const { reject } of batch) reject(cause)
+        for (const pending of batch) await this.#post([pending])
+      } else {
+        for (const { reject } of batch) reject(cause)
+      }
     }
   }
 }

@@ -1,4 +1,4 @@
-/** How the messaging client reaches the service: over HTTP, or in memory during a unit test. */
+/** The transport of the messaging client: HTTP, or an in-memory replacement in unit tests. */
 import { Agent, request } from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { CallError } from './index.js'
@@ -7,14 +7,14 @@ import { CallError } from './index.js'
 /** @import { CallErrorKind } from './index-types.js' */
 /** @import { RawTransport, ServiceError, Transport } from './messaging-internal.js' */
 
-/** Longer than a takeover or an upgrade of the service. */
+/** How long a request is retried. It covers a takeover or an upgrade of the service. */
 const RETRY_MS = 15_000
 const RETRY_PAUSE_MS = 100
 
-/** A repetition of these would store their messages twice. */
-const SENDS = /\/(send|publish|append|request)$/
+/** Operations that are not idempotent. A retry could store their messages twice. */
+const NON_IDEMPOTENT = /\/(send|publish|append|request)$/
 
-/** On `globalThis`, since a test and the slice under test may each have a copy of this file. */
+/** Key on `globalThis`, since a test and the slice under test may each have a copy of this file. */
 const REPLACEMENT = Symbol.for('aether.messaging.transport')
 
 const globals = /** @type {{ [REPLACEMENT]?: RawTransport | undefined }} */ (globalThis)
@@ -26,7 +26,7 @@ export function currentTransport() {
 }
 
 /**
- * Until the result is called.
+ * Replaces the transport, and returns a function that restores the HTTP transport.
  * @param {RawTransport} transport
  */
 export function replaceTransport(transport) {
@@ -38,17 +38,18 @@ export function replaceTransport(transport) {
 
 /** @type {RawTransport} */
 const HTTP = {
-  /** The consumers that run. */
+  /** The running consumers. */
   consumers: new Set(),
 
   async post(path, body, signal) {
     const json = JSON.stringify(body)
     const untilMs = performance.now() + RETRY_MS
     for (;;) {
-      const { status, answer } = await exchange(path, json, signal)
-      if (status === 200) return answer
-      const error = /** @type {ServiceError} */ (answer)
-      const mayRepeat = status === 503 || (error.kind === 'outcome-unknown' && !SENDS.test(path))
+      const { status, result } = await postOnce(path, json, signal)
+      if (status === 200) return result
+      const error = /** @type {ServiceError} */ (result)
+      const mayRepeat =
+        status === 503 || (error.kind === 'outcome-unknown' && !NON_IDEMPOTENT.test(path))
       if (!mayRepeat || signal?.aborted || performance.now() > untilMs) throw messagingError(error)
       await sleep(RETRY_PAUSE_MS)
     }
@@ -59,25 +60,25 @@ const HTTP = {
  * @param {string} path
  * @param {string} json
  * @param {AbortSignal | undefined} signal
- * @returns {Promise<{ status: number | undefined, answer: unknown }>}
+ * @returns {Promise<{ status: number | undefined, result: unknown }>}
  */
-function exchange(path, json, signal) {
+function postOnce(path, json, signal) {
   const { MESSAGING_URL: url, MESSAGING_TOKEN: token } = process.env
-  if (url === undefined) throw messagingError(NOT_REQUIRED)
+  if (url === undefined) throw messagingError(NOT_CONFIGURED)
   const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/json' }
   return new Promise((resolve) => {
     /** @param {NodeJS.ErrnoException} error */
     const fail = ({ code, message }) => {
       const detail = `the service at ${url} is not responding: ${message}`
-      if (code === 'ECONNREFUSED') resolve({ status: 503, answer: { kind: 'unavailable', detail } })
-      else resolve({ status: 504, answer: { kind: 'outcome-unknown', detail } })
+      if (code === 'ECONNREFUSED') resolve({ status: 503, result: { kind: 'unavailable', detail } })
+      else resolve({ status: 504, result: { kind: 'outcome-unknown', detail } })
     }
     const options = { method: 'POST', headers, agent, signal }
     const sent = request(`${url}/v1${path}`, options, (response) => {
       response
         .toArray()
         .then((chunks) => JSON.parse(Buffer.concat(chunks).toString()))
-        .then((answer) => resolve({ status: response.statusCode, answer }), fail)
+        .then((result) => resolve({ status: response.statusCode, result }), fail)
     })
     sent.on('error', fail).end(json)
   })
@@ -101,7 +102,7 @@ const KINDS = {
   'unknown-topic': 'unknown',
 }
 
-const NOT_REQUIRED = {
+const NOT_CONFIGURED = {
   kind: 'unknown-topic',
   detail:
     'MESSAGING_URL is not set: add requires = ["messaging"] to the blueprint. ' +

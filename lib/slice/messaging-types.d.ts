@@ -1,93 +1,100 @@
 /**
  * Queues, topics and streams, for a slice whose blueprint has `requires = ["messaging"]`. Each is
- * created by its first use. Between `startSlices` and its `stop` they are in memory.
+ * created on first use. In unit tests, they are in memory from `startSlices` until its `stop`.
  *
- * Calls wait up to 15 s for the service, and reject with a `CallError`: `outcome-unknown` when a
- * message may have been stored, `refused-input` for what is too large or over the quota.
+ * Calls wait up to 15 s for the service, and reject with a `CallError`. Its kind is
+ * `outcome-unknown` if a message may have been stored, and `refused-input` if a message is too
+ * large or exceeds the quota.
  */
 import type { Duration } from './index-types.js'
 
 export type FormatOption = {
-  /** Values are JSON, unless they are `text` (strings) or `bytes` (Uint8Arrays). */
+  /** The value format: `json` by default, `text` for strings, or `bytes` for Uint8Arrays. */
   readonly format?: 'json' | 'text' | 'bytes'
 }
 
 export type Queue<Value, Reply> = {
   send: Send<Value>
-  /** Resolves with what a responder returns. Rejects with `timeout`, by default after 10 s. */
+  /**
+   * Sends a request, and resolves with the reply. Rejects with `timeout`, by default after 10 s.
+   */
   request(value: Value, options?: MessageOptions & { readonly timeout?: Duration }): Promise<Reply>
-  /** A message is acknowledged when the handler resolves, and comes again when it throws. */
+  /** Starts a consumer. A message is acknowledged if the handler resolves, or else redelivered. */
   consume(handler: Handler<Value>, options?: ConsumeOptions): Promise<Consumer>
   /**
-   * Answers requests. When the handler throws, the request rejects with `failed`, and with the
-   * error's message if that is a `CallError`.
+   * Starts a consumer that replies to requests. If the handler throws, the request rejects with
+   * `failed`. The error's message is passed on only if it is a `CallError`.
    */
   respond(
     handler: (value: Value, message: Message) => Reply | Promise<Reply>,
     options?: ConsumeOptions,
   ): Promise<Consumer>
-  /** The oldest ones, without removing them. */
+  /** Returns the oldest dead letters without removing them. */
   deadLetters(): Promise<readonly DeadLetter<Value>[]>
-  /** Delivers all dead letters again, and resolves with their number. */
+  /** Redelivers all dead letters, and resolves with their count. */
   redrive(): Promise<number>
 }
 
 export type Topic<Value> = {
   publish: Send<Value>
   /**
-   * Gets what is published once this has resolved. A subscription with a `name` is durable: it
-   * collects messages while no consumer runs, and its consumers share them as those of a queue do.
+   * Subscribes to the messages that are published after this resolves. A subscription with a `name`
+   * is durable: it collects messages while no consumer runs, and its consumers share them like a
+   * queue.
    */
   subscribe(
     handler: Handler<Value>,
     options?: ConsumeOptions & { readonly name?: string },
   ): Promise<Consumer>
-  /** Deletes a durable subscription with the messages that wait for it. */
+  /** Deletes a durable subscription and its pending messages. */
   unsubscribe(name: string): Promise<void>
   deadLetters(subscription: string): Promise<readonly DeadLetter<Value>[]>
   redrive(subscription: string): Promise<number>
 }
 
 export type Stream<Value> = {
-  /** Creates it with other settings than the blueprint's. Does nothing if it exists. */
+  /** Creates the stream with settings that override the blueprint's. Does nothing if it exists. */
   create(options: {
     readonly partitions?: number
-    /** By Kafka's names, such as `{ 'cleanup.policy': 'compact' }`. */
+    /** Settings with Kafka's names, such as `{ 'cleanup.policy': 'compact' }`. */
     readonly config?: Readonly<Record<string, string>>
   }): Promise<void>
-  /** Messages with the same key are in one partition. Null deletes a key of a compacted stream. */
+  /**
+   * Appends a message. Equal keys go to one partition. Null deletes a key of a compacted stream.
+   */
   append: Send<Value | null>
-  /** Replays what is there now, one partition after the other; by default all from the start. */
+  /** Replays the existing messages, one partition at a time. By default it reads all of them. */
   read(options?: {
     readonly from?: Position
     readonly partition?: number
   }): AsyncIterable<Message & { readonly value: Value }>
   /**
-   * The consumers of a group share the partitions, and handle the messages of each in order. A
-   * message whose handler throws is repeated, and holds up its partition until it succeeds.
+   * Starts a consumer in a group. The group's consumers share the partitions, and handle each
+   * partition's messages in order. If the handler throws, the message is retried, and blocks its
+   * partition until it succeeds.
    */
   consume(
     group: string,
     handler: Handler<Value>,
     options?: Pick<ConsumeOptions, 'prefetch' | 'ackTimeout' | 'backoff'> & {
-      /** Where a new group begins; `earliest` if absent. */
+      /** The start position of a new group, `earliest` by default. */
       readonly from?: Position
     },
   ): Promise<Consumer>
-  /** Moves a group in one partition, or in all. */
+  /** Moves a group's position in one partition, or in all partitions. */
   seek(group: string, to: Position, options?: { readonly partition?: number }): Promise<void>
 }
 
-/** An offset, a time, or an end of the stream. */
+/** A position in a stream: an offset, a time, its start or its end. */
 export type Position = number | Date | 'earliest' | 'latest'
 
 /**
- * Resolves when the message is on the disks of a majority. Messages are stored in the order of the
- * calls, and concurrent calls share a request.
+ * Sends a message, and resolves when a majority of the nodes has it on disk. Messages are stored in
+ * call order, and concurrent calls share a request.
  */
 export type Send<Value> = {
   (value: Value, options?: MessageOptions): Promise<{ partition: number; offset: number }>
-  /** Fire-and-forget: resolves at once, and the message may get lost. */
+  /** Sends without confirmation: resolves immediately, and the message may be lost. */
   (value: Value, options: MessageOptions & { readonly confirm: false }): Promise<undefined>
 }
 
@@ -104,35 +111,36 @@ export type Message = {
   readonly partition: number
   readonly offset: number
   readonly timestampMs: number
-  /** 1 for its first delivery. */
+  /** The delivery attempt, starting at 1. */
   readonly attempt: number
 }
 
 export type DeadLetter<Value> = Pick<Message, 'key' | 'headers' | 'timestampMs'> & {
-  /** Undefined if it is not in the format of the queue or topic. */
+  /** The value, or undefined if it is not in the format of the queue or topic. */
   readonly value: Value | undefined
-  /** Of its last attempt. */
+  /** The error of the last attempt. */
   readonly error: string
   readonly attempts: number
 }
 
 export type ConsumeOptions = {
   /**
-   * How many messages the consumer holds: 16 if absent. Those of a queue run concurrently. A single
-   * consumer with 1 keeps their order: a message that fails holds up the later ones.
+   * How many messages the consumer fetches ahead, 16 by default. Queue messages are handled
+   * concurrently. A single consumer with a prefetch of 1 preserves their order, and a failing
+   * message then blocks the later messages.
    */
   readonly prefetch?: number
-  /** With `at-most-once` a message never comes again. */
+  /** The delivery guarantee. With `at-most-once`, a message is never redelivered. */
   readonly delivery?: 'at-least-once' | 'at-most-once'
-  /** After how long the messages of a consumer that has died come again: 30 s if absent. */
+  /** The time after which a dead consumer's messages are redelivered, 30 s by default. */
   readonly ackTimeout?: Duration
-  /** After so many a message becomes a dead letter: 5 if absent. */
+  /** The number of attempts after which a message becomes a dead letter, 5 by default. */
   readonly maxAttempts?: number
-  /** The pause before the second attempt, 1 s if absent. It doubles, up to 5 minutes. */
+  /** The delay before the second attempt, 1 s by default. It doubles each time, up to 5 minutes. */
   readonly backoff?: Duration
 }
 
 export type Consumer = {
-  /** Takes no more messages, and resolves when its handlers have ended. */
+  /** Stops receiving messages, and resolves when the running handlers have finished. */
   stop(): Promise<void>
 }

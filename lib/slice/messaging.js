@@ -1,4 +1,4 @@
-/** What the author of a slice imports as `aether/slice/messaging`. */
+/** The entry point `aether/slice/messaging` for slice authors. */
 import { CallError } from './index.js'
 import { startConsumer } from './messaging-consumer.js'
 import { decode, durationMs, encode, positionOf } from './messaging-format.js'
@@ -11,7 +11,7 @@ import { currentTransport } from './messaging-transport.js'
 /** @import { MessageOptions, Position, Queue, Send, Stream, Topic } from './messaging-types.js' */
 
 /**
- * Gives each message to one consumer.
+ * Returns a queue, which delivers each message to one consumer.
  * @template [Value=unknown]
  * @template [Reply=unknown]
  * @param {string} name
@@ -24,11 +24,11 @@ export function queue(name, { format } = {}) {
     send: senderTo(`${path}/send`, format),
     async request(value, { timeout, ...options } = {}) {
       const body = { message: encode(value, options, format), timeoutMs: durationMs(timeout) }
-      return /** @type {Reply} */ (
-        decode((await post(`${path}/request`, body)).message, format).value
-      )
+      const { message } = await post(`${path}/request`, body)
+      return /** @type {Reply} */ (decode(message, format).value)
     },
-    consume: (handler, options) => startConsumer({ path, format, handle: plain(handler), options }),
+    consume: (handler, options) =>
+      startConsumer({ path, format, handle: withoutReply(handler), options }),
     respond: (handler, options) =>
       startConsumer({ path, format, handle: responder(path, format, handler), options }),
     deadLetters: () => deadLetters(path, format),
@@ -37,7 +37,7 @@ export function queue(name, { format } = {}) {
 }
 
 /**
- * Gives each message to every subscription.
+ * Returns a topic, which delivers each message to every subscription.
  * @template [Value=unknown]
  * @param {string} name
  * @param {FormatOption} [options]
@@ -54,7 +54,7 @@ export function topic(name, { format } = {}) {
       return startConsumer({
         path,
         format,
-        handle: plain(handler),
+        handle: withoutReply(handler),
         options,
         isTemporary: name === undefined,
       })
@@ -68,7 +68,7 @@ export function topic(name, { format } = {}) {
 }
 
 /**
- * Keeps its messages in order, for consumer groups and for replay. It is a Kafka topic too.
+ * Returns a stream, an ordered log for consumer groups and replay. It is also a Kafka topic.
  * @template [Value=unknown]
  * @param {string} name
  * @param {FormatOption} [options]
@@ -88,7 +88,7 @@ export function stream(name, { format } = {}) {
       startConsumer({
         path: group(name),
         format,
-        handle: plain(handler),
+        handle: withoutReply(handler),
         options,
         isOrdered: true,
       }),
@@ -118,7 +118,7 @@ function senderTo(path, format) {
  * @param {Handler<Value>} handler
  * @returns {MessageHandler<Value>}
  */
-function plain(handler) {
+function withoutReply(handler) {
   return (value, message) => handler(value, message)
 }
 
@@ -136,11 +136,11 @@ function responder(path, format, handler) {
       const reply = encode((await handler(value, message)) ?? null, {}, format)
       await transport.post(`${path}/reply`, { replyTo, message: reply })
     } catch (cause) {
-      // An error of a call that the handler has made is not its answer.
-      const isAnswer = cause instanceof CallError && cause.method === undefined
-      const error = isAnswer ? cause.message : 'The responder failed; see its log for the error.'
+      // Only the handler's own `CallError` goes to the sender, not the error of a nested call.
+      const isOwnError = cause instanceof CallError && cause.method === undefined
+      const error = isOwnError ? cause.message : 'The responder failed; see its log for the error.'
       await transport.post(`${path}/reply`, { replyTo, error })
-      if (!isAnswer) throw cause
+      if (!isOwnError) throw cause
     }
     return undefined
   }
@@ -182,7 +182,7 @@ async function deadLetters(path, format) {
 }
 
 /**
- * A value that no consumer can read is a common reason for a dead letter.
+ * Decodes a value, or returns undefined if that fails, as it often does for a dead letter.
  * @template Value
  * @param {StoredMessage} message
  * @param {Format} format

@@ -1,5 +1,5 @@
-/** Which process of a service holds a key, for a descriptor with `placement = true`. No I/O. */
+/** Types for finding the process that holds a key, in a service with `placement = true`. */
 import type { ServiceStatus } from './feed.js'
 
-/** What a running process has reported. */
+/** The status of a running peer process. */
 export type Peer = ServiceStatus & { readonly address: string; readonly boot: string }

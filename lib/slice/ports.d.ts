@@ -1,59 +1,51 @@
 /**
- * The storage ports: what the cluster provides and services are written on. They do not reveal how
- * many nodes there are. `test/support/conformance` holds every implementation to this text.
+ * The storage interfaces ("ports") that the cluster provides to services. They hide the number of
+ * nodes. The suites in `test/support/conformance` check every implementation against this contract.
  */
 
-/** An expected outcome: a value or a refusal. Mistakes of the caller throw instead. */
+/** A value or an expected error. Programming errors throw instead. */
 export type Result<T, E> =
   | { readonly ok: true; readonly value: T }
   | { readonly ok: false; readonly error: E }
 
-/** From `context.newRequestId()`. Keep it for the retries of one write. */
+/** The id of a write, from `context.newRequestId()`. Reuse it for all retries of that write. */
 export type RequestId = string & { readonly __brand: 'RequestId' }
 
 /** A SHA-256 digest as 64 lowercase hex digits. */
 export type Digest = string & { readonly __brand: 'Digest' }
 
-/** Names one use of a blob; never given twice. */
+/** A unique id for one use of a blob. It is never reused. */
 export type BlobReference = string & { readonly __brand: 'BlobReference' }
 
 /**
- * The position of a write in its partition's order: compare `epoch`, then `seq`. Issued by the
- * partition's primary.
+ * The position of a write in its partition, assigned by the partition's primary. Compare `epoch`
+ * first, then `seq`.
  */
 export type Version = { readonly epoch: number; readonly seq: number }
 
-/**
- * A value as it was written and the version of that write. The bytes belong to the store: never
- * modify them.
- */
+/** A stored value and the version of its write. The store owns the bytes, so never modify them. */
 export type Versioned = { readonly value: Uint8Array; readonly version: Version }
 
-/**
- * What must hold for an entry at the moment of the write: it has no value, or exactly this version.
- */
+/** A precondition of a write: the entry has no value, or has exactly this version. */
 export type MapCondition = 'absent' | Version
 
-/** Too few replicas answered in time. Never the same as "not found": the data may well exist. */
+/** Too few replicas responded in time. This never means "not found": the data may exist. */
 export type Unavailable = { readonly kind: 'unavailable'; readonly reason: string }
 
 /**
- * Sent, but no answer: it may or may not have happened. Repeating it with the same request id finds
- * out, for as long as the partition keeps the record of it.
+ * The write was sent but not acknowledged, so it may or may not have happened. A retry with the
+ * same request id reveals the outcome, as long as the partition still remembers that id.
  */
 export type OutcomeUnknown = { readonly kind: 'outcome-unknown'; readonly reason: string }
 
-/**
- * A condition did not hold and nothing was written. `current` is the entry's version, if it has
- * one.
- */
+/** A condition did not hold, and nothing was written. `current` is the entry's version, if any. */
 export type Conflict = {
   readonly kind: 'conflict'
   readonly key: string
   readonly current: Version | undefined
 }
 
-/** The disk is full, nothing was written, and everything written before is intact. */
+/** The disk is full. Nothing was written, and earlier writes are intact. */
 export type NoSpace = { readonly kind: 'no-space' }
 
 export type MapOperation =
@@ -67,27 +59,27 @@ export type MapOperation =
   | { readonly kind: 'check'; readonly sortKey: string; readonly condition: MapCondition }
 
 /**
- * The versions after the write. `previous` is what `MapSpace.version` would have returned right
- * before it: if it equals the version last read, no other write came in between.
+ * The result of a write. `previous` is what `MapSpace.version` would have returned just before the
+ * write. If it equals the version that was last read, no other write came in between.
  */
 export type Written = { readonly version: Version; readonly previous: Version }
 
 /**
- * With the request id of one of the last 128 writes of its partition, a write does nothing and
- * gets the first answer.
+ * The options of a write. If `requestId` matches one of the partition's last 128 writes, the write
+ * does nothing and returns the original result.
  */
 export type WriteOptions = { readonly requestId: RequestId }
 
 export type ScanOptions = {
-  /** Entries with a sort key greater than this one; the `next` of the page before. */
+  /** Returns only entries with a greater sort key. Pass the previous page's `next`. */
   readonly after?: string
-  /** At most this many entries; 1,000 if absent, and never more. */
+  /** The maximum number of entries. The default and the upper limit are 1,000. */
   readonly limit?: number
 }
 
 /**
- * `version` is what `MapSpace.version` returned when the page was read. Large values can make a
- * page shorter than requested: only `next` tells whether more follow.
+ * A page of a scan. `version` is the result of `MapSpace.version` when the page was read. Large
+ * values can make a page shorter than requested, so only `next` shows whether more entries follow.
  */
 export type Page = {
   readonly entries: readonly (Versioned & { readonly sortKey: string })[]
@@ -96,21 +88,21 @@ export type Page = {
 }
 
 /**
- * A map (partitionKey, sortKey) → value. All entries of one partition key are written atomically
- * and conditionally, and a page of a scan shows one committed state, in ascending UTF-8 order of
- * the sort keys. Keys have at most 2,048 bytes, values 256 KiB, and a write 64 operations and 4
- * MiB; a call that exceeds a limit throws.
+ * A map from (partitionKey, sortKey) to a value. Entries with the same partition key can be written
+ * atomically and conditionally. A page of a scan shows one committed state, in ascending UTF-8
+ * order of the sort keys. A key has at most 2,048 bytes, a value 256 KiB, and a write 64 operations
+ * and 4 MiB. A call that exceeds a limit throws.
  */
 export interface MapSpace {
   /**
-   * The last committed value. Linearizable in strong spaces. The same entry may be returned as the
-   * same object.
+   * Returns the last committed value. It is linearizable in strong spaces. Repeated reads of an
+   * entry may return the same object.
    */
   get(partitionKey: string, sortKey: string): Promise<Result<Versioned | undefined, Unavailable>>
   /**
-   * A committed value that this node has, without asking other nodes: what `get` returns now, or
-   * returned earlier. Undefined when this node has none, although the entry may exist. Meant for
-   * entries that never change: it answers without a quorum, and equally fast on every node.
+   * Returns a committed but possibly stale value from this node, without contacting other nodes.
+   * Returns undefined if this node has no value, although the entry may exist. Use it for immutable
+   * entries: it needs no quorum, and is equally fast on every node.
    */
   peek(partitionKey: string, sortKey: string): Versioned | undefined
   scan(
@@ -119,19 +111,19 @@ export interface MapSpace {
     options?: ScanOptions,
   ): Promise<Result<Page, Unavailable>>
   /**
-   * Grows with every write to any entry of the partition key, and sometimes with other writes: if
-   * it is unchanged, an earlier scan is still valid.
+   * Returns a version that increases with every write to the partition key, and sometimes with
+   * other writes. If it is unchanged, an earlier scan is still valid.
    */
   version(partitionKey: string): Promise<Result<Version, Unavailable>>
   /**
-   * The sort keys that were written or deleted between two results of `version`, without asking
-   * other nodes. Undefined when this node does not know all of these writes. Absent in processes
-   * that hold no replica.
+   * Returns the sort keys that were written or deleted between two results of `version`, without
+   * contacting other nodes. Returns undefined if this node does not know all of those writes.
+   * Absent in processes that hold no replica.
    */
   writtenBetween?(partitionKey: string, from: Version, to: Version): readonly string[] | undefined
   /**
-   * Applies all operations atomically, or none. Durable on a write quorum when it resolves with ok.
-   * Ownership of the values passes to the map.
+   * Applies all operations atomically, or none. If it resolves with ok, the write is durable on a
+   * quorum. The map takes ownership of the values.
    */
   write(
     partitionKey: string,
@@ -142,29 +134,30 @@ export interface MapSpace {
 
 export type SpaceOptions = {
   /**
-   * 'strong' if absent: a write is answered when a majority of the replicas has it, and reads are
-   * linearizable. 'eventual': it is answered when one has it, and the others get it afterwards.
-   * Writes of the last moments before that node failed may be lost, and reads of them taken back;
-   * what a client has read may be older than what another has.
+   * The consistency level, `strong` by default.
+   * - `strong`: a write is acknowledged when a majority of the replicas has it, and reads are
+   *   linearizable.
+   * - `eventual`: a write is acknowledged when one replica has it, and is replicated afterwards. If
+   *   that node fails, its latest writes may be lost, even if they were already read. One client
+   *   may read an older value than another.
    */
   readonly consistency?: 'strong' | 'eventual'
 }
 
 export interface DistributedMap {
   /**
-   * The space of that name (lowercase letters, digits, dashes), made on first use. A name is always
-   * given with the same options.
+   * Returns the space with this name (lowercase letters, digits, dashes), and creates it on first
+   * use. Always pass the same options for a name.
    */
   space(name: string, options?: SpaceOptions): MapSpace
 }
 
 /**
- * Content that never changes, named by its SHA-256. `sha1` is kept beside it because Maven asks for
- * it.
+ * Immutable content, identified by its SHA-256. `sha1` is stored too, because Maven requests it.
  */
 export type Blob = { readonly digest: Digest; readonly sha1: string; readonly sizeBytes: number }
 
-/** A blob that was just put, and the reference that keeps it. */
+/** A blob that was just stored, and the reference that keeps it alive. */
 export type StoredBlob = Blob & { readonly reference: BlobReference }
 
 export type DigestMismatch = { readonly kind: 'digest-mismatch'; readonly actual: Digest }
@@ -172,10 +165,10 @@ export type SizeMismatch = { readonly kind: 'size-mismatch'; readonly actual: nu
 export type TooLarge = { readonly kind: 'too-large'; readonly limitBytes: number }
 export type Missing = { readonly kind: 'missing' }
 export type Corrupt = { readonly kind: 'corrupt'; readonly reason: string }
-/** The source of an upload failed or ended early; nothing of it is kept. */
+/** The source of an upload failed or ended early. Nothing was stored. */
 export type Interrupted = { readonly kind: 'interrupted'; readonly reason: string }
 
-/** Why a blob was not stored. */
+/** The reason why a blob was not stored. */
 export type PutRefusal =
   | DigestMismatch
   | SizeMismatch
@@ -191,41 +184,41 @@ export type BlobExpectation = {
   readonly maxBytes?: number
 }
 
-/** Bytes `start` up to and without `end` of a blob. */
+/** A range of a blob, from `start` (inclusive) to `end` (exclusive). */
 export type ByteRange = { readonly start: number; readonly end: number }
 
 /**
- * A pull reader of verified bytes. `next` gives the following piece or undefined at the end; a
- * piece is valid only until the following call of `next` or `close`, since its memory is reused.
- * Ask for one piece at a time; call `close` exactly once, always.
+ * A pull-based reader of verified bytes. `next` returns the next piece, or undefined at the end. A
+ * piece is valid only until the next call of `next` or `close`, since its memory is reused. Do not
+ * call `next` concurrently. Always call `close`, exactly once.
  */
 export interface BlobReader {
   next(): Promise<Result<Uint8Array | undefined, Missing | Corrupt | Unavailable>>
   close(): void
 }
 
-/** What a `put` that is under way has stored so far. */
+/** The data that a `put` in progress has stored so far. */
 export interface PartialBlob {
-  /** The bytes that can be read. Grows in steps of some megabytes. */
+  /** The number of readable bytes. It grows in steps of a few megabytes. */
   readonly sizeBytes: number
   /**
-   * What the blob will be, known when all bytes are taken and before they are durable. Undefined
-   * when `put` fails earlier.
+   * Resolves with the blob's metadata once all bytes are read, before they are durable. Resolves
+   * with undefined if `put` fails earlier.
    */
   readonly whole: Promise<Blob | undefined>
   /**
-   * Fills the beginning of `into` with the bytes from `position` on and returns their number. 0
-   * when there are none yet, or when `put` has ended: then use `get`.
+   * Copies bytes from `position` to the start of `into`, and returns their count. Returns 0 if none
+   * are available yet, or if `put` has finished. Use `get` in that case.
    */
   read(position: number, into: Uint8Array): Promise<number>
 }
 
 export interface BlobStore {
   /**
-   * Streams `bytes` in. When it resolves with ok the blob is durable and readable, and stays so
-   * until its reference is released; otherwise nothing of it remains. The same bytes may be put any
-   * number of times: each time gives a reference of its own. `begun` is called before the first
-   * byte is taken, for those who read the blob while it arrives.
+   * Stores a stream as a blob. If it resolves with ok, the blob is durable and readable until its
+   * reference is released. Otherwise nothing is stored. The same content may be put many times, and
+   * each put returns its own reference. `begun` is called before the first byte is read, for
+   * callers that read the blob while it arrives.
    */
   put(
     bytes: AsyncIterable<Uint8Array>,
@@ -233,39 +226,38 @@ export interface BlobStore {
     begun?: (blob: PartialBlob) => void,
   ): Promise<Result<StoredBlob, PutRefusal>>
   /**
-   * A further reference to a blob that exists, without its bytes: as durable as one from `put`,
-   * and released in the same way. `missing` once the last reference was released.
+   * Adds a reference to an existing blob. The reference is as durable as one from `put`, and is
+   * released in the same way. Returns `missing` once the last reference has been released.
    */
   retain(
     digest: Digest,
   ): Promise<Result<StoredBlob, Missing | Unavailable | OutcomeUnknown | NoSpace>>
   /**
-   * Releases a reference. The blob is deleted with its last reference, and its space is freed a
-   * while later. May be repeated; after a refusal the store retries by itself, for as long as it
-   * runs. A caller that stores references durably must delete its copy durably before it releases
-   * one.
+   * Releases a reference. The blob is deleted with its last reference, and its space is freed
+   * later. The call is idempotent. After an error, the store keeps retrying for as long as it runs.
+   * A caller that persists references must durably delete its copy before releasing it.
    */
   release(
     digest: Digest,
     reference: BlobReference,
   ): Promise<Result<void, Unavailable | OutcomeUnknown | NoSpace>>
-  /** What is known of a blob without reading it. */
+  /** Returns a blob's metadata without reading its content. */
   stat(digest: Digest): Promise<Result<Blob, Missing | Unavailable>>
   /**
-   * The whole blob when it is in the memory cache: shared bytes, never modify them. Never touches
-   * the disk.
+   * Returns the whole blob if it is in the memory cache, and never reads the disk. The bytes are
+   * shared, so never modify them.
    */
   cached(digest: Digest): Uint8Array | undefined
 
   /**
    * Reports a download of bytes that are stored elsewhere, such as in the map. If they are
-   * downloaded often, `cached` returns a copy from then on. Absent without a cache.
+   * downloaded often, `cached` starts returning a copy. Absent if there is no cache.
    */
   offerToCache?(digest: Digest, bytes: Uint8Array): void
   /**
-   * For callers that use the result of `cached` for longer than the call, such as until a client
-   * has received it: the cache counts its memory until then. Call the returned function once, when
-   * done. Readers do this by themselves.
+   * Pins a cached blob, so that the cache keeps counting its memory while the caller uses the
+   * result of `cached`, for example until a client has received it. Call the returned function once
+   * to unpin it. Readers pin automatically.
    */
   pin(digest: Digest): () => void
   get(
@@ -274,11 +266,11 @@ export interface BlobStore {
   ): Promise<Result<BlobReader, Missing | Corrupt | Unavailable>>
 }
 
-/** The blobs of a service that runs in its own process. */
+/** The blob store of a service that runs in its own process. */
 export interface ServiceBlobs extends BlobStore {
   /**
-   * A reference for one `put`. Recorded with the digest before that gets its last byte, it can be
-   * released after a crash, whether or not the blob was stored.
+   * Returns a reference for one `put`. Record it with the digest before `put` reads the last byte.
+   * It can then be released after a crash, whether or not the blob was stored.
    */
   newReference(): BlobReference
   put(
@@ -289,7 +281,7 @@ export interface ServiceBlobs extends BlobStore {
   ): Promise<Result<StoredBlob, PutRefusal>>
 }
 
-/** The count of writes to the control state so far; each write has the next one. */
+/** The sequence number of a write to the control state. */
 export type Revision = number
 
 export type ControlEntry = { readonly value: string; readonly revision: Revision }
@@ -298,7 +290,7 @@ export type ControlOperation =
   | { readonly kind: 'put'; readonly key: string; readonly value: string }
   | { readonly kind: 'delete'; readonly key: string }
 
-/** The key's entry was last written at `revision`, or does not exist for 'absent'. */
+/** A precondition: the key was last written at `revision`, or does not exist (`absent`). */
 export type ControlPrecondition = {
   readonly key: string
   readonly revision: Revision | 'absent'
@@ -312,18 +304,18 @@ export type ControlConflict = {
 
 export type ControlChange = {
   readonly key: string
-  /** Undefined when the key was deleted. */
+  /** The new value, or undefined if the key was deleted. */
   readonly value: string | undefined
   readonly revision: Revision
 }
 
 /**
- * The cluster's small key-value store: values of at most 64 KiB, linearizable. It holds
+ * The cluster's small, linearizable key-value store, with values of at most 64 KiB. It holds
  * configuration and desired state, never artifacts.
  */
 export interface ControlStore {
   get(key: string): Promise<Result<ControlEntry | undefined, Unavailable>>
-  /** Keys that begin with `prefix` and their entries, ascending. */
+  /** Lists the entries whose keys begin with `prefix`, in ascending order. */
   list(
     prefix: string,
   ): Promise<Result<readonly (ControlEntry & { readonly key: string })[], Unavailable>>
@@ -335,34 +327,35 @@ export interface ControlStore {
     },
   ): Promise<Result<Revision, ControlConflict | Unavailable | OutcomeUnknown>>
   /**
-   * Changes of keys that begin with `prefix`, in order and without gaps, after revision `from` (by
-   * default the current one), until the consumer returns. Throws when `from` is older than the kept
-   * history: list, then watch again.
+   * Yields the changes to keys that begin with `prefix`, in order and without gaps, until the
+   * consumer stops iterating. It starts after the revision `from`, by default the current revision.
+   * Throws if `from` is older than the retained history. In that case, list the keys and watch
+   * again.
    */
   watch(prefix: string, from?: Revision): AsyncIterable<ControlChange>
 }
 
 /**
- * The time by which data is deleted for its age, so that one wrong clock deletes nothing. In a
- * cluster it is what a majority of the voters has reached. A single node holds its clock against
- * the time that has really passed, and trusts a jump only after a wait of up to a day.
+ * The clock for age-based deletion, which ensures that one wrong system clock deletes nothing. In a
+ * cluster it shows the time that a majority of the voters has reached. A single node compares its
+ * clock with the elapsed time, and trusts a jump only after waiting for up to a day.
  *
  *     record.createdMs = deletionClock.stampMs()
  *     if (deletionClock.reachedMs() - record.createdMs >= retentionMs) remove(record)
  *
- * Both are milliseconds since 1970, cost no I/O, and may go back. Refuse an expired token by
- * `clock`, and measure intervals with `performance.now()`. Services have it as
- * `context.deletionClock`; on nodes up to 0.3.0, which lack that, they fall back on `clock`.
+ * Both methods return Unix times in milliseconds, need no I/O, and may go backwards. Use `clock` to
+ * check token expiry, and `performance.now()` to measure intervals. Services get this clock as
+ * `context.deletionClock`, and fall back to `clock` on nodes up to 0.3.0, where it is absent.
  */
 export interface DeletionClock {
   /**
-   * It is at least this late: compare it with stamps to decide a deletion. 0 while that is unknown,
-   * as without a quorum, so that nothing is old enough.
+   * Returns a lower bound of the current time. Compare it with stamps to decide on a deletion.
+   * Returns 0 while the time is unknown, such as without a quorum, so that nothing is old enough.
    */
   reachedMs(): number
   /**
-   * The time to store in whatever is later compared with `reachedMs`. It is the node's own clock
-   * while that is right. In doubt it is the later time, which keeps data for longer.
+   * Returns the timestamp to store for a later comparison with `reachedMs`. It is the node's own
+   * time if that clock is right. In doubt it is the later time, so that data is kept longer.
    */
   stampMs(): number
 }

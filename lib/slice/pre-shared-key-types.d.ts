@@ -1,7 +1,7 @@
 /**
- * TLS 1.3 in which both sides prove a key that they derive from the cluster's secret. Each session
- * has an ephemeral key exchange, so recorded traffic stays closed when the secret leaks later.
+ * TLS 1.3 in which both sides authenticate with a key derived from the cluster secret. Each session
+ * has an ephemeral key exchange, so recorded traffic stays confidential if the secret leaks later.
  */
 
-/** In hex. The identity travels in the clear, and tells the server which key is meant. */
+/** A hex-encoded key. Its identity is sent unencrypted, and tells the server which key to use. */
 export type PreSharedKey = { readonly identity: string; readonly key: string }

@@ -6,14 +6,14 @@ import { createSecureContext } from 'node:tls'
 /** @import { TlsOptions } from 'node:tls' */
 /** @import { PreSharedKey } from './pre-shared-key-types.js' */
 
-/** As long as the digest of the cipher suite. */
+/** Key size, equal to the digest size of the cipher suite. */
 const KEY_BYTES = 32
 
-/** Enough to tell the current key from the previous one. */
+/** Identity size, enough to distinguish the current key from the previous key. */
 const IDENTITY_BYTES = 8
 
 /**
- * OpenSSL binds the keys of `pskCallback` to SHA-256, so the suite must use that.
+ * TLS parameters. OpenSSL binds the keys of `pskCallback` to SHA-256, so the suite must use it.
  * @type {SecureContextOptions}
  */
 const PROTOCOL = { minVersion: 'TLSv1.3', ciphers: 'TLS_AES_128_GCM_SHA256' }
@@ -22,7 +22,7 @@ const PROTOCOL = { minVersion: 'TLSv1.3', ciphers: 'TLS_AES_128_GCM_SHA256' }
 let clientContext
 
 /**
- * The key of one purpose says nothing about the secret, or about the key of another.
+ * Derives the key for one purpose. It reveals nothing about the secret or other purposes' keys.
  * @param {Uint8Array} secret
  * @param {string} purpose
  * @returns {PreSharedKey}
@@ -41,7 +41,7 @@ export function derivePreSharedKey(secret, purpose) {
 }
 
 /**
- * For `tls.connect`. The handshake fails if the server shows a certificate instead.
+ * Returns options for `tls.connect`. The handshake fails if the server presents a certificate.
  * @param {PreSharedKey} key
  * @returns {ConnectionOptions}
  */
@@ -50,27 +50,27 @@ export function preSharedClientOptions({ identity, key }) {
   return {
     secureContext: clientContext,
     pskCallback: () => ({ identity, psk: Buffer.from(key, 'hex') }),
-    // A server may ignore the key and show a certificate, which proves nothing of the secret.
+    // A server could ignore the key and present a certificate, which does not prove the secret.
     rejectUnauthorized: true,
-    checkServerIdentity: (_host, certificate) =>
-      certificate?.raw === undefined
-        ? undefined
-        : new Error(
-            'the peer presented a certificate instead of authenticating with the shared secret',
-          ),
+    checkServerIdentity: (_host, certificate) => {
+      if (certificate?.raw === undefined) return undefined
+      return new Error(
+        'the peer presented a certificate instead of authenticating with the shared secret',
+      )
+    },
   }
 }
 
 /**
- * For `tls.createServer`, which must get no certificate: then whoever completes the handshake has
- * one of the keys. `acceptedKeys` is asked at each handshake.
+ * Returns options for `tls.createServer`. Do not add a certificate, so that only a client with one
+ * of the keys can complete the handshake. `acceptedKeys` is called on each handshake.
  * @param {() => readonly PreSharedKey[]} acceptedKeys
  * @returns {TlsOptions}
  */
 export function preSharedServerOptions(acceptedKeys) {
   return {
     ...PROTOCOL,
-    // A resumed session would outlive the key that it began with.
+    // Disable session resumption, since a resumed session would outlive its key.
     secureOptions: constants.SSL_OP_NO_TICKET,
     pskCallback: (_socket, identity) => {
       const found = acceptedKeys().find((it) => it.identity === identity)

@@ -1,9 +1,10 @@
-/** Times and sizes as authors write them. */
+/** Parsers for durations and sizes with units. */
 
 /** @import { Duration } from './index-types.js' */
 
 /**
- * Such as `'5m'`, or a number of milliseconds; undefined for any other value.
+ * Converts a duration such as `'5m'`, or a number of milliseconds, to milliseconds. Returns
+ * undefined unless it is valid and positive.
  * @param {Duration | undefined} duration
  */
 export function msOf(duration) {
@@ -14,12 +15,14 @@ export function msOf(duration) {
 }
 
 /**
- * Such as `'1MB'`, of 1,024 KB, or a number of bytes; undefined for any other value.
+ * Converts a size such as `'1MB'` (1,024 KB), or a number of bytes, to bytes. Returns undefined
+ * unless it is valid and positive.
  * @param {number | string | undefined} size
  */
 export function bytesOf(size) {
   const [, digits, unit] = /^(\d+(?:\.\d+)?)\s*([kmgt]?)i?b?$/i.exec(`${size}`) ?? []
-  const bytes = Math.round(Number(digits) * 1_024 ** ' kmgt'.indexOf(unit?.toLowerCase() || ' '))
+  const exponent = ['', 'k', 'm', 'g', 't'].indexOf(unit?.toLowerCase() ?? '')
+  const bytes = Math.round(Number(digits) * 1_024 ** exponent)
   return bytes > 0 ? bytes : undefined
 }
 

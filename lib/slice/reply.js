@@ -1,10 +1,10 @@
-/** From what a handler returns or throws to what the client gets. */
+/** Converts a handler's result or error to an HTTP response. */
 import { STATUS_CODES } from 'node:http'
 
 /** @import { CallErrorKind } from './index-types.js' */
 /** @import { CallError } from './index.js' */
 
-/** Refuses a request: `throw new HttpError(409, 'the order was sent already')`. */
+/** An error response to a request: `throw new HttpError(409, 'the order was sent already')`. */
 export class HttpError extends Error {
   /** @override */
   name = 'HttpError'
@@ -25,7 +25,7 @@ export class HttpError extends Error {
   }
 
   /**
-   * A slice contains this file, and so does the platform: each has a class of its own.
+   * Matches by name, because the slice and the platform each bundle their own copy of this class.
    * @override
    * @param {unknown} value
    */
@@ -44,7 +44,7 @@ export function responseOf(value) {
 }
 
 /**
- * RFC 9457
+ * Returns a problem response in the format of RFC 9457.
  * @param {number} status
  * @param {string} detail
  * @param {{ headers?: Record<string, string>, kind?: string, errors?: object[] }} [options]
@@ -59,23 +59,23 @@ export function problem(status, detail, { headers, ...more } = {}) {
 }
 
 /**
- * Throws `cause` again when it is not meant for the client.
+ * Converts a handler's error to a response. Rethrows an error that is not meant for the client.
  * @param {unknown} cause
  * @returns {Response}
  */
 export function refusalOf(cause) {
   if (cause instanceof HttpError) return problem(cause.status, cause.message)
   const error = /** @type {CallError} */ (cause)
-  // An error of a call that the handler has made is not its answer.
-  const isAnswer =
+  // Only the handler's own `CallError` goes to the client, not the error of a nested call.
+  const isOwnError =
     cause instanceof Error && cause.name === 'CallError' && error.method === undefined
-  const status = isAnswer ? STATUS_OF_KIND[error.kind] : undefined
+  const status = isOwnError ? STATUS_OF_KIND[error.kind] : undefined
   if (status === undefined) throw cause
   return problem(status, error.message, { kind: error.kind })
 }
 
 /**
- * As for calls over HTTP.
+ * The HTTP status of each error kind, the same as for method calls over HTTP.
  * @type {Partial<Record<CallErrorKind, number>>}
  */
 const STATUS_OF_KIND = {

@@ -1,9 +1,9 @@
-/** The parts of a request that have schemas. */
+/** Readers for the parts of a request that a route can validate with schemas. */
 import { HttpError } from './reply.js'
 
 /** @import { PartReader, RequestPart } from './internal.js' */
 
-/** Of JSON, as for calls. */
+/** Default size limit of a JSON body, the same as for method calls. */
 const JSON_BYTES_MAX = 4 * 1_024 * 1_024
 
 /** @type {Record<RequestPart, PartReader>} */
@@ -16,19 +16,22 @@ export const READERS = {
 }
 
 /**
- * The request, with a body that fails when it has more bytes than this.
+ * Returns the request with a body stream that fails if it exceeds `bytesMax`.
  * @param {Request} request
  * @param {number | undefined} bytesMax
  * @returns {Request}
  */
-export function bounded(request, bytesMax) {
+export function withBodyLimit(request, bytesMax) {
   if (bytesMax === undefined || request.body === null) return request
   checkLength(request, bytesMax)
-  return new Request(request, { body: request.body.pipeThrough(limit(bytesMax)), duplex: 'half' })
+  return new Request(request, {
+    body: request.body.pipeThrough(limitingStream(bytesMax)),
+    duplex: 'half',
+  })
 }
 
 /**
- * A name that is given several times has a list.
+ * Converts query parameters to an object. A repeated name gets an array of values.
  * @param {URLSearchParams} pairs
  */
 function valuesOf(pairs) {
@@ -52,17 +55,17 @@ function cookiesIn(header) {
       .slice(at + 1)
       .trim()
       .replace(/^"(.*)"$/, '$1')
-    // Of equal names, browsers send the one with the longest path first.
-    if (at >= 0 && !cookies.has(name)) cookies.set(name, decoded(value) ?? value)
+    // Keep the first of equal names: browsers send the cookie with the longest path first.
+    if (at >= 0 && !cookies.has(name)) cookies.set(name, tryDecode(value) ?? value)
   }
   return Object.fromEntries(cookies)
 }
 
 /**
- * Undefined when it is wrongly encoded.
+ * Decodes percent-encoded text. Returns undefined if the encoding is invalid.
  * @param {string} text
  */
-export function decoded(text) {
+export function tryDecode(text) {
   try {
     return decodeURIComponent(text)
   } catch {
@@ -71,7 +74,7 @@ export function decoded(text) {
 }
 
 /**
- * Undefined when there is none.
+ * Reads the JSON body. Resolves with undefined if the body is empty.
  * @param {Request} request
  * @param {number} bytesMax
  * @returns {Promise<unknown>}
@@ -79,16 +82,15 @@ export function decoded(text) {
 async function jsonOf(request, bytesMax) {
   const { headers } = request
   const type = headers.get('content-type')
-  // Also keeps pages of other sites from sending it: a browser asks before it sends JSON.
+  // Requiring JSON also prevents cross-site requests, since browsers send a preflight for it.
   const isJson = type === null || /^application\/(?:[\w.+-]+\+)?json\s*(?:;|$)/i.test(type)
-  if (!isJson || headers.has('content-encoding')) throw new HttpError(415, NO_JSON)
+  if (!isJson || headers.has('content-encoding')) throw new HttpError(415, JSON_REQUIRED)
   const text = await textOf(request, bytesMax).catch((cause) => {
-    throw cause instanceof HttpError
-      ? cause
-      : new HttpError(400, 'The request body was not received.')
+    if (cause instanceof HttpError) throw cause
+    throw new HttpError(400, 'The request body was not received.')
   })
   if (text === '') return undefined
-  if (type === null) throw new HttpError(415, NO_JSON)
+  if (type === null) throw new HttpError(415, JSON_REQUIRED)
   try {
     return JSON.parse(text)
   } catch (cause) {
@@ -99,7 +101,7 @@ async function jsonOf(request, bytesMax) {
   }
 }
 
-const NO_JSON = 'The body must be uncompressed JSON, with "Content-Type: application/json".'
+const JSON_REQUIRED = 'The body must be uncompressed JSON, with "Content-Type: application/json".'
 
 /**
  * @param {Request} request
@@ -107,9 +109,9 @@ const NO_JSON = 'The body must be uncompressed JSON, with "Content-Type: applica
  */
 async function textOf(request, bytesMax) {
   checkLength(request, bytesMax)
-  // The server has seen to it that there is no more.
+  // With a `Content-Length`, the server already ensures that the body is no longer than declared.
   if (request.headers.has('content-length') || request.body === null) return request.text()
-  return new Response(request.body.pipeThrough(limit(bytesMax))).text()
+  return new Response(request.body.pipeThrough(limitingStream(bytesMax))).text()
 }
 
 /**
@@ -124,7 +126,7 @@ function checkLength({ headers }, bytesMax) {
  * @param {number} bytesMax
  * @returns {TransformStream<Uint8Array, Uint8Array>}
  */
-function limit(bytesMax) {
+function limitingStream(bytesMax) {
   let bytes = 0
   return new TransformStream({
     transform(piece, stream) {

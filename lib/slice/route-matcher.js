@@ -1,11 +1,11 @@
 import { problem } from './reply.js'
-import { decoded } from './request-parts.js'
+import { tryDecode } from './request-parts.js'
 
 /** @import { Route } from './route-types.js' */
 
 /**
- * Finds the route of a request as the router does: the most specific one, in whatever order they
- * were registered.
+ * Finds the most specific route for a request, regardless of registration order. It follows the
+ * same rules as the router.
  */
 export class RouteMatcher {
   #patterns
@@ -18,8 +18,8 @@ export class RouteMatcher {
   }
 
   /**
-   * Undefined when there is no route for the request. Never rejects: `failed` is called with errors
-   * that are not for the client.
+   * Handles a request, or returns undefined if no route matches. Never rejects: errors that are not
+   * meant for the client are passed to `failed`.
    * @param {Request} request
    * @param {(cause: unknown, message: string) => void} failed
    * @returns {Promise<Response> | undefined}
@@ -27,21 +27,23 @@ export class RouteMatcher {
   answer(request, failed) {
     const { method, host, path } = partsOf(request, this.#hasHosts)
     const found = this.#patterns.find(
-      (pattern) => takes(pattern.route.method, method) && matches(pattern, host, path),
+      (pattern) => acceptsMethod(pattern.route.method, method) && matches(pattern, host, path),
     )
-    return found && answerWith(found, path, request, failed)
+    return found && runRoute(found, path, request, failed)
   }
 
   /**
-   * For a request without a route.
+   * Returns the 404 or 405 response for a request that matches no route.
    * @param {Request} request
    * @returns {Response}
    */
   refuse(request) {
     const { host, path } = partsOf(request, this.#hasHosts)
-    const there = this.#patterns.filter((pattern) => matches(pattern, host, path))
-    if (there.length === 0) return problem(404, `Nothing is registered for ${path}.`)
-    const methods = METHODS.filter((it) => there.some(({ route }) => takes(route.method, it)))
+    const matching = this.#patterns.filter((pattern) => matches(pattern, host, path))
+    if (matching.length === 0) return problem(404, `Nothing is registered for ${path}.`)
+    const methods = METHODS.filter((it) =>
+      matching.some(({ route }) => acceptsMethod(route.method, it)),
+    )
     const allowed = methods.join(', ')
     return problem(405, `Allowed methods: ${allowed}.`, { headers: { Allow: allowed } })
   }
@@ -51,30 +53,52 @@ const METHODS = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE', 'OPTIONS']
 
 /** @param {Route} route */
 function patternOf(route) {
-  // As clients send it.
+  // Percent-encode the path as clients do.
   const path = route.path.replace(/[^\x21-\x7e]+/g, encodeURIComponent)
   const parts = path.split('/')
   const isPrefix = parts.at(-1) === '*'
-  // Slashes in a row count as one, except within what `*` stands for.
+  // Repeated slashes count as one, except in the part that `*` matches.
   const source = parts.slice(1).map((part) => {
     if (part.startsWith('{')) return '/+([^/]+)'
     return part === '*' ? '(?:/(.*))?' : `/+${part.replace(/[.*+?^$()|[\]\\]/g, '\\$&')}`
   })
   const names = parts.filter((part) => part === '*' || part.startsWith('{'))
-  // Compared as text, the first difference decides: a host, no prefix, then the parts from the
-  // left, and the method.
-  const kinds = parts.map((part) => (part === '*' ? 2 : part.startsWith('{') ? 1 : 0))
-  const method = route.method === undefined ? 2 : route.method === 'HEAD' ? 0 : 1
+  // Patterns are sorted by this string, lowest first. It compares the host, then whether the path
+  // is a prefix, then the segments from the left, then the method.
+  const rank = [
+    hostRank(route.host),
+    isPrefix ? 1 : 0,
+    ...parts.map(segmentRank),
+    methodRank(route.method),
+  ].join('')
   return {
     route,
     names: names.map((name) => name.replace(/[{}]/g, '')),
     pattern: new RegExp(`^${source.join('')}$`),
-    rank: [hostRank(route.host), isPrefix ? 1 : 0, ...kinds, method].join(''),
+    rank,
   }
 }
 
 /**
- * A host, then the longest wildcard, then any.
+ * Returns the sort key of a path segment: a literal first, then a parameter, then `*`.
+ * @param {string} segment
+ */
+function segmentRank(segment) {
+  if (segment === '*') return 2
+  return segment.startsWith('{') ? 1 : 0
+}
+
+/**
+ * Returns the sort key of a method. HEAD comes first, because a GET route also matches it.
+ * @param {string | undefined} method
+ */
+function methodRank(method) {
+  if (method === undefined) return 2
+  return method === 'HEAD' ? 0 : 1
+}
+
+/**
+ * Returns the sort key of a host: exact hosts first, then the longest wildcard, then any host.
  * @param {string | undefined} host
  */
 function hostRank(host) {
@@ -82,16 +106,21 @@ function hostRank(host) {
   return host.startsWith('*') ? `b${String(HOST_MAX - host.length).padStart(3, '0')}` : 'a'
 }
 
-/** RFC 1035 §2.3.4 */
+/** Length limit of a host name (RFC 1035 §2.3.4). */
 const HOST_MAX = 253
 
 /**
- * RFC 9110 §9.3.2: what answers GET answers HEAD.
- * @param {string | undefined} known
+ * Reports whether a route's method accepts a request's method. GET also serves HEAD (RFC 9110
+ * §9.3.2).
+ * @param {string | undefined} routeMethod
  * @param {string} method
  */
-function takes(known, method) {
-  return known === undefined || known === method || (method === 'HEAD' && known === 'GET')
+function acceptsMethod(routeMethod, method) {
+  return (
+    routeMethod === undefined ||
+    routeMethod === method ||
+    (method === 'HEAD' && routeMethod === 'GET')
+  )
 }
 
 /**
@@ -100,14 +129,15 @@ function takes(known, method) {
  * @param {string} path
  */
 function matches({ route, pattern }, host, path) {
-  const isHost = route.host?.startsWith('*')
+  const hostMatches = route.host?.startsWith('*')
     ? host.endsWith(route.host.slice(1))
     : route.host === host
-  return (route.host === undefined || isHost) && pattern.test(path)
+  return (route.host === undefined || hostMatches) && pattern.test(path)
 }
 
 /**
- * The router has chosen by the header `Host`; behind a proxy the URL may name another host.
+ * Returns the request's method, host and path. The `Host` header takes precedence, because the
+ * router matched on it, and behind a proxy the URL may name another host.
  * @param {Request} request
  * @param {boolean} needsHost
  */
@@ -116,7 +146,8 @@ function partsOf(request, needsHost) {
   const [, host = '', path] = /** @type {string[]} */ (
     /^[^/]*\/\/(?:[^@/]*@)?(\[[^\]]*\]|[^:/?#]*)[^/?#]*([^?#]*)/.exec(url)
   )
-  const name = (needsHost && request.headers.get('host')?.replace(/:\d*$/, '')) || host
+  const headerHost = needsHost ? request.headers.get('host')?.replace(/:\d*$/, '') : undefined
+  const name = headerHost || host
   return { method, host: name.toLowerCase().replace(/\.$/, ''), path: path || '/' }
 }
 
@@ -126,9 +157,9 @@ function partsOf(request, needsHost) {
  * @param {Request} request
  * @param {(cause: unknown, message: string) => void} failed
  */
-async function answerWith({ route, names, pattern }, path, request, failed) {
+async function runRoute({ route, names, pattern }, path, request, failed) {
   const [, ...texts] = /** @type {string[]} */ (pattern.exec(path))
-  const values = texts.map((text = '') => decoded(text))
+  const values = texts.map((text = '') => tryDecode(text))
   if (values.includes(undefined)) {
     return problem(400, 'The path is not valid percent-encoded UTF-8.')
   }
@@ -140,7 +171,7 @@ async function answerWith({ route, names, pattern }, path, request, failed) {
     return problem(500, 'The request failed; see the application log for details.')
   })
   if (request.method !== 'HEAD') return response
-  // Its end may be far away: an event stream has none.
+  // Cancel the body instead of draining it, since an event stream never ends.
   response.body?.cancel().catch(() => {})
   return new Response(null, response)
 }

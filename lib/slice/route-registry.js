@@ -4,17 +4,17 @@ import { RouteMatcher } from './route-matcher.js'
 /** @import { Route } from './route-types.js' */
 
 /**
- * The routes of a running slice. `publish` takes the complete list to whoever sends requests, and
- * rejects when it is refused.
+ * The routes of a running slice. `publish` sends the complete list to the component that routes
+ * requests, and rejects if the list is not accepted.
  */
 export class RouteRegistry {
   #publish
   /** @type {readonly Route[]} */
   #routes = []
-  /** What was published last. */
+  /** The last list that was published successfully. */
   #published = this.#routes
   /**
-   * Undefined until `begin`.
+   * The end of the queue of publications. Undefined until `begin` is called.
    * @type {Promise<void> | undefined}
    */
   #publishing
@@ -32,45 +32,48 @@ export class RouteRegistry {
   /** @param {readonly Route[]} routes */
   async register(...routes) {
     const all = [...this.#routes, ...routes]
-    const twice = all.find((it, at) => all.findIndex((other) => keyOf(it) === keyOf(other)) < at)
-    if (twice !== undefined) throw new TypeError(`${routeName(twice)} is already registered`)
-    this.#use(all)
-    await this.#change()
+    const duplicate = all.find(
+      (it, at) => all.findIndex((other) => keyOf(it) === keyOf(other)) < at,
+    )
+    if (duplicate !== undefined)
+      throw new TypeError(`${routeName(duplicate)} is already registered`)
+    this.#setRoutes(all)
+    await this.#schedulePublish()
   }
 
   /** @param {readonly RouteKey[]} routes */
   async unregister(...routes) {
     const keys = routes.map(keyOf)
-    this.#use(this.#routes.filter((route) => !keys.includes(keyOf(route))))
-    await this.#change()
+    this.#setRoutes(this.#routes.filter((route) => !keys.includes(keyOf(route))))
+    await this.#schedulePublish()
   }
 
   /**
-   * When the slice has started. What it has registered by then is published as one list, since each
-   * list replaces the one before.
+   * Starts publishing. Call it once the slice has started. The routes registered so far are
+   * published together, since each list replaces the previous list.
    */
   async begin() {
     this.#publishing = Promise.resolve()
-    await this.#change()
+    await this.#schedulePublish()
   }
 
-  /** Publishes the last list again, after the changes under way. */
+  /** Publishes the last list again, after the changes in progress. */
   repeat() {
-    return this.#inTurn(() => this.#publish(this.#published))
+    return this.#enqueue(() => this.#publish(this.#published))
   }
 
   /** @param {readonly Route[]} routes */
-  #use(routes) {
+  #setRoutes(routes) {
     this.#routes = routes
     this.matcher = new RouteMatcher(routes)
   }
 
-  #change() {
-    return this.#publishing && this.#inTurn(() => this.#publishAll())
+  #schedulePublish() {
+    return this.#publishing && this.#enqueue(() => this.#publishAll())
   }
 
   /** @param {() => Promise<void>} publish */
-  #inTurn(publish) {
+  #enqueue(publish) {
     const publishing = /** @type {Promise<void>} */ (this.#publishing).then(publish)
     this.#publishing = publishing.catch(() => {})
     return publishing
@@ -83,16 +86,16 @@ export class RouteRegistry {
       await this.#publish(routes)
       this.#published = routes
     } catch (cause) {
-      // Other changes go on without what is new here.
-      const refused = routes.filter((route) => !this.#published.includes(route))
-      this.#use(this.#routes.filter((route) => !refused.includes(route)))
+      // Remove the new routes, so that later changes can succeed without them.
+      const rejected = routes.filter((route) => !this.#published.includes(route))
+      this.#setRoutes(this.#routes.filter((route) => !rejected.includes(route)))
       throw cause
     }
   }
 }
 
 /**
- * Equal for routes that take the same requests: the names of parameters make no difference.
+ * Returns a key that is equal for routes that match the same requests. It ignores parameter names.
  * @param {RouteKey} route
  */
 export function keyOf({ method, host, path }) {

@@ -3,7 +3,7 @@ import type { Duration, Schema } from './index-types.js'
 export type RouteBuilders = {
   readonly [Method in 'get' | 'head' | 'post' | 'put' | 'patch' | 'delete' | 'options']: AddRoute
 } & {
-  /** For any method. */
+  /** Defines a route for any method. */
   readonly all: AddRoute
 }
 
@@ -17,35 +17,39 @@ type AddRoute = {
 }
 
 /**
- * What it returns is sent as JSON, `undefined` as 204, and a `Response` as it is. To refuse, throw
- * an `HttpError` or a `CallError`; of other errors the client learns only that there was one.
+ * A request handler. Its result is sent as JSON, `undefined` as 204, and a `Response` unchanged. To
+ * return an error, throw an `HttpError` or a `CallError`. The details of other errors are hidden
+ * from the client.
  */
 export type Handler<Input> = (input: Input) => unknown
 
 /**
- * Schemas for parts of the request. Without one the part is in `request` alone. Texts stay texts:
- * `z.coerce.number()` makes numbers of them.
+ * The options of a route, mostly schemas for parts of the request. A part without a schema is
+ * available only through `request`. Values are strings, so use `z.coerce.number()` for numbers.
  */
 export type RouteOptions = {
-  /** The `{name}` parts of the path; texts if absent. */
+  /** The schema of the path's `{name}` parameters. Without it, they are strings. */
   readonly params?: Schema
-  /** What is given several times is a list. */
+  /** The schema of the query. A repeated parameter is an array. */
   readonly query?: Schema
-  /** By their names in lowercase. */
+  /** The schema of the headers, with lowercase names. */
   readonly headers?: Schema
   readonly cookies?: Schema
-  /** JSON. */
+  /** The schema of the JSON body. */
   readonly body?: Schema
-  /** Only requests to this host. */
+  /** Limits the route to requests for this host. */
   readonly host?: string
-  /** When the client gets a 504. */
+  /** The time after which the client gets a 504. */
   readonly timeout?: Duration
-  /** Such as `'1MB'`: 4 MB if absent for a body with a schema, no limit for others. */
+  /**
+   * The body size limit, such as `'1MB'`. The default is 4 MB with a body schema, and unlimited
+   * without.
+   */
   readonly maxBody?: number | string
 }
 
 export type RouteInput<Path extends string, Options> = {
-  /** The request itself, for all that has no schema: a body can be read from it as it comes. */
+  /** The raw request, for the parts without a schema. Its body can be streamed. */
   readonly request: Request
   readonly params: Options extends { readonly params: Schema<unknown, infer Checked> }
     ? Checked
@@ -60,7 +64,7 @@ export type RouteInput<Path extends string, Options> = {
     : never
 }
 
-/** `{id}`, `:id`, and `*` for the rest. */
+/** The parameter names in a path: `{id}`, `:id`, and `*` for the rest. */
 type NameIn<Path extends string> = Path extends `${infer Part}/${infer Rest}`
   ? NameIn<Part> | NameIn<Rest>
   : Path extends `{${infer Name}}` | `:${infer Name}`
@@ -69,26 +73,26 @@ type NameIn<Path extends string> = Path extends `${infer Part}/${infer Rest}`
       ? '*'
       : never
 
-/** As the platform sees it. */
+/** A route in the normalized form that the platform uses. */
 export type Route = {
-  /** Undefined: any. */
+  /** The HTTP method, or undefined for any method. */
   readonly method: string | undefined
-  /** With `{name}` for one part, also where it was written as `:name`. */
+  /** The path pattern. Parameters are written as `{name}`, even if they were given as `:name`. */
   readonly path: string
   readonly host: string | undefined
   readonly timeoutMs: number | undefined
   readonly bodyBytesMax: number | undefined
-  /** Rejects with errors that are not for the client. */
+  /** Handles a request. Rejects with errors that are not meant for the client. */
   answer(request: Request, params: Readonly<Record<string, string>>): Promise<Response>
 }
 
 export type HttpRoutes = {
   /**
-   * Routes requests to this slice; the blueprint requires `http-routing`. Those of `start` count
-   * from when it has resolved, and it fails when another slice has one of them. Later this resolves
-   * when they count, and rejects with a `CallError`.
+   * Routes requests to this slice. The blueprint must require `http-routing`. Routes registered
+   * during `start` become active when it resolves, and the start fails if another slice has one of
+   * them. Later calls resolve when the routes are active, or reject with a `CallError`.
    */
   register(...routes: readonly Route[]): Promise<void>
-  /** Takes routes back, by their method, host and path. */
+  /** Removes routes, identified by method, host and path. */
   unregister(...routes: readonly Pick<Route, 'method' | 'host' | 'path'>[]): Promise<void>
 }

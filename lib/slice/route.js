@@ -1,17 +1,17 @@
-/** What an author registers as a route. */
+/** Builders for the HTTP routes that a slice registers. */
 import { domainToASCII } from 'node:url'
 import { bytesOf, msOf } from './quantity.js'
 import { HttpError, problem, refusalOf, responseOf } from './reply.js'
-import { bounded, READERS } from './request-parts.js'
+import { READERS, withBodyLimit } from './request-parts.js'
 
 /** @import { Schema } from './index-types.js' */
 /** @import { RequestPart, Validation } from './internal.js' */
 /** @import { Handler, Route, RouteBuilders, RouteOptions } from './route-types.js' */
 
 /**
- * Answers requests from outside: `route.get('/api/orders/{orderId}', ({ params }) => …)`. In a path
- * `{name}` stands for any one part, and `/shop/*` is `/shop` with everything below it. Register
- * routes with `context.http.register`.
+ * Defines HTTP routes: `route.get('/api/orders/{orderId}', ({ params }) => …)`. In a path, `{name}`
+ * matches any one segment, and `/shop/*` matches `/shop` and everything below it. Register routes
+ * with `context.http.register`.
  * @type {RouteBuilders}
  */
 export const route = {
@@ -49,48 +49,49 @@ function routeOf(method, givenPath, ...given) {
   const path = pathOf(givenPath)
   const { host, timeout, maxBody, ...schemas } = options
   const limits = { timeoutMs: msOf(timeout), bodyBytesMax: bytesOf(maxBody) }
-  const known = { method, path, host: host && domainToASCII(host), ...limits }
+  const definition = { method, path, host: host && domainToASCII(host), ...limits }
   const unknown = Object.keys(schemas).find((key) => !Object.hasOwn(READERS, key))
-  const fault = [
+  const mistake = [
     typeof handler !== 'function' && 'the last argument must be the handler function',
     unknown !== undefined && `unknown option '${unknown}'; valid options: ${OPTIONS}`,
-    known.host === '' && `'${host}' is not a host name such as 'shop.example'`,
+    definition.host === '' && `'${host}' is not a host name such as 'shop.example'`,
     timeout !== undefined && !limits.timeoutMs && `'${timeout}' is not a duration such as '2s'`,
     maxBody !== undefined && !limits.bodyBytesMax && `'${maxBody}' is not a size such as '1MB'`,
     schemas.body !== undefined &&
       WITHOUT_BODY.includes(method) &&
       `a body schema is not allowed, because ${method} requests have no body`,
   ].find(Boolean)
-  if (fault) throw new TypeError(`${method ?? 'any method'} ${path}: ${fault}`)
+  if (mistake) throw new TypeError(`${method ?? 'any method'} ${path}: ${mistake}`)
   /** @type {Route['answer']} */
   const run = async (request, params) => {
     const { input, errors } = await inputOf(schemas, request, params, limits.bodyBytesMax)
-    return errors.length === 0 ? responseOf(await handler(input)) : refusalFor(errors)
+    return errors.length === 0 ? responseOf(await handler(input)) : validationProblem(errors)
   }
   /** @type {Route['answer']} */
   const answer = (request, params) =>
-    within(limits.timeoutMs, run(request, params)).catch(refusalOf)
-  return { ...known, answer }
+    withTimeout(limits.timeoutMs, run(request, params)).catch(refusalOf)
+  return { ...definition, answer }
 }
 
 const OPTIONS = [...Object.keys(READERS), 'host', 'timeout', 'maxBody'].join(', ')
 
 /**
- * `/orders/:id` is `/orders/{id}`, as the platform writes it.
+ * Validates a path, and normalizes `/orders/:id` to the platform's form `/orders/{id}`.
  * @param {string} given
  */
 function pathOf(given) {
   const path = given.replace(/(?<=\/):(\w+)(?=\/|$)/g, '{$1}')
-  const rest = path.replace(/(?<=\/)\{[A-Za-z_][\w-]*\}(?=\/|$)/g, '')
-  const isValid = /^\/(?:[^*?#\s{}]*|(?:[^*?#\s{}]*\/)?\*)$/.test(rest)
-  if (isValid && (rest === path || !path.endsWith('*'))) return path
+  const withoutParameters = path.replace(/(?<=\/)\{[A-Za-z_][\w-]*\}(?=\/|$)/g, '')
+  const isValid = /^\/(?:[^*?#\s{}]*|(?:[^*?#\s{}]*\/)?\*)$/.test(withoutParameters)
+  const mixesParametersAndWildcard = withoutParameters !== path && path.endsWith('*')
+  if (isValid && !mixesParametersAndWildcard) return path
   const forms =
     '"/orders", "/orders/{id}" to match one segment, or "/orders/*" to match all subpaths'
   throw new TypeError(`"${given}" is not a valid route path: write ${forms}`)
 }
 
 /**
- * What the handler gets, or what the schemas refuse.
+ * Reads and validates the request's parts. Returns the handler's input and the validation errors.
  * @param {Pick<RouteOptions, RequestPart>} schemas
  * @param {Request} request
  * @param {Record<string, string>} params
@@ -99,7 +100,7 @@ function pathOf(given) {
 async function inputOf(schemas, request, params, bodyBytesMax) {
   const isBodyRead = schemas.body !== undefined
   /** @type {Record<string, unknown>} */
-  const input = { request: isBodyRead ? request : bounded(request, bodyBytesMax), params }
+  const input = { request: isBodyRead ? request : withBodyLimit(request, bodyBytesMax), params }
   const errors = []
   for (const [part, schema] of /** @type {[RequestPart, Schema][]} */ (Object.entries(schemas))) {
     const given = await READERS[part](request, { params, bodyBytesMax })
@@ -115,17 +116,17 @@ async function inputOf(schemas, request, params, bodyBytesMax) {
 }
 
 /** @param {{ field: string, detail: string }[]} errors */
-function refusalFor(errors) {
+function validationProblem(errors) {
   const detail = errors.map(({ field, detail }) => `${field}: ${detail}`).join('; ')
   return problem(400, detail, { errors })
 }
 
 /**
  * @param {number | undefined} timeoutMs
- * @param {Promise<Response>} answering
+ * @param {Promise<Response>} response
  */
-async function within(timeoutMs, answering) {
-  if (timeoutMs === undefined) return answering
+async function withTimeout(timeoutMs, response) {
+  if (timeoutMs === undefined) return response
   /** @type {NodeJS.Timeout | undefined} */
   let timer
   /** @type {Promise<never>} */
@@ -133,5 +134,5 @@ async function within(timeoutMs, answering) {
     const refusal = new HttpError(504, `The request timed out after ${timeoutMs} ms.`)
     timer = setTimeout(reject, timeoutMs, refusal)
   })
-  return Promise.race([answering, expired]).finally(() => clearTimeout(timer))
+  return Promise.race([response, expired]).finally(() => clearTimeout(timer))
 }

@@ -1,4 +1,4 @@
-/** The listener's side of the connections between the processes of a service. */
+/** The accepting side of the connections between the processes of a service. */
 import { createServer as createTlsServer } from 'node:tls'
 import { preSharedServerOptions } from './pre-shared-key.js'
 import {
@@ -12,13 +12,13 @@ import {
   PEER_HELLO,
   refuse,
 } from './service-peers.js'
-import { readStart, within } from './service-socket.js'
+import { readStart, withSocketTimeout } from './service-socket.js'
 
 /** @import { Socket } from 'node:net' */
 /** @import { MaybeTlsSocket } from './internal.js' */
 /** @import { ListenerOptions, ListenerView } from './service-types.js' */
 
-/** The caller of a heartbeat connection has given it up long before. */
+/** Idle timeout of a heartbeat connection. Its peer gives up on it much earlier. */
 const ECHO_IDLE_MS = 30_000
 
 export class PeerAcceptor {
@@ -32,9 +32,9 @@ export class PeerAcceptor {
    * The connections that were accepted without encryption.
    * @type {Set<Socket>}
    */
-  #clear = new Set()
+  #unencrypted = new Set()
   /**
-   * Listens nowhere: it is handed its sockets.
+   * The TLS server for pre-shared keys. It does not listen, and is handed its sockets.
    * @type {import('node:tls').Server | undefined}
    */
   #keyServer
@@ -51,10 +51,10 @@ export class PeerAcceptor {
   /** @param {ListenerView} view */
   use(view) {
     this.#view = view
-    if (!allowsClear(view)) for (const socket of this.#clear) socket.destroy()
+    if (!allowsClear(view)) for (const socket of this.#unencrypted) socket.destroy()
   }
 
-  /** The first bytes by which peers are told from clients; none while no peer is accepted. */
+  /** Returns the opening messages that identify a peer. Empty while no peers are accepted. */
   get hellos() {
     const { peerSecret, isAlone, links } = this.#view
     if (!this.#options.acceptPeer || isAlone || peerSecret === undefined) return []
@@ -62,7 +62,7 @@ export class PeerAcceptor {
   }
 
   /**
-   * Takes a socket from which `hello` was read.
+   * Accepts a socket from which `hello` has been read.
    * @param {MaybeTlsSocket} socket
    * @param {Buffer} hello
    */
@@ -71,30 +71,31 @@ export class PeerAcceptor {
     else void this.#authenticate(socket, hello, socket.authorized === true)
   }
 
-  /** Ends the heartbeats, for which nobody has to wait. */
+  /** Closes the heartbeat connections, which need no graceful shutdown. */
   close() {
     for (const socket of this.#echoes) socket.destroy()
   }
 
   /** @param {MaybeTlsSocket} socket */
   #startTls(socket) {
-    if (this.#view.tls?.cluster !== undefined || socket.encrypted) return this.#refuseForm(socket)
+    if (this.#view.tls?.cluster !== undefined || socket.encrypted)
+      return this.#rejectWrongEncryption(socket)
     const keys = () => this.#view.links?.keys ?? []
     this.#keyServer ??= createTlsServer({
       ...preSharedServerOptions(keys),
       handshakeTimeout: HANDSHAKE_TIMEOUT_MS,
     })
-      .on('secureConnection', (secure) => void this.#readHello(secure))
+      .on('secureConnection', (secure) => void this.#acceptSecure(secure))
       .on('tlsClientError', (_cause, secure) => secure.destroy())
     offerKeys(socket, keys())
     this.#keyServer.emit('connection', socket)
   }
 
   /** @param {Socket} socket */
-  async #readHello(socket) {
+  async #acceptSecure(socket) {
     socket.on('error', () => {})
-    const reading = readStartOf(socket, [PEER_HELLO, ECHO_HELLO])
-    const { hello } = await within(HANDSHAKE_TIMEOUT_MS, socket, reading)
+    const reading = readHello(socket, [PEER_HELLO, ECHO_HELLO])
+    const { hello } = await withSocketTimeout(HANDSHAKE_TIMEOUT_MS, socket, reading)
     if (hello === undefined) socket.destroy()
     else await this.#authenticate(socket, hello, true)
   }
@@ -105,13 +106,19 @@ export class PeerAcceptor {
    * @param {boolean} isBound
    */
   async #authenticate(socket, hello, isBound) {
-    if (!isBound && this.#requiresTls()) return this.#refuseForm(socket)
-    const own = { secret: /** @type {string} */ (this.#view.peerSecret), boot: this.#boot, isBound }
-    if (!(await within(HANDSHAKE_TIMEOUT_MS, socket, challengeCaller(socket, own)))) return
+    if (!isBound && this.#requiresTls()) return this.#rejectWrongEncryption(socket)
+    const credentials = {
+      secret: /** @type {string} */ (this.#view.peerSecret),
+      boot: this.#boot,
+      isBound,
+    }
+    const challenge = challengeCaller(socket, credentials)
+    const isAuthenticated = await withSocketTimeout(HANDSHAKE_TIMEOUT_MS, socket, challenge)
+    if (!isAuthenticated) return
     socket.setKeepAlive(true, KEEP_ALIVE_MS)
-    if (!isBound) keepWhileOpen(this.#clear, socket)
+    if (!isBound) trackUntilClosed(this.#unencrypted, socket)
     if (hello === PEER_HELLO) return this.#options.acceptPeer?.(socket)
-    keepWhileOpen(this.#echoes, socket)
+    trackUntilClosed(this.#echoes, socket)
     socket.setTimeout(ECHO_IDLE_MS, () => socket.destroy()).pipe(socket)
   }
 
@@ -121,33 +128,33 @@ export class PeerAcceptor {
   }
 
   /** @param {Socket} socket */
-  #refuseForm(socket) {
+  #rejectWrongEncryption(socket) {
     const proof = this.#view.tls?.cluster === undefined ? 'key' : 'certificate'
     refuse(socket, `ERR peers need TLS with a ${proof} that this cluster trusts`)
   }
 }
 
 /**
- * Reads one of `hellos` from a socket, if it begins with one. `first` has the bytes that have come,
- * which are otherwise unread; it is undefined when the socket has closed.
+ * Consumes one of `hellos` if the socket begins with it, and nothing otherwise. `first` holds the
+ * bytes received so far, or is undefined if the socket closed.
  * @param {Socket} socket
  * @param {Buffer[]} hellos
  */
-export async function readStartOf(socket, hellos) {
+export async function readHello(socket, hellos) {
   const first = await readStart(socket, (bytes) => {
-    const hello = helloLike(bytes, hellos)
+    const hello = matchHello(bytes, hellos)
     if (hello === undefined) return 0
     return bytes.length < hello.length ? undefined : hello.length
   })
-  return { first, hello: first && helloLike(first, hellos) }
+  return { first, hello: first && matchHello(first, hellos) }
 }
 
 /**
- * The hello with which these bytes begin, or may yet.
+ * Returns the hello that `bytes` begins with, or is a prefix of.
  * @param {Buffer} bytes
  * @param {Buffer[]} hellos
  */
-function helloLike(bytes, hellos) {
+function matchHello(bytes, hellos) {
   return hellos.find((hello) => {
     const length = Math.min(bytes.length, hello.length)
     return hello.compare(bytes, 0, length, 0, length) === 0
@@ -158,7 +165,7 @@ function helloLike(bytes, hellos) {
  * @param {Set<Socket>} sockets
  * @param {Socket} socket
  */
-function keepWhileOpen(sockets, socket) {
+function trackUntilClosed(sockets, socket) {
   sockets.add(socket)
   socket.on('close', () => sockets.delete(socket))
 }

@@ -1,6 +1,6 @@
 /**
- * The link to the process of one other node: the connections to it, and one more for heartbeats.
- * Time is counted in ticks, so that a process which was busy itself blames no peer.
+ * The link to the process on one other node: its data connections, plus one for heartbeats. Time is
+ * counted in ticks, so that a stall of this process is not mistaken for a peer failure.
  */
 import { reasonOf } from './service-peers.js'
 
@@ -9,30 +9,35 @@ import { reasonOf } from './service-peers.js'
 
 export const TICK_MS = 1_000
 
-/** Then the link is reported as failing. A process that restarts is back sooner. */
+/** Silence after which the link is reported as failing. A restarting process is back sooner. */
 const FAILING_TICKS = 5
 
-/** Then the connections are given up. Longer than a script may keep the caches from answering. */
+/**
+ * Silence after which connections are closed. It exceeds the time that a script may block a cache.
+ */
 const DEADLINE_TICKS = 15
 
-/** A connection may have received its last bytes this much later than the last heartbeat. */
+/** Tolerance for a connection whose last bytes arrived after the last heartbeat response. */
 const SLACK_TICKS = 2
 
-/** Open connections say nothing of new ones, which need a name, a port and a certificate. */
+/**
+ * Interval of connection probes. An open connection does not show that DNS, the port and the
+ * certificate still work for new connections.
+ */
 const PROBE_TICKS = 30
 
-/** More than one packet of Ethernet, so that a path which loses large packets is noticed. */
+/** Heartbeat payload. It exceeds an Ethernet frame, to detect paths that drop large packets. */
 const HEARTBEAT = Buffer.alloc(2_048)
 
 export class Link {
   address
   /**
-   * Opens a connection to the peer's echo; undefined for a peer that has none.
+   * Opens a heartbeat connection, which the peer echoes. Undefined if the peer does not support it.
    * @type {ConnectEcho | undefined}
    */
   connectEcho
   /**
-   * By socket: `bytesRead` at the last tick, and the ticks since it has grown.
+   * The watched connections, with `bytesRead` at the last tick and the ticks since it last grew.
    * @type {Map<Socket, WatchedConnection>}
    */
   #connections = new Map()
@@ -40,35 +45,37 @@ export class Link {
   #echo
   #awaitedBytes = 0
   #unansweredTicks = 0
-  /** Since a heartbeat was answered, on whichever connection. */
+  /** Ticks since the last heartbeat response on any connection. */
   #silentTicks = 0
-  #hasAnswered = false
+  #hasResponded = false
   /** @type {AbortController | undefined} */
   #attempt
   #ticksToProbe = 0
   /**
-   * Why the last attempt has failed, and the ticks since the first of a row.
+   * The error of the last connection attempt. `#failedTicks` counts from the first failure in a
+   * row.
    * @type {string | undefined}
    */
-  #refusal
-  #refusedTicks = 0
+  #connectError
+  #failedTicks = 0
 
   /** @param {string} address */
   constructor(address) {
     this.address = address
   }
 
-  /** `{ failure }`, or `{}` while it works; undefined as long as that is not known. */
+  /** Returns `{ failure }` for a failing link, `{}` for a healthy link, or undefined if unknown. */
   get state() {
     if (this.connectEcho === undefined) return undefined
-    if (Math.max(this.#silentTicks, this.#refusedTicks) > FAILING_TICKS) {
-      return { failure: this.#refusal ?? 'it is not responding' }
+    if (Math.max(this.#silentTicks, this.#failedTicks) > FAILING_TICKS) {
+      return { failure: this.#connectError ?? 'it is not responding' }
     }
-    return this.#hasAnswered ? {} : undefined
+    return this.#hasResponded ? {} : undefined
   }
 
   /**
-   * Closes the socket when the link, or with `answersRegularly` the socket itself, goes silent.
+   * Closes the socket when the link goes silent. With `answersRegularly`, it also closes the socket
+   * when only that socket goes silent.
    * @param {Socket} socket
    * @param {boolean | undefined} answersRegularly
    */
@@ -78,7 +85,7 @@ export class Link {
     socket.on('close', () => this.#connections.delete(socket))
   }
 
-  /** Checks with the next tick whether new connections can be made. */
+  /** Schedules a connection probe for the next tick. */
   probeSoon() {
     this.#ticksToProbe = 0
   }
@@ -89,14 +96,14 @@ export class Link {
     this.#closeSilent()
   }
 
-  /** Forgets what they have shown, too. */
+  /** Stops the heartbeats, and resets the link's health state. */
   stopHeartbeats() {
     this.#attempt?.abort()
     this.#echo?.destroy()
     this.#silentTicks = 0
-    this.#hasAnswered = false
-    this.#refusal = undefined
-    this.#refusedTicks = 0
+    this.#hasResponded = false
+    this.#connectError = undefined
+    this.#failedTicks = 0
   }
 
   closeConnections() {
@@ -105,10 +112,15 @@ export class Link {
 
   #beat() {
     this.#silentTicks++
-    if (this.#refusal !== undefined) this.#refusedTicks++
-    if (this.#awaitedBytes <= 0) this.#sendHeartbeat()
-    else if (++this.#unansweredTicks >= DEADLINE_TICKS - 1) this.#echo?.destroy()
-    const isDue = --this.#ticksToProbe <= 0 || !this.#hasEcho
+    if (this.#connectError !== undefined) this.#failedTicks++
+    if (this.#awaitedBytes <= 0) {
+      this.#sendHeartbeat()
+    } else {
+      this.#unansweredTicks++
+      if (this.#unansweredTicks >= DEADLINE_TICKS - 1) this.#echo?.destroy()
+    }
+    this.#ticksToProbe--
+    const isDue = this.#ticksToProbe <= 0 || !this.#hasEcho
     if (isDue && this.#attempt === undefined) void this.#connect()
   }
 
@@ -128,15 +140,15 @@ export class Link {
     this.#attempt = attempt
     try {
       const { socket } = await /** @type {ConnectEcho} */ (this.connectEcho)(attempt.signal)
-      this.#refusal = undefined
-      this.#refusedTicks = 0
+      this.#connectError = undefined
+      this.#failedTicks = 0
       this.#ticksToProbe = PROBE_TICKS
-      // The open connection stays, since only it can show that a firewall has forgotten the others.
+      // Keep the old connection: only it can reveal that a firewall has dropped connection state.
       if (this.#hasEcho || attempt.signal.aborted) socket.destroy()
       else this.#useEcho(socket)
     } catch (thrown) {
       if (!attempt.signal.aborted)
-        this.#refusal = reasonOf(/** @type {Error} */ (thrown).cause ?? thrown)
+        this.#connectError = reasonOf(/** @type {Error} */ (thrown).cause ?? thrown)
     } finally {
       this.#attempt = undefined
     }
@@ -149,12 +161,12 @@ export class Link {
       this.#awaitedBytes -= length
       if (this.#awaitedBytes > 0) return
       this.#silentTicks = 0
-      this.#hasAnswered = true
+      this.#hasResponded = true
     })
     this.#sendHeartbeat()
   }
 
-  /** A connection that still receives something is spared: it was made after the fault. */
+  /** Closes dead connections. A connection that still receives data was made after the failure. */
   #closeSilent() {
     const isLinkSilent = this.#silentTicks >= DEADLINE_TICKS
     for (const [socket, watched] of this.#connections) {

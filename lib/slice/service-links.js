@@ -1,26 +1,26 @@
-/** The links of a process to those of the other nodes. */
+/** The links from a service process to its peers on other nodes. */
 import { Link, TICK_MS } from './service-link.js'
-import { allowsClear, connectInBestForm, connectOnce, ECHO_HELLO } from './service-peers.js'
+import { allowsClear, connectOnce, connectWithFallback, ECHO_HELLO } from './service-peers.js'
 
 /** @import { LinkReport, ServiceMember } from './feed.js' */
 /** @import { ConnectOptions, LinksOptions, LinksView, PeerAddress } from './service-types.js' */
 /** @import { PeerConnection } from './service-types.js' */
 
-/** The node refuses a report with a longer text. */
+/** Length limit of a failure text. The node rejects a report with a longer text. */
 const FAILURE_LENGTH_MAX = 300
 
 /**
- * The links to the processes of this service on the other nodes, at the addresses in their
- * statuses. Each has a heartbeat every second. After five seconds without an answer the cluster's
- * status names the link; after 15 its silent connections are closed, so that their users connect
- * again. The descriptor needs a table `[links]`.
+ * The links to this service's processes on other nodes, at the addresses in their statuses. Each
+ * link sends a heartbeat every second. After five seconds without a response, the cluster status
+ * reports the link. After 15 seconds, its silent connections are closed, so that their users
+ * reconnect. The descriptor needs a `[links]` table.
  */
 export class PeerLinks {
   #options
   /** @type {LinksView} */
   #view = {}
   /**
-   * By node: `link`, and the `boot` of the process there.
+   * The link to each node, and the `boot` of the process there.
    * @type {Map<string, { link: Link, boot: string | undefined }>}
    */
   #peers = new Map()
@@ -35,13 +35,13 @@ export class PeerLinks {
     this.#options = options
   }
 
-  /** Whether a process takes part that may not be able to encrypt. */
+  /** Reports whether the cluster has a process that may not support encryption. */
   get allowsClear() {
     return allowsClear(this.#view)
   }
 
   /**
-   * Call it with each view of the feed.
+   * Updates the peers. Call it with each view from the feed.
    * @param {LinksView} view
    */
   use(view) {
@@ -49,14 +49,14 @@ export class PeerLinks {
     if (this.#isClosed) return
     const others = (view.members ?? []).filter(({ node }) => node !== view.self)
     for (const node of this.#peers.keys()) {
-      if (others.every((member) => member.node !== node)) this.#forget(node)
+      if (others.every((member) => member.node !== node)) this.#removePeer(node)
     }
-    for (const member of others) this.#follow(member)
+    for (const member of others) this.#updatePeer(member)
     if (this.#peers.size > 0) this.#timer ??= setInterval(() => this.#tick(), TICK_MS).unref()
   }
 
   /**
-   * As `connectToPeer`, and the link watches the connection.
+   * Connects like `connectToPeer`, and watches the connection for silence.
    * @param {PeerAddress} peer
    * @param {ConnectOptions} [options]
    * @returns {Promise<PeerConnection>}
@@ -64,7 +64,7 @@ export class PeerLinks {
   async connect(peer, options = {}) {
     const { connectToOlder } = this.#options
     try {
-      const connected = await connectInBestForm(this.#view, peer, { ...options, connectToOlder })
+      const connected = await connectWithFallback(this.#view, peer, { ...options, connectToOlder })
       this.#linkTo(peer.address)?.watch(connected.socket, options.answersRegularly)
       return connected
     } catch (cause) {
@@ -73,7 +73,7 @@ export class PeerLinks {
     }
   }
 
-  /** Ends the heartbeats and the reports. Connections stay open. */
+  /** Stops the heartbeats and the reports. Connections stay open. */
   close() {
     this.#isClosed = true
     clearInterval(this.#timer)
@@ -81,14 +81,15 @@ export class PeerLinks {
   }
 
   /**
-   * A node that restarts has no status for a moment, while its process goes on.
+   * Creates or updates the link to a member. A restarting node briefly has no status while its
+   * process keeps running, so the last known address is kept.
    * @param {ServiceMember} member
    */
-  #follow({ node, status }) {
+  #updatePeer({ node, status }) {
     const known = this.#peers.get(node)
     const { address = known?.link.address, boot = known?.boot } = status ?? {}
     if (address === undefined) return
-    if (known !== undefined && known.link.address !== address) this.#forget(node)
+    if (known !== undefined && known.link.address !== address) this.#removePeer(node)
     const link = this.#peers.get(node)?.link ?? new Link(address)
     if (known?.boot !== boot) link.stopHeartbeats()
     this.#peers.set(node, { link, boot })
@@ -100,7 +101,7 @@ export class PeerLinks {
   }
 
   /** @param {string} node */
-  #forget(node) {
+  #removePeer(node) {
     const { link } = /** @type {{ link: Link }} */ (this.#peers.get(node))
     link.stopHeartbeats()
     link.closeConnections()

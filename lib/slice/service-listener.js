@@ -1,38 +1,38 @@
-/** The listener of a service: clients with and without TLS, and its peers, on one port. */
+/** The listener of a service, which serves TLS clients, plain clients and peers on one port. */
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { createServer } from 'node:net'
 import { createServer as createTlsServer } from 'node:tls'
-import { PeerAcceptor, readStartOf } from './service-acceptor.js'
+import { PeerAcceptor, readHello } from './service-acceptor.js'
 import {
   clusterContextOf,
   HANDSHAKE_TIMEOUT_MS,
   KEY_HELLO,
   PEER_SERVER_NAME,
 } from './service-peers.js'
-import { within } from './service-socket.js'
+import { withSocketTimeout } from './service-socket.js'
 
 /** @import { AddressInfo, Socket } from 'node:net' */
 /** @import { BoundListener, NodeTls } from './feed.js' */
 /** @import { MaybeTlsSocket } from './internal.js' */
 /** @import { ListenerOptions, ListenerView } from './service-types.js' */
 
-/** For each address. Each takes a file descriptor, and two when it is forwarded. */
+/** Connection limit per address. Each takes one file descriptor, or two if it is forwarded. */
 const CONNECTIONS_MAX = 10_000
 
-/** For a client's first byte. Pools open connections ahead of their use. */
+/** Timeout for a client's first byte. Connection pools connect before they have a request. */
 const FIRST_BYTE_TIMEOUT_MS = 60_000
 
 /** The first byte of a TLS handshake. */
 const TLS_HANDSHAKE = 0x16
 
 /**
- * Accepts clients with and without TLS, and the service's own processes, on one port. Clients speak
- * first, within a minute; a handshake may take ten seconds.
+ * Accepts TLS clients, plain clients and the service's own processes on one port. Clients must send
+ * first, within a minute. A handshake may take ten seconds.
  */
 export class ServiceListener {
   /**
-   * The random name of this process. Report it as `status.boot`, with the listener's address.
+   * The random id of this process. Report it as `status.boot`, along with the listener's address.
    * @readonly
    */
   boot = randomBytes(16).toString('hex')
@@ -40,14 +40,14 @@ export class ServiceListener {
   /** @type {import('node:net').Server[]} */
   #servers = []
   /**
-   * Also those that have sent nothing yet, or are in a handshake.
+   * All open sockets, including those that have sent nothing yet or are in a handshake.
    * @type {Set<Socket>}
    */
   #sockets = new Set()
   /** @type {NodeTls} */
   #tls = {}
   /**
-   * Listens nowhere: it is handed its sockets. Undefined without a certificate.
+   * The TLS server, or undefined without a certificate. It does not listen, and is handed sockets.
    * @type {import('node:tls').Server | undefined}
    */
   #tlsServer
@@ -60,9 +60,9 @@ export class ServiceListener {
   }
 
   /**
-   * Call it with each view of the feed; it counts for new connections. With `subscribe = ["tls"]`
-   * clients get the certificate of the node's HTTP server, or else that of the cluster, and in a
-   * cluster with TLS peers need it too.
+   * Applies a view to new connections. Call it with each view from the feed. With `subscribe =
+   * ["tls"]`, clients get the node's HTTP certificate, or else the cluster certificate. In a
+   * cluster with TLS, peers need that subscription too.
    * @param {ListenerView} view
    */
   use(view) {
@@ -74,7 +74,8 @@ export class ServiceListener {
   }
 
   /**
-   * Resolves with the last port. Rejects with the system's reason and what to do.
+   * Listens on all addresses, and resolves with the last port. Rejects with the system error and
+   * advice on how to fix it.
    * @param {BoundListener['bind']} bind
    */
   async listen(bind) {
@@ -82,12 +83,12 @@ export class ServiceListener {
     for (const address of bind) {
       const server = createServer({ noDelay: true, keepAlive: true }, (socket) => {
         this.#track(socket)
-        void this.#open(socket)
+        void this.#dispatch(socket)
       })
       server.maxConnections = connectionsMax
       await once(server.listen(address), 'listening').catch(({ code, message }) => {
-        const stop = code === 'EADDRINUSE' ? 'stop the program that uses it, or ' : ''
-        throw new Error(`${message}; ${stop}set another port in [${section}] of aether.toml`)
+        const advice = code === 'EADDRINUSE' ? 'stop the program that uses it, or ' : ''
+        throw new Error(`${message}; ${advice}set another port in [${section}] of aether.toml`)
       })
       this.#servers.push(server)
     }
@@ -95,8 +96,8 @@ export class ServiceListener {
   }
 
   /**
-   * For a service whose port belongs to an HTTP server, instead of `listen`: takes the socket of a
-   * request that upgrades to `LINK_PROTOCOL`. That needs a view without the cluster's certificates.
+   * Accepts the socket of a request that upgrades to `LINK_PROTOCOL`. Use it instead of `listen` if
+   * an HTTP server owns the port. The view must not contain the cluster's certificates.
    * @param {Socket} socket
    */
   acceptUpgrade(socket) {
@@ -106,23 +107,23 @@ export class ServiceListener {
   }
 
   /**
-   * Stops listening at once. Cuts the connections that are still open after `graceMs`, or when
-   * `finished` settles before that, and resolves when none is left.
+   * Stops listening immediately. Destroys the remaining connections after `graceMs`, or earlier if
+   * `finished` settles. Resolves when all connections are closed.
    * @param {number} [graceMs]
    * @param {Promise<unknown>} [finished]
    */
   async close(graceMs = 0, finished) {
     this.#peers.close()
     const closed = Promise.all(this.#servers.map((it) => new Promise((done) => it.close(done))))
-    const cut = () => {
+    const destroySockets = () => {
       for (const socket of this.#sockets) socket.destroy()
     }
-    const timer = setTimeout(cut, graceMs)
-    finished?.then(cut, cut)
+    const timer = setTimeout(destroySockets, graceMs)
+    finished?.then(destroySockets, destroySockets)
     await closed
     clearTimeout(timer)
-    // Those of `acceptUpgrade` belong to no server here.
-    cut()
+    // Sockets from `acceptUpgrade` belong to none of the servers, so they may still be open.
+    destroySockets()
   }
 
   /** @param {Socket} socket */
@@ -134,38 +135,40 @@ export class ServiceListener {
   /** @param {NodeTls} tls */
   #createTlsServer({ cluster, http = cluster }) {
     if (http === undefined) return undefined
-    // Only where peers come: a browser that is asked for a certificate asks its user.
-    const forPeers = this.#options.acceptPeer && cluster ? clusterContextOf(cluster) : undefined
+    // Request a client certificate only if peers connect here, since browsers prompt for one.
+    const peerContext = this.#options.acceptPeer && cluster ? clusterContextOf(cluster) : undefined
     return createTlsServer({
       cert: http.certificate,
       key: http.key,
-      // No other authority, since a certificate that passes makes its holder a possible peer.
+      // Trust no other CA, since a valid client certificate identifies a potential peer.
       ca: cluster?.authority,
-      requestCert: forPeers !== undefined,
-      // Clients show a token instead.
+      requestCert: peerContext !== undefined,
+      // Clients authenticate with a token instead.
       rejectUnauthorized: false,
       handshakeTimeout: HANDSHAKE_TIMEOUT_MS,
-      SNICallback: (name, done) => done(null, name === PEER_SERVER_NAME ? forPeers : undefined),
+      SNICallback: (name, done) => done(null, name === PEER_SERVER_NAME ? peerContext : undefined),
     })
-      .on('secureConnection', (socket) => void this.#open(socket))
+      .on('secureConnection', (socket) => void this.#dispatch(socket))
       .on('tlsClientError', (_cause, socket) => socket.destroy())
   }
 
   /**
-   * A connection with TLS comes here twice: before its handshake, and after it.
+   * Dispatches a connection by its first bytes. A TLS connection is dispatched twice: before and
+   * after its handshake.
    * @param {MaybeTlsSocket} socket
    */
-  async #open(socket) {
+  async #dispatch(socket) {
     const { accept, allowsSilence } = this.#options
-    // The connection is closed then.
+    // Errors need no handling, because the socket closes after an error.
     socket.on('error', () => {})
     const mayBeTls = this.#tlsServer !== undefined && !socket.encrypted
     const { hellos } = this.#peers
     if (allowsSilence && !mayBeTls && hellos.length === 0) return accept(socket, Buffer.alloc(0))
-    const reading = readStartOf(socket, hellos)
-    const { first, hello } = await (allowsSilence
+    const reading = readHello(socket, hellos)
+    const start = allowsSilence
       ? reading
-      : within(FIRST_BYTE_TIMEOUT_MS, socket, reading))
+      : withSocketTimeout(FIRST_BYTE_TIMEOUT_MS, socket, reading)
+    const { first, hello } = await start
     if (first === undefined) return
     if (hello !== undefined) this.#peers.accept(socket, hello)
     else if (first[0] !== TLS_HANDSHAKE || socket.encrypted) accept(socket, first)

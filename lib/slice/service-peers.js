@@ -1,19 +1,20 @@
 /**
- * The handshake between the processes of a service. Its messages are in RESP, the protocol of Redis.
- * In a cluster with certificates it runs in mutual TLS. In others it begins with
+ * The handshake between the processes of a service. Its messages use RESP, the Redis protocol. In a
+ * cluster with certificates, it runs over mutual TLS. In other clusters it begins with
  *
  *     caller    `KEY_HELLO`
  *     listener  the identities of its pre-shared keys
  *
- * and goes on in TLS with one of these keys. Both sides then prove the secret of the service:
+ * and continues over TLS with one of these keys. Both sides then prove that they know the service's
+ * secret:
  *
  *     caller    aether.peer, or aether.echo for heartbeats
  *     listener  challenge: its boot and a nonce, in hex
  *     caller    aether.peer  HMAC(secret, challenge + binding)
  *     listener  its boot; over TLS also HMAC(secret, "server " + binding)
  *
- * Services up to 0.4.0 know neither keys nor heartbeats, and speak the second part in the clear.
- * The caches of 0.2.0 and 0.3.0 have a nonce alone as their challenge.
+ * Services up to 0.4.0 support neither keys nor heartbeats, and run the second part unencrypted.
+ * The cache service of 0.2.0 and 0.3.0 sends only a nonce as its challenge.
  */
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto'
 import { once } from 'node:events'
@@ -30,47 +31,48 @@ import { readStart } from './service-socket.js'
 /** @import { ConnectOptions, LinksOptions, PeerAddress } from './service-types.js' */
 /** @import { PeerConnection } from './service-types.js' */
 
-/** With it a peer asks for the cluster's certificate. No host has this name. */
+/** The SNI name with which a peer requests the cluster certificate. No real host has this name. */
 export const PEER_SERVER_NAME = 'peer.aether.invalid'
 
 /**
- * The value of the header `Upgrade` with which a peer begins.
+ * The value of the `Upgrade` header in a peer's first request.
  * @type {string}
  */
 export const LINK_PROTOCOL = 'aether-link'
 
-/** Asks for TLS with a pre-shared key. It is HTTP, so that it can share a port with HTTP alone. */
+/** Requests TLS with a pre-shared key. It is valid HTTP, so it also works on an HTTP-only port. */
 export const KEY_HELLO = Buffer.from(
   `OPTIONS * HTTP/1.1\r\nHost: ${PEER_SERVER_NAME}\r\n` +
     `Connection: upgrade\r\nUpgrade: ${LINK_PROTOCOL}\r\n\r\n`,
 )
 
-/** Begins a connection that the service gets. */
+/** The first message of a connection that is handed to the service. */
 export const PEER_HELLO = Buffer.from(`*1\r\n${bulk('aether.peer')}`)
 
-/** Begins a connection on which the listener sends everything back. */
+/** The first message of a heartbeat connection, on which the listener echoes everything. */
 export const ECHO_HELLO = Buffer.from(`*1\r\n${bulk('aether.echo')}`)
 
-/** Many round trips over a slow link. */
+/** Handshake timeout, which allows many round trips over a slow link. */
 export const HANDSHAKE_TIMEOUT_MS = 10_000
 
-/** Probes after this much quiet keep a firewall from forgetting the connection. */
+/** Idle time before TCP keep-alive probes, which keep firewalls from dropping the connection. */
 export const KEEP_ALIVE_MS = 10_000
 
-/** Longer than any reply, so that whoever listens in a peer's place fills no memory. */
+/** Size limit of a reply, so that an impostor on the peer's port cannot exhaust memory. */
 const REPLY_BYTES_MAX = 512
 
-/** A text or an error. */
+/** A RESP bulk string or error. */
 const REPLY = /^(?:\$\d+\r\n(.*)|-(.*))\r\n/
 
 /**
- * Parsing the certificates takes a millisecond, and each forwarded client makes a connection.
+ * Cache of TLS contexts. Parsing the certificates takes a millisecond, and each forwarded client
+ * opens a connection.
  * @type {WeakMap<object, SecureContext>}
  */
 const contexts = new WeakMap()
 
-/** The listener has not answered `KEY_HELLO` with its keys. */
-class WithoutKeys extends Error {}
+/** The listener did not respond to `KEY_HELLO` with its keys. */
+class NoKeysError extends Error {}
 
 /** @param {NonNullable<NodeTls['cluster']>} cluster */
 export function clusterContextOf(cluster) {
@@ -82,7 +84,7 @@ export function clusterContextOf(cluster) {
 }
 
 /**
- * Whether a process may take part that has no keys.
+ * Reports whether the cluster may have a process without keys, which cannot encrypt.
  * @param {PeerView} view
  */
 export function allowsClear({ links }) {
@@ -90,44 +92,47 @@ export function allowsClear({ links }) {
 }
 
 /**
- * Connects to the `ServiceListener` of another process of this service, and proves the secret
- * without sending it. The connection is encrypted with the cluster's certificates if the view has
- * them, and else with the keys of its `links`. Nothing watches it; `PeerLinks` does.
+ * Connects to the `ServiceListener` of another process of this service, and authenticates without
+ * sending the secret. The connection is encrypted with the cluster's certificates if the view has
+ * them, and otherwise with the keys in its `links`. Use `PeerLinks` for a monitored connection.
  *
- * Rejects after ten seconds at the latest; the `cause` has the system's `code`, if there is one.
- * `signal` gives up the attempt, and has no effect on the connection afterwards.
+ * Rejects after at most ten seconds. The error's `cause` has the system's `code`, if there is one.
+ * `signal` aborts the attempt, and has no effect once the connection is established.
  * @param {Pick<ServiceView, 'tls' | 'peerSecret' | 'links'>} view
  * @param {PeerAddress} peer
  * @param {AbortSignal} [signal]
  * @returns {Promise<PeerConnection>}
  */
 export function connectToPeer(view, peer, signal) {
-  return connectInBestForm(view, peer, { signal })
+  return connectWithFallback(view, peer, { signal })
 }
 
 /**
- * Encrypted, unless the peer cannot encrypt and the view allows that.
+ * Connects with encryption. Falls back to an unencrypted connection if the peer cannot encrypt and
+ * the view allows it.
  * @param {PeerView} view
  * @param {PeerAddress} peer
  * @param {ConnectOptions & { connectToOlder?: LinksOptions['connectToOlder'] }} options
  */
-export async function connectInBestForm(view, peer, options) {
+export async function connectWithFallback(view, peer, options) {
   const { peerSecret, tls, links } = view
   const { withoutTls, connectToOlder } = options
-  const inTheClear = () =>
+  const connectUnencrypted = () =>
     connectToOlder?.(peer, options) ?? connectOnce({ peerSecret }, peer, options)
-  if (withoutTls || (tls?.cluster ?? links) === undefined) return inTheClear()
+  const canEncrypt = (tls?.cluster ?? links) !== undefined
+  if (withoutTls || !canEncrypt) return connectUnencrypted()
   try {
     return await connectOnce(view, peer, options)
   } catch (thrown) {
-    if (/** @type {Error} */ (thrown).cause instanceof WithoutKeys && allowsClear(view))
-      return inTheClear()
+    const { cause } = /** @type {Error} */ (thrown)
+    if (cause instanceof NoKeysError && allowsClear(view)) return connectUnencrypted()
     throw thrown
   }
 }
 
 /**
- * With the certificates of the view, or else with its keys, or else in the clear.
+ * Makes one connection attempt: with the view's certificates, or else with its keys, or else
+ * unencrypted.
  * @param {PeerView} view
  * @param {PeerAddress} peer
  * @param {ConnectOptions & { hello?: Buffer }} options
@@ -151,10 +156,8 @@ export async function connectOnce({ peerSecret, tls, links }, peer, options) {
       socket = connectTls({ socket, ...preSharedClientOptions(key) }).on('error', () => {})
       await once(socket, 'secureConnect')
     }
-    return {
-      socket,
-      boot: await proveToListener(socket, hello, /** @type {string} */ (peerSecret), peer.boot),
-    }
+    const boot = await proveToListener(socket, hello, /** @type {string} */ (peerSecret), peer.boot)
+    return { socket, boot }
   } catch (thrown) {
     const cause = socket.errored ?? thrown
     socket.destroy()
@@ -166,7 +169,8 @@ export async function connectOnce({ peerSecret, tls, links }, peer, options) {
 }
 
 /**
- * The errors of OpenSSL have a short `reason`, and those for several addresses only a `code`.
+ * Returns a short reason for an error. OpenSSL errors have a `reason`, and errors from connecting
+ * to several addresses have only a `code`.
  * @param {unknown} error
  */
 export function reasonOf(error) {
@@ -185,7 +189,7 @@ function dial(address, cluster) {
   const colon = address.lastIndexOf(':')
   const host = address.slice(0, colon).replace(/^\[|\]$/g, '')
   const port = Number(address.slice(colon + 1))
-  // Any certificate of the cluster's authority will do: the handshake proves whose it is.
+  // Accept any certificate from the cluster's CA. The handshake then identifies the peer.
   const trust = { servername: PEER_SERVER_NAME, checkServerIdentity: () => undefined }
   const socket = cluster
     ? connectTls({ host, port, secureContext: clusterContextOf(cluster), ...trust })
@@ -197,13 +201,14 @@ function dial(address, cluster) {
 }
 
 /**
- * While the cluster's secret changes, the two sides may share only the previous key.
+ * Returns a key that the listener also has. During a rotation of the cluster secret, only the
+ * previous key may be shared.
  * @param {Socket} socket
  * @param {readonly PreSharedKey[]} keys
  */
 async function agreeOnKey(socket, keys) {
   const offered = await exchange(socket, KEY_HELLO).catch(({ message }) => {
-    throw new WithoutKeys(`it does not use TLS: ${message}`)
+    throw new NoKeysError(`it does not use TLS: ${message}`)
   })
   const key = keys.find(({ identity }) => offered.split(' ').includes(identity))
   if (key === undefined) throw new Error('the peer uses a different cluster secret')
@@ -211,7 +216,7 @@ async function agreeOnKey(socket, keys) {
 }
 
 /**
- * The listener's answer to `KEY_HELLO`.
+ * Sends the listener's response to `KEY_HELLO`.
  * @param {Socket} socket
  * @param {readonly PreSharedKey[]} keys
  */
@@ -220,7 +225,7 @@ export function offerKeys(socket, keys) {
 }
 
 /**
- * The caller's side. Resolves with the boot of the listener.
+ * Runs the caller's side of the authentication. Resolves with the listener's boot.
  * @param {MaybeTlsSocket} socket
  * @param {Buffer} hello
  * @param {string} secret
@@ -228,13 +233,13 @@ export function offerKeys(socket, keys) {
  */
 async function proveToListener(socket, hello, secret, expectedBoot = '') {
   const challenge = await exchange(socket, hello)
-  // Signing any other text could give the listener its own proof, or one for another process.
+  // Signing arbitrary text could give the listener a proof for itself or for another process.
   if (!/^[0-9a-f]{32,}$/.test(challenge) || !challenge.startsWith(expectedBoot)) {
     throw new Error('the process listening on the peer port is not the expected peer')
   }
   const binding = socket.authorized ? channelBindingOf(socket) : ''
-  const answer = await exchange(socket, proofRequest(secret, challenge + binding))
-  const [boot = '', proof] = answer.split(' ')
+  const response = await exchange(socket, proofRequest(secret, challenge + binding))
+  const [boot = '', proof] = response.split(' ')
   if (socket.encrypted && proof !== hmac(secret, `server ${binding}`)) {
     throw new Error('peer authentication failed: shared secret mismatch')
   }
@@ -260,8 +265,9 @@ async function exchange(socket, request) {
 }
 
 /**
- * The listener's side, after the hello. `isBound`: the caller has shown a certificate or a key of
- * the cluster. Resolves with false when it has ended the socket.
+ * Runs the listener's side of the authentication, after the hello. `isBound` means that the caller
+ * presented a certificate or key of the cluster. Resolves with false if it rejected the caller and
+ * closed the socket.
  * @param {Socket} socket
  * @param {{ secret: string, boot: string, isBound: boolean }} listener
  */
@@ -275,7 +281,8 @@ export async function challengeCaller(socket, { secret, boot, isBound }) {
   if (received === undefined || !timingSafeEqual(received.subarray(0, length), expected)) {
     return refuse(socket, 'WRONGPASS invalid service secret')
   }
-  socket.write(bulk(binding === '' ? boot : `${boot} ${hmac(secret, `server ${binding}`)}`))
+  const proof = binding === '' ? '' : ` ${hmac(secret, `server ${binding}`)}`
+  socket.write(bulk(boot + proof))
   return true
 }
 
@@ -289,7 +296,7 @@ export function refuse(socket, reason) {
 }
 
 /**
- * A text that only the two ends of this TLS session know (RFC 9266).
+ * Returns the channel binding (RFC 9266), a value that only the two ends of this TLS session know.
  * @param {Socket} socket
  */
 function channelBindingOf(socket) {

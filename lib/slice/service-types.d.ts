@@ -1,6 +1,6 @@
 /**
- * The network side of a service: its listener, and authenticated connections between its processes.
- * `aether/slice/placement` says which of them holds a key.
+ * Types for a service's networking: its listener, and authenticated connections between its
+ * processes. `aether/slice/placement` finds the process that holds a key.
  */
 import type { Socket } from 'node:net'
 import type { Feed, ServiceView } from './feed.js'
@@ -9,23 +9,26 @@ import type { Log } from './index-types.js'
 export type ListenerView = Partial<Pick<ServiceView, 'tls' | 'peerSecret' | 'links' | 'isAlone'>>
 
 export type ListenerOptions = {
-  /** The section of `aether.toml` that sets the port, for errors: `services.my-service`. */
+  /**
+   * The `aether.toml` section that sets the port, such as `services.my-service`. Used in errors.
+   */
   readonly section: string
   /**
-   * Gets each client's connection, after its TLS handshake if there is one. All its bytes are
-   * unread; `first` shows those that have come, to tell protocols apart. A server of `node:http`
-   * takes it by `server.emit('connection', socket)`.
+   * Receives each client connection, after its TLS handshake if any. No bytes are consumed. `first`
+   * previews the bytes received so far, for protocol detection. To pass the socket to a `node:http`
+   * server, call `server.emit('connection', socket)`.
    */
   readonly accept: (socket: Socket, first: Uint8Array) => void
-  /** Gets each connection of a peer that has proved the secret of the service. */
+  /** Receives each connection from a peer that has authenticated with the service's secret. */
   readonly acceptPeer?: ((socket: Socket) => void) | undefined
-  /** For each address; by default 10,000. Further connections are closed. */
+  /** The connection limit per address, 10,000 by default. Further connections are closed. */
   readonly connectionsMax?: number | undefined
   /**
-   * Clients may wait for any time before they speak, as those of Redis do. `first` may be empty.
+   * Lets clients stay silent indefinitely after connecting, as Redis clients do. `first` may then
+   * be empty.
    */
   readonly allowsSilence?: boolean | undefined
-  /** True while a version of the service takes part that does not use the cluster's TLS. */
+  /** Reports whether a running version of the service does not use the cluster's TLS. */
   readonly allowsPeersWithoutTls?: (() => boolean) | undefined
 }
 
@@ -34,25 +37,25 @@ export type LinksView = Partial<
 >
 
 export type LinksOptions = {
-  /** Gets the state of the links, for the cluster's status. */
+  /** Receives the link states for the cluster status. */
   readonly feed?: Pick<Feed, 'report'> | undefined
   readonly log?: Pick<Log, 'info' | 'warn'> | undefined
-  /** Reaches a process that cannot encrypt, if its version had no `ServiceListener`. */
+  /** Connects to a process of an older version that cannot encrypt and has no `ServiceListener`. */
   readonly connectToOlder?: (peer: PeerAddress, options: ConnectOptions) => Promise<PeerConnection>
 }
 
 export type ConnectOptions = {
-  /** Gives up the attempt, and has no effect on the connection afterwards. */
+  /** Aborts the attempt. It has no effect once the connection is established. */
   readonly signal?: AbortSignal | undefined
-  /** For the peer's machine to accept the connection. Its process has ten seconds in any case. */
+  /** The TCP connect timeout. The whole handshake is limited to ten seconds in any case. */
   readonly connectTimeoutMs?: number | undefined
-  /** The peer sends something every few seconds, so 15 silent ones close this connection alone. */
+  /** The peer sends data every few seconds, so close this connection after 15 s of silence. */
   readonly answersRegularly?: boolean | undefined
-  /** The peer is of a version that does not use the cluster's certificates. */
+  /** The peer runs a version that does not use the cluster's certificates. */
   readonly withoutTls?: boolean | undefined
 }
 
-/** With `boot`, no other process will do. */
+/** A peer's address. If `boot` is given, connecting to any other process fails. */
 export type PeerAddress = { readonly address: string; readonly boot?: string | undefined }
 
 export type PeerConnection = { readonly socket: Socket; readonly boot: string }

@@ -1,4 +1,4 @@
-/** What the author of a service imports as `aether/slice/service`. */
+/** The entry point `aether/slice/service` for service authors. */
 
 export { PeerLinks } from './service-links.js'
 export { ServiceListener } from './service-listener.js'

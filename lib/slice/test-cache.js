@@ -1,4 +1,4 @@
-/** A cache in memory for unit tests. It evicts nothing. */
+/** An in-memory cache for unit tests. It never evicts entries. */
 
 import { msOf } from './quantity.js'
 import { refusal } from './test-error.js'
@@ -39,7 +39,7 @@ export class MemoryCache {
     const json = JSON.stringify(value)
     if (json === undefined)
       throw refusal(`the value must be JSON, not ${typeof value}; use delete to remove an entry`)
-    this.#entries.set(key, { json, endMs: this.#endAfter(ttl) })
+    this.#entries.set(key, { json, endMs: this.#expiryAfter(ttl) })
   }
 
   /**
@@ -48,8 +48,8 @@ export class MemoryCache {
    * @param {TtlOption} [options]
    */
   getOrSet(key, load, options) {
-    const known = this.#loading.get(key)
-    if (known !== undefined) return known
+    const inFlight = this.#loading.get(key)
+    if (inFlight !== undefined) return inFlight
     const loading = (async () => {
       const found = await this.get(key)
       if (found !== undefined) return found
@@ -101,7 +101,7 @@ export class MemoryCache {
   async increment(key, by = 1) {
     const sum = Number(this.#find(key) ?? 0) + by
     if (!Number.isFinite(sum)) throw refusal('the value is not a number')
-    const { endMs = this.#endAfter() } = this.#entries.get(key) ?? {}
+    const { endMs = this.#expiryAfter() } = this.#entries.get(key) ?? {}
     this.#entries.set(key, { json: `${sum}`, endMs })
     return sum
   }
@@ -156,7 +156,7 @@ export class MemoryCache {
     return this.delete(key)
   }
 
-  #endAfter(ttl = this.defaultTtl) {
+  #expiryAfter(ttl = this.defaultTtl) {
     return ttl === undefined ? Number.POSITIVE_INFINITY : Date.now() + ttlMs(ttl)
   }
 

@@ -1,8 +1,8 @@
 import { CallError } from './index.js'
 
 /**
- * What a map, a cache or the routes refuse. As on a node it names a `method`, so it is no answer of
- * the method that lets it through.
+ * Creates the error for invalid input to a map, a cache or the routes. As on a node, it sets
+ * `method`, so the error is not passed on to the caller when a slice's method lets it propagate.
  * @param {string} message
  */
 export function refusal(message) {

@@ -1,6 +1,6 @@
 /**
- * The operations of the messaging service in memory, for unit tests. `test/support/conformance` holds it to
- * what the service does. A stream has one partition here, and no back-off is waited for in `idle`.
+ * An in-memory messaging service for unit tests. The suites in `test/support/conformance` check it
+ * against the real service. Here a stream has one partition, and `idle` skips retry backoffs.
  */
 import { setImmediate as turn } from 'node:timers/promises'
 import { messagingError } from './messaging-transport.js'
@@ -28,7 +28,7 @@ export class MemoryMessaging {
   /** @type {Set<Consumer>} */
   consumers = new Set()
   /**
-   * By kind and name: its messages, and its subscriptions or groups.
+   * The messages and the readers of each queue, topic and stream, by kind and name.
    * @type {Map<string, MessageLog>}
    */
   #logs = new Map()
@@ -54,12 +54,12 @@ export class MemoryMessaging {
     const body = JSON.parse(JSON.stringify(given))
     if (operation === 'receive')
       return this.#receive(readerOf(log, consumer, body), body, /** @type {AbortSignal} */ (signal))
-    const answer = this.#run(log, consumer, operation, body)
+    const response = this.#run(log, consumer, operation, body)
     this.#wake()
-    return answer
+    return response
   }
 
-  /** Resolves when the running consumers have handled all there is, or given it up. */
+  /** Resolves when the running consumers have handled or dead-lettered all messages. */
   async idle() {
     for (let quietTurns = 0; quietTurns < 2; await turn()) {
       const readers = [...this.#logs.values()].flatMap(({ readers }) => [...readers.values()])
@@ -109,7 +109,7 @@ export class MemoryMessaging {
       case 'ack':
       case 'nack':
         return readers.get(consumer)?.settle(body.receipts, operation === 'ack', body.error)
-      // A consumer in the same process cannot die, so nothing times out.
+      // Nothing times out here, because a consumer in the same process cannot die.
       case 'extend':
         return {}
     }
@@ -134,7 +134,7 @@ export class MemoryMessaging {
       signal.removeEventListener('abort', resolve)
       if (!signal.aborted) messages = reader.take(request, this.#replies)
     }
-    // A handler that loops through messages must not starve the timers of its test.
+    // Yield to the event loop, so that a busy consumer does not starve the test's timers.
     await turn()
     reader.waiting--
     return { messages }
@@ -148,8 +148,8 @@ export class MemoryMessaging {
     const replyTo = crypto.randomUUID()
     append(log, [{ ...message, replyTo }])
     const { promise, resolve, reject } = Promise.withResolvers()
-    const late = refusal('timeout', `No consumer replied in ${timeoutMs} ms.`)
-    const timer = setTimeout(reject, timeoutMs, late)
+    const timeoutError = refusal('timeout', `No consumer replied in ${timeoutMs} ms.`)
+    const timer = setTimeout(reject, timeoutMs, timeoutError)
     this.#replies.set(replyTo, ({ message, error }) =>
       message === undefined ? reject(refusal('failed', error)) : resolve({ message }),
     )
@@ -164,21 +164,21 @@ export class MemoryMessaging {
   }
 }
 
-/** A queue's consumers, a subscription or a consumer group. */
+/** The delivery state of a queue, a subscription or a consumer group. */
 class Reader {
-  /** How many consumers are in `receive`. */
+  /** The number of consumers that are waiting in `receive`. */
   waiting = 0
   /** @type {DeadMessage[]} */
   dead = []
   #log
   #next
   /**
-   * What is delivered, with an infinite `dueMs`, or waits to be delivered again.
+   * Messages that are being delivered (with an infinite `dueMs`) or are waiting for redelivery.
    * @type {Delivery[]}
    */
   #unacked = []
   #policy = { maxAttempts: 0, backoffMs: 0 }
-  /** Each message was taken alone, after the one before was done. A retry then keeps its turn. */
+  /** True while messages are taken strictly one at a time. A retry then keeps its position. */
   #isInOrder = false
 
   /**
@@ -211,7 +211,9 @@ class Reader {
     const isDue = ({ dueMs }) => dueMs <= Date.now()
     if (isOrdered && !this.#unacked.every(isDue)) return []
     this.#isInOrder &&= max === 1
-    if (this.#isInOrder && this.#unacked.some((it) => !isDelivered(it) && !isDue(it))) return []
+    /** @param {Delivery} delivery */
+    const isBackingOff = (delivery) => !isDelivered(delivery) && !isDue(delivery)
+    if (this.#isInOrder && this.#unacked.some(isBackingOff)) return []
     const taken = this.#unacked.filter(isDue).slice(0, max)
     while (taken.length < max && this.#next < this.#log.messages.length) {
       const message = /** @type {StoredMessage} */ (this.#log.messages[this.#next++])
@@ -230,16 +232,18 @@ class Reader {
 
   /**
    * @param {string[]} receipts
-   * @param {boolean} isDone
+   * @param {boolean} isAck
    * @param {string} error
    */
-  settle(receipts, isDone, error) {
+  settle(receipts, isAck, error) {
     for (const receipt of receipts) {
       const at = this.#unacked.findIndex((entry) => entry.receipt === receipt)
       if (at < 0) continue
-      const isOrdered = this.#log.kind === 'streams'
-      if (isDone) this.#unacked.splice(isOrdered ? 0 : at, isOrdered ? at + 1 : 1)
-      else this.#fail(at, error)
+      // In a stream, an acknowledgement also covers all earlier messages.
+      const isCumulative = this.#log.kind === 'streams'
+      if (!isAck) this.#fail(at, error)
+      else if (isCumulative) this.#unacked.splice(0, at + 1)
+      else this.#unacked.splice(at, 1)
     }
   }
 

@@ -1,6 +1,6 @@
 /**
- * A platform in memory for unit tests. `test/support/conformance` holds it to
- * what nodes do.
+ * An in-memory platform for unit tests. The suites in `test/support/conformance` check it against
+ * real nodes.
  */
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { CallError } from './index.js'
@@ -18,9 +18,9 @@ import { MemoryMessaging } from './test-messaging.js'
 /** @import { StandIn, StartedSlices } from './test-types.js' */
 
 /**
- * Starts slices in this process, without a node, for unit tests: `await startSlices({
- * 'place-order': slice })`. They call each other by these names, as on a node. A plain object of
- * functions stands in for a slice that the test does not need.
+ * Starts slices in this process, without a node, for unit tests:
+ * `await startSlices({ 'place-order': slice })`. The slices call each other by these names, as on a
+ * node. A plain object of functions can be used as a stub for a slice.
  * @template {Record<string, Slice | StandIn>} const S
  * @param {S} slices
  * @param {{ readonly configuration?: { readonly [Name in keyof S]?: object } }} [options]
@@ -38,8 +38,8 @@ export async function startSlices(slices, { configuration = {} } = {}) {
     const context = {
       identity: { name, artifact: `test:${name}:0`, digest: '' },
       configuration: /** @type {SliceContext['configuration']} */ (configuration[name] ?? {}),
-      log: SILENT,
-      metrics: UNCOUNTED,
+      log: NO_OP_LOG,
+      metrics: NO_OP_METRICS,
       service: (other) => platform.service(other),
       map: Object.assign(platform.map.bind(platform), { space: () => needsNode('map.space') }),
       cache: (cache, options) => platform.cache(cache, options),
@@ -85,8 +85,8 @@ const TIMEOUT_MS_MAX = 2 ** 31 - 1
 const VALUE_BYTES_MAX = 256 * 1_024
 const KEY_BYTES_MAX = 1_024
 
-const SILENT = { info() {}, warn() {}, error() {} }
-const UNCOUNTED = { counter: () => () => {}, gauge: () => () => {} }
+const NO_OP_LOG = { info() {}, warn() {}, error() {} }
+const NO_OP_METRICS = { counter: () => () => {}, gauge: () => () => {} }
 
 class Platform {
   #slices
@@ -110,11 +110,12 @@ class Platform {
   /** @param {string} name */
   service(name) {
     return new Proxy(Object.create(null), {
-      get: (_, method) =>
-        typeof method === 'string' && method !== 'then'
-          ? (/** @type {unknown} */ input, /** @type {CallOptions} */ options) =>
-              this.#call(name, method, input, options)
-          : undefined,
+      get: (_, method) => {
+        // With a `then` method, the client would be mistaken for a promise.
+        if (typeof method !== 'string' || method === 'then') return undefined
+        return (/** @type {unknown} */ input, /** @type {CallOptions} */ options) =>
+          this.#call(name, method, input, options)
+      },
     })
   }
 
@@ -143,9 +144,9 @@ class Platform {
   http(name) {
     return new RouteRegistry(async (routes) => {
       for (const [owner, known] of this.#routes) {
-        const taken = routes.find((it) => known.some((other) => keyOf(it) === keyOf(other)))
-        if (owner === name || taken === undefined) continue
-        throw refusal(`${routeName(taken)} is already registered by '${owner}'`)
+        const conflict = routes.find((it) => known.some((other) => keyOf(it) === keyOf(other)))
+        if (owner === name || conflict === undefined) continue
+        throw refusal(`${routeName(conflict)} is already registered by '${owner}'`)
       }
       this.#routes.set(name, routes)
     })
@@ -176,7 +177,7 @@ class Platform {
     const run = this.#find(name, methodName)
     const outer = this.#calls.getStore()?.call
     const waitMs = Math.min(timeoutMs, outer?.remainingMs ?? TIMEOUT_MS_MAX)
-    // One timer for one deadline: the outer caller is the first to hear of it.
+    // Share the outer call's signal if its deadline applies, so the outer caller times out first.
     const isShared = outer?.signal.aborted === false && waitMs < timeoutMs
     const expired = isShared ? outer.signal : AbortSignal.timeout(Math.max(0, Math.round(waitMs)))
     const endMs = performance.now() + waitMs
@@ -195,16 +196,16 @@ class Platform {
     const current = { call }
     const result = this.#calls
       .run(current, async () => run(sent, call))
-      // Work that outlasts the answer has no deadline.
+      // Work that continues after the response has no deadline.
       .finally(() => {
         current.call = undefined
       })
     return Promise.race([
       result.then(toJson, (cause) => {
-        // An error of a call that the method has made is not its answer.
-        const isAnswer = cause instanceof CallError && cause.method === undefined
-        const kind = isAnswer ? cause.kind : 'failed'
-        const text = isAnswer
+        // Only the method's own `CallError` goes to the caller, not the error of a nested call.
+        const isOwnError = cause instanceof CallError && cause.method === undefined
+        const kind = isOwnError ? cause.kind : 'failed'
+        const text = isOwnError
           ? cause.message
           : 'the method failed; see the cause property of this error'
         throw new CallError(kind, `${method}: ${text}`, { method, cause })
