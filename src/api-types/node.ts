@@ -15,7 +15,7 @@ export const getMavenCentral = endpoint({
   summary: "Get the URL of Maven Central that Maven on this node's machine uses",
   right: 'administer',
   response: z.object({
-    /** Absent without Maven, and if the URL needs credentials. */
+    /** Absent if Maven is not installed, or if the URL requires credentials. */
     url: z.optional(z.string()),
   }),
 })
@@ -27,14 +27,17 @@ export const stopNode = endpoint({
   right: 'administer',
   audit: false,
   query: z.object({
-    /** The node that is meant. In a cluster, a request through a proxy or balancer needs it. */
+    /**
+     * The node to stop. Required in a cluster if the request passes through a proxy or load
+     * balancer.
+     */
     node: z.optional(z.string()),
   }),
   status: 202,
   response: z.object({
-    // A client on the same machine waits for the end of this process.
+    // The node's process. A client on the same machine waits for it to exit.
     process: z.object({ pid: z.int(), start: z.string() }),
-    /** The node that stops, if it is one of several. */
+    /** The node that is stopping. Present only in a cluster of several nodes. */
     node: z.optional(z.string()),
   }),
 })

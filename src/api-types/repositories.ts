@@ -1,4 +1,4 @@
-/** Admin methods of the artifact repository: its repositories, and where artifacts come from. */
+/** Admin methods that manage repositories and upstreams, and explain where artifacts come from. */
 import * as z from 'zod/mini'
 import { utf8 } from '../base/bytes.ts'
 import { adminSpec } from '../slice/index.ts'
@@ -11,54 +11,60 @@ import {
 } from './repository-settings.ts'
 import { RepositoryName } from './tokens.ts'
 
-/** The service that has these methods. */
+/** Name of the service that implements these methods. */
 export const ARTIFACT_REPO = 'artifact-repo'
 
-const Texts = z.array(z.string())
+const Strings = z.array(z.string())
 
-const LISTED_VALUES: Readonly<Record<string, z.ZodMiniType>> = {
+const SETTING_SCHEMAS: Readonly<Record<string, z.ZodMiniType>> = {
   switch: z.boolean(),
   integer: z.number(),
   size: z.number(),
-  list: Texts,
+  list: Strings,
   statuses: z.array(z.number()),
 }
 
 const listedSettings = Object.fromEntries(
-  ALL_SETTINGS.map(({ name, type }) => [name, z.optional(LISTED_VALUES[type] ?? z.string())]),
+  ALL_SETTINGS.map(({ name, type }) => [name, z.optional(SETTING_SCHEMAS[type] ?? z.string())]),
 ) as { [Name in keyof SettingValues]-?: z.ZodMiniOptional<z.ZodMiniType<SettingValues[Name]>> }
 
-/** A repository with its settings in camelCase. A password or a certificate reads `stored`. */
+/**
+ * A repository with its settings in camelCase. Passwords and certificates are shown as `stored`.
+ */
 export const Repository = z.looseObject({
   name: z.string(),
   type: z.enum(Object.keys(REPOSITORY_TYPES) as RepositoryType[]),
-  /** The repository was added by command, for the whole cluster, and can be removed by command. */
+  /**
+   * The repository was added with a command, for the whole cluster, and can be removed with one.
+   */
   isAdded: z.optional(z.boolean()),
   /** The repository is declared in aether.toml, and can be changed only there. */
   isDeclared: z.optional(z.boolean()),
   ...listedSettings,
-  /** The certificates of a `certificateAuthority` that is stored, in PEM. */
+  /** The stored certificates of `certificateAuthority`, in PEM format. */
   certificates: z.optional(z.string()),
-  /** It is offline only because all remote repositories are. */
+  /** The proxy is offline only because all proxies were set offline. */
   isOfflineWithAll: z.optional(z.boolean()),
-  /** Present for a proxy that has credentials and no `exclusive`: the groupIds to consider. */
-  proposedExclusive: z.optional(Texts),
+  /**
+   * Suggested groupIds for `exclusive`. Present for a proxy that has credentials but no such list.
+   */
+  proposedExclusive: z.optional(Strings),
   usedBytes: z.optional(z.number()),
-  /** Of a build cache: its entries, and the requests to all nodes since it was added. */
+  /** Build cache statistics: entry count, and requests to all nodes since the cache was added. */
   entries: z.optional(z.number()),
   hits: z.optional(z.number()),
   misses: z.optional(z.number()),
   discarded: z.optional(z.number()),
-  /** Sentences on settings that probably do not do what was meant. */
-  warnings: z.optional(Texts),
+  /** Warnings about settings that probably do not have the intended effect. */
+  warnings: z.optional(Strings),
 })
 export type Repository = Infer<typeof Repository>
 
-/** Artifacts that were deployed here, as `groupId:artifactId`: no upstream is asked for them. */
-export const Deployed = z.object({ artifacts: Texts, isComplete: z.boolean() })
+/** Artifacts deployed to this server, as `groupId:artifactId`. They are never fetched upstream. */
+export const Deployed = z.object({ artifacts: Strings, isComplete: z.boolean() })
 export type Deployed = Infer<typeof Deployed>
 
-/** Certificates of an authority are among the settings. The control state takes 64 KiB. */
+/** Settings can include CA certificates, and must fit into a control state value of 64 KiB. */
 const SETTINGS_BYTES_MAX = 48 * 1_024
 
 const fitsControlState = z.refine<object>(
@@ -112,7 +118,7 @@ export const previewRepository = adminSpec({
     name: RepositoryName,
     settings: z.optional(z.record(z.string(), z.unknown())),
   }),
-  output: z.object({ warnings: Texts }),
+  output: z.object({ warnings: Strings }),
 })
 
 export const removeRepository = adminSpec({
@@ -121,7 +127,7 @@ export const removeRepository = adminSpec({
   right: 'administer',
   audit: { action: 'remove', subject: 'repository {name}' },
   input: z.object({ name: z.string() }),
-  output: z.object({ name: z.string(), warnings: z.optional(Texts) }),
+  output: z.object({ name: z.string(), warnings: z.optional(Strings) }),
   aliases: [{ method: 'DELETE', path: '/repositories/{name}' }],
 })
 
@@ -136,9 +142,11 @@ export const evictCopies = adminSpec({
 })
 
 export const UpstreamTest = z.object({
-  /** `reachable` does not prove that the URL is a repository. `offline`: nothing was sent. */
+  /**
+   * `reachable` does not prove that the URL is a repository. `offline` means no request was sent.
+   */
   result: z.enum(['reachable', 'failed', 'offline']),
-  /** Of a failure: `dns`, `tls`, `proxy`, `password`, `connection` or `response`. */
+  /** Cause of a failure: `dns`, `tls`, `proxy`, `password`, `connection` or `response`. */
   cause: z.optional(z.string()),
   message: z.string(),
   advice: z.optional(z.string()),
@@ -181,18 +189,18 @@ export const listPublicProxies = adminSpec({
   right: 'read:somewhere',
   readOnly: true,
   input: z.strictObject({}),
-  output: z.object({ hasCentral: z.boolean(), urls: Texts, buildCache: z.optional(z.string()) }),
+  output: z.object({ hasCentral: z.boolean(), urls: Strings, buildCache: z.optional(z.string()) }),
 })
 
 export const ArtifactSource = z.object({
   artifact: z.string(),
-  /** The repository from which it is resolved. */
+  /** The repository through which the artifact is resolved. */
   through: z.string(),
-  /** The block that keeps it from all builds. */
+  /** The block that denies the artifact to all builds. */
   blocked: z.optional(z.object({ target: z.string(), reason: z.string() })),
-  /** Why its jar is refused by advisory. */
+  /** The reason why an advisory causes the artifact's jar to be rejected. */
   refused: z.optional(z.string()),
-  /** The member that has it. `url` is that of the upstream from which it was fetched. */
+  /** The member repository that stores the artifact. `url` is the upstream that supplied it. */
   found: z.optional(
     z.object({
       repository: z.string(),
@@ -201,12 +209,17 @@ export const ArtifactSource = z.object({
       url: z.optional(z.string()),
     }),
   ),
-  /** The proxy repositories that are asked for its missing files, and those that are not. */
-  asked: Texts,
+  /**
+   * The proxies that are queried for the artifact's missing files. `spared` lists the skipped
+   * proxies.
+   */
+  asked: Strings,
   spared: z.array(
     z.object({ repository: z.string(), reason: z.string(), remedy: z.optional(z.string()) }),
   ),
-  /** With `withErrors`: recent upstream errors for files of it that have not arrived since. */
+  /**
+   * Recent upstream errors for files of the artifact that are still missing. Requires `withErrors`.
+   */
   errors: z.optional(
     z.array(z.object({ repository: z.string(), timeMs: z.number(), reason: z.string() })),
   ),
@@ -242,13 +255,13 @@ export const SearchResult = z.object({
     z.object({
       groupId: z.string(),
       artifactId: z.string(),
-      /** The highest version that is here, and how many there are. */
+      /** The highest stored version. `versions` is the number of stored versions. */
       version: z.string(),
       versions: z.number(),
-      repositories: Texts,
+      repositories: Strings,
     }),
   ),
-  /** False when there is more, or the search ran out of time. */
+  /** False if there are more results, or if the search timed out. */
   isComplete: z.boolean(),
 })
 export type SearchResult = Infer<typeof SearchResult>
@@ -262,20 +275,20 @@ export const searchArtifacts = adminSpec({
   output: SearchResult,
 })
 
-/** The upstream of a proxy repository as one node has seen it since its start. */
+/** Status of a proxy repository's upstream, as observed by one node since its start. */
 export const UpstreamStatus = z.object({
   name: z.string(),
   url: z.string(),
-  /** `resting`: it has asked for a back-off. `blocked`: it kept failing. */
+  /** `resting`: the upstream requested a back-off. `blocked`: the upstream failed repeatedly. */
   state: z.enum(['ok', 'blocked', 'resting', 'offline']),
-  /** How long it gets no requests. */
+  /** Time until requests to the upstream resume. */
   waitMs: z.optional(z.number()),
-  /** By outcome. */
+  /** Request counts by outcome. */
   requests: z.record(z.string(), z.number()),
-  /** Files that clients got from here, and those that had to be fetched for them. */
+  /** Number of files served from the cache. `misses` counts the files that had to be fetched. */
   hits: z.number(),
   misses: z.number(),
-  /** The sum over all nodes. */
+  /** Cached files, summed over all nodes. */
   stored: z.object({ files: z.number(), bytes: z.number() }),
   errors: z.array(
     z.object({
@@ -283,32 +296,32 @@ export const UpstreamStatus = z.object({
       reason: z.string(),
       /** The percent-encoded path of the file, until a request for it succeeds. */
       failingPath: z.optional(z.string()),
-      /** The upstream's own words. Only administrators may see a private explanation. */
+      /** The upstream's own error text. Only administrators may see a private explanation. */
       explanation: z.optional(z.object({ text: z.string(), isPrivate: z.boolean() })),
     }),
   ),
-  /** The status that it has recently returned for missing files. */
+  /** The HTTP status that the upstream recently returned for missing files. */
   missingStatus: z.optional(z.number()),
-  /** The latest request has failed or was refused. The state `ok` only says that it gets requests. */
+  /** The latest request failed or was denied. The state `ok` only means that requests are sent. */
   isFailing: z.optional(z.boolean()),
 })
 export type UpstreamStatus = Infer<typeof UpstreamStatus>
 
-/** The same for the whole cluster, with the worst state of any node. */
+/** Status of an upstream across the cluster. `state` is the worst state on any node. */
 export const UpstreamSummary = z.extend(UpstreamStatus, {
-  /** The nodes that are in this state, if not all are. */
-  on: z.optional(Texts),
-  /** From 0 to 1, once a client has asked for a file. */
+  /** The nodes that report this state. Absent if all nodes do. */
+  on: z.optional(Strings),
+  /** Cache hit ratio, from 0 to 1. Absent until a client has requested a file. */
   hitRatio: z.optional(z.number()),
-  /** The newest first. */
+  /** Recent errors, newest first. */
   errors: z.array(z.object({ timeMs: z.number(), node: z.string(), reason: z.string() })),
-  /** What mends it, while something is wrong. */
+  /** A suggested fix. Present only while there is a problem. */
   advice: z.optional(z.string()),
 })
 export type UpstreamSummary = Infer<typeof UpstreamSummary>
 
-/** `silent`: the nodes whose figures are missing. */
-export const UpstreamSummaries = z.object({ remotes: z.array(UpstreamSummary), silent: Texts })
+/** The status of all upstreams. `silent` lists the nodes whose statistics are missing. */
+export const UpstreamSummaries = z.object({ remotes: z.array(UpstreamSummary), silent: Strings })
 export type UpstreamSummaries = Infer<typeof UpstreamSummaries>
 
 export const listUpstreams = adminSpec({

@@ -1,7 +1,7 @@
 /**
- * The one declaration of each setting of a repository. Its schema, its flag, its line in
- * `aether repo list` and `aether config`, its field in the console and its row in the manual follow
- * from it. This is plain data, so that the console and `--help` load no schema library.
+ * Declares each repository setting once. The schema, the flag, the output of `aether repo list` and
+ * `aether config`, the console field and the manual entry are all derived from the declaration. It
+ * is plain data, so that the console and `--help` need not load a schema library.
  */
 import {
   ARTIFACT_PATTERNS,
@@ -18,10 +18,10 @@ export {
   type SettingDeclaration,
 } from './setting-declaration.ts'
 
-/** The severities of advisories that a repository can refuse, worst first. */
+/** Advisory severities that a repository can reject, most severe first. */
 export const REFUSABLE = ['malicious', 'critical', 'high', 'moderate', 'low'] as const
 
-const MINUTES_OF_A_YEAR = 365 * 24 * 60
+const MINUTES_PER_YEAR = 365 * 24 * 60
 
 export const REPOSITORY_SETTINGS = {
   url: {
@@ -114,7 +114,7 @@ export const REPOSITORY_SETTINGS = {
   metadataMaxAgeMinutes: {
     type: 'integer',
     of: ['proxy'],
-    range: [0, MINUTES_OF_A_YEAR],
+    range: [0, MINUTES_PER_YEAR],
     help: 'how many minutes version lists are cached; 60 by default, 5 for SNAPSHOT versions',
     field: { label: 'Metadata age in minutes', form: 'edit', section: 'connection' },
   },
@@ -342,6 +342,7 @@ type ValueOf<Declaration extends SettingDeclaration> = Declaration extends {
 
 export type SettingValues = { readonly [Name in SettingName]?: ValueOf<Declared[Name]> | undefined }
 
+/** Names of the settings that a repository type supports (`of`) or requires (`requiredOf`). */
 type NamesWhere<Type, Key extends 'of' | 'requiredOf'> = {
   [Name in SettingName]: Declared[Name] extends Record<Key, infer Types>
     ? Type extends (Types extends readonly (infer Each)[] ? Each : Types)
@@ -350,7 +351,7 @@ type NamesWhere<Type, Key extends 'of' | 'requiredOf'> = {
     : never
 }[SettingName]
 
-/** The checked settings of one type of repository, without defaults. */
+/** The validated settings of one repository type, without defaults. */
 export type SettingsOf<Type extends RepositoryType> = { readonly type: Type } & Pick<
   SettingValues,
   NamesWhere<Type, 'of'>
@@ -364,20 +365,20 @@ export function settingsOfType(type: RepositoryType): readonly Setting[] {
   return ALL_SETTINGS.filter(({ of }) => of.includes(type))
 }
 
-/** `keepAge` as `keep-age`. */
+/** Converts a setting name to its flag name: `keepAge` becomes `keep-age`. */
 export function flagOf(name: string): string {
   return name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)
 }
 
 /**
- * Short enough to show new versions the same day, and new builds within minutes; each check costs a
- * request.
+ * Returns how long version lists are cached by default. Each check costs an upstream request, but
+ * new releases should appear the same day, and new SNAPSHOT builds within minutes.
  */
 export function defaultMetadataMinutes(versions: SettingValues['versions']): number {
   return versions === 'snapshot' ? 5 : 60
 }
 
-/** The settings of a repository whose values differ from the defaults. */
+/** Returns the repository's settings whose values differ from the defaults. */
 export function customSettings(
   repository: SettingValues & { readonly type: RepositoryType },
 ): readonly Setting[] {

@@ -1,22 +1,24 @@
 import * as z from 'zod/mini'
 import { endpoint, type Infer } from './endpoint.ts'
 
-/** The requests that a node has answered from `timeMs` on, for the length of one step. */
+/** The requests that a node served during the step that starts at `timeMs`. */
 const RequestStep = z.object({
   timeMs: z.number(),
   requests: z.int(),
-  /** Answers with a status from 500 on. */
+  /** Number of responses with status 500 or higher. */
   errors: z.int(),
-  /** Percentiles of the durations, exact to a tenth. Absent if no client waited for its answer. */
+  /** Latency percentiles, accurate to 10%. Absent if no client waited for its response. */
   p50Ms: z.optional(z.number()),
   p95Ms: z.optional(z.number()),
 })
 export type RequestStep = Infer<typeof RequestStep>
 
 const NodeHistory = z.object({
-  /** When the node's process started: nothing is known of the time before. */
+  /** Start time of the node's process. There is no earlier data. */
   sinceMs: z.number(),
-  /** Oldest first. Steps without a request are left out, and the last may be incomplete. */
+  /**
+   * The steps, oldest first. Steps without requests are omitted, and the last may be incomplete.
+   */
   steps: z.array(RequestStep),
 })
 export type NodeHistory = Infer<typeof NodeHistory>
@@ -31,7 +33,7 @@ export const getRequestHistory = endpoint({
     stepMs: z.number(),
     windowMs: z.number(),
     nodes: z.array(z.extend(NodeHistory, { node: z.string() })),
-    /** Nodes that are down, do not answer in time, or are of an older version. */
+    /** Nodes that are down, did not respond in time, or run an older version. */
     silent: z.array(z.string()),
   }),
 })

@@ -3,7 +3,7 @@ import { endpoint, type Infer } from './endpoint.ts'
 
 const Instances = z.array(z.string())
 
-/** A route as administrators see it. */
+/** A route, as listed for administrators. */
 const ListedRoute = z.object({
   method: z.optional(z.string()),
   host: z.optional(z.string()),
@@ -17,10 +17,10 @@ const ListedRoute = z.object({
   isSticky: z.optional(z.literal(true)),
   timeoutMs: z.optional(z.number()),
   bodyBytesMax: z.optional(z.number()),
-  /** The healthy instances that get its requests. */
+  /** The healthy instances that receive the route's requests. */
   instances: Instances,
   canary: z.optional(z.object({ percent: z.number(), instances: Instances })),
-  /** Another route for the same requests is in its place. */
+  /** Another route for the same requests takes precedence. */
   isSuperseded: z.boolean(),
 })
 export type ListedRoute = Infer<typeof ListedRoute>
@@ -49,7 +49,7 @@ export const testRoute = endpoint({
     path: z.string(),
     host: z.optional(z.string()),
     route: z.optional(ListedRoute),
-    /** What the router answers itself. */
+    /** The error status that the router would return. Absent if an instance handles the request. */
     refusal: z.optional(z.literal([404, 405, 503])),
     others: z.array(
       z.extend(ListedRoute, { why: z.enum(['less-specific', 'other-method', 'superseded']) }),
@@ -57,5 +57,5 @@ export const testRoute = endpoint({
   }),
 })
 
-/** Who answers a request, and why not another. */
+/** The route that would handle a request, and why the other matching routes would not. */
 export type RouteTest = Infer<typeof testRoute.response>

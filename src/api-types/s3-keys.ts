@@ -1,8 +1,8 @@
-/** Changing the S3 key of a blueprint. The service `files` shows the current one. */
+/** Endpoints that rotate a blueprint's S3 key. The `files` service shows the current key. */
 import * as z from 'zod/mini'
 import { endpoint } from './endpoint.ts'
 
-/** `instances` may have the old key. */
+/** Result of a key change. `instances` lists the instances that may still use the old key. */
 const KeyChange = z.object({ blueprint: z.string(), instances: z.array(z.string()) })
 
 export const rotateS3Key = endpoint({

@@ -1,11 +1,11 @@
 import * as z from 'zod/mini'
 import { BYTES, endpoint, type Infer } from './endpoint.ts'
 
-/** No route gives out a value. */
+/** A secret's metadata. No endpoint returns a secret's value. */
 const Secret = z.object({
   name: z.string(),
   changedMs: z.number(),
-  /** The revisions that still use an earlier value, each with the time when that was set. */
+  /** The revisions that still use an earlier value, each with the time when that value was set. */
   oldValues: z.optional(
     z.array(z.object({ blueprint: z.string(), revision: z.number(), changedMs: z.number() })),
   ),

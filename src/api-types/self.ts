@@ -1,4 +1,7 @@
-/** For an instance, which names itself by its port. See docs/extend/slice-protocol.md. */
+/**
+ * Endpoints called by instances, which identify themselves by port. See
+ * docs/extend/slice-protocol.md.
+ */
 import * as z from 'zod/mini'
 import { endpoint } from './endpoint.ts'
 
@@ -26,7 +29,7 @@ export const putMetrics = endpoint({
   right: 'instance',
   audit: false,
   body: JSON_BODY,
-  // A thousand values with their labels.
+  // Enough for a thousand values with their labels.
   bodyBytesMax: 512 * 1_024,
 })
 
@@ -37,7 +40,7 @@ export const putRoutes = endpoint({
   right: 'instance',
   audit: false,
   body: JSON_BODY,
-  // Twice of what is kept, since JSON may have spaces.
+  // Twice the stored size, since JSON may contain whitespace.
   bodyBytesMax: 128 * 1_024,
 })
 
@@ -49,6 +52,6 @@ export const putTraffic = endpoint({
   right: 'instance',
   audit: false,
   body: JSON_BODY,
-  // Some thousand routes.
+  // Enough for a few thousand routes.
   bodyBytesMax: 4 * 1_024 ** 2,
 })

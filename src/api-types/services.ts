@@ -2,34 +2,40 @@ import * as z from 'zod/mini'
 import { Lifecycle } from './blueprints.ts'
 import { endpoint, type Infer } from './endpoint.ts'
 
-/** A node on which a service should serve, and is not known to. */
+/** A node on which a service should be available, but is not known to be. */
 export const Outage = z.object({ node: z.string(), reason: z.string() })
 export type Outage = Infer<typeof Outage>
 
-/** An infrastructure service as administrators see it. */
+/** An infrastructure service, as listed for administrators. */
 export const Service = z.object({
   name: z.string(),
   /** The description in the service's descriptor. */
   description: z.optional(z.string()),
-  /** What runs, or would run if a blueprint required it. */
+  /** The version that is running, or that would run if a blueprint required the service. */
   version: z.string(),
-  /** `ACTIVE` as soon as one node serves it; see `outages`. */
+  /**
+   * `ACTIVE` as soon as the service is available on one node. See `outages` for the other nodes.
+   */
   state: z.enum(['ACTIVE', 'STARTING', 'FAILED', 'AVAILABLE']),
-  /** Absent when it does not run. */
+  /** Absent if the service is not running. */
   lifecycle: z.optional(Lifecycle),
-  /** Absent when it serves on all nodes, or is not to run. `error` is from the process's log. */
+  /**
+   * Absent if the service is available on all nodes, or is not supposed to run. `error` comes from
+   * the process log.
+   */
   outages: z.optional(z.array(z.extend(Outage, { error: z.optional(z.string()) }))),
   /** The service runs inside the node, and changes its version when nodes restart. */
   isInside: z.boolean(),
-  /** The version that `aether infra upgrade` takes. */
+  /** The version that `aether infra upgrade` would install. */
   newer: z.optional(z.string()),
   /**
-   * The version that a rolling restart takes: it is in the repository `infra`, and has not failed.
+   * The version that a rolling restart would install. It is in the repository `infra`, and has not
+   * failed before.
    */
   deployed: z.optional(z.string()),
-  /** The change that is under way, with the nodes that have made it. */
+  /** The version change in progress, with the nodes that have completed it. */
   next: z.optional(z.object({ version: z.string(), nodes: z.array(z.string()) })),
-  /** Why the last change has stopped. */
+  /** The failure that stopped the last version change. */
   failure: z.optional(z.object({ version: z.string(), node: z.string(), reason: z.string() })),
 })
 export type Service = Infer<typeof Service>

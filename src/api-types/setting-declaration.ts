@@ -1,4 +1,4 @@
-/** The form in which `repository-settings.ts` declares a setting. */
+/** Types and value formats for the setting declarations in `repository-settings.ts`. */
 
 export const REPOSITORY_TYPES = {
   hosted: 'stores the artifacts that you deploy',
@@ -9,7 +9,9 @@ export const REPOSITORY_TYPES = {
 
 export type RepositoryType = keyof typeof REPOSITORY_TYPES
 
-/** What a checked value of each type is. A size is in bytes, a duration stays text such as `90d`. */
+/**
+ * The validated value of each setting type. Sizes are bytes; durations stay text, such as `90d`.
+ */
 export type Values = {
   switch: boolean
   integer: number
@@ -22,7 +24,7 @@ export type Values = {
   statuses: readonly number[]
 }
 
-/** The cluster features that settings need, oldest first. */
+/** Cluster features that some settings require, oldest first. */
 export const SETTING_FEATURES = [
   'upstream-settings',
   'build-caches',
@@ -32,33 +34,39 @@ export const SETTING_FEATURES = [
 
 export type SettingDeclaration = {
   readonly type: keyof Values
-  /** The types of repository that have it. */
+  /** The repository types that support the setting. */
   readonly of: readonly RepositoryType[]
   readonly requiredOf?: RepositoryType
-  /** As `--help` has it: in lower case, without a full stop. */
+  /** Text for `--help`: lower case, without a final period. */
   readonly help: string
-  /** What the flag takes, if the name of the type does not say it. */
+  /** Placeholder for the flag's argument, if the type name is not descriptive enough. */
   readonly argument?: string
   readonly choices?: readonly string[]
   readonly range?: readonly [least: number, most: number]
-  /** What a text, or each member of a list, has to match, and what users are told otherwise. */
+  /** The pattern that a text or each list item must match. `rule` is shown if it does not. */
   readonly format?: { readonly pattern: RegExp; readonly rule: string; readonly example?: string }
   /** An empty list differs from a list that is not set. */
   readonly keepsEmpty?: true
-  /** A wrong value may contain a secret, and is not repeated in the error. */
+  /** An invalid value may contain a secret, so the error message must not include it. */
   readonly mayBeSecret?: true
-  /** Its field in the console: in the form of a new repository, in that of all, or of clean-up. */
+  /**
+   * The setting's console field. `form` is `add` if the field appears when creating a repository,
+   * `edit` if only for an existing repository, and `cleanup` for the cleanup rules.
+   */
   readonly field?: {
     readonly label: string
     readonly form: 'add' | 'edit' | 'cleanup'
-    /** The folded part of the form that has it. */
+    /** The collapsible form section that contains the field. */
     readonly section?: 'login' | 'policy' | 'connection'
-    /** Replaces `help` where that is written for the command line. */
+    /** Console text that replaces `help`, which is written for the command line. */
     readonly hint?: string
   }
-  /** The first `artifact-repo` that enforces it. While it is set, no older one may run. */
+  /**
+   * First `artifact-repo` version that enforces the setting. While it is set, no older version may
+   * run.
+   */
   readonly enforcedSince?: '0.3.0' | '0.4.0' | '0.7.0'
-  /** The feature that all nodes need before it can be set. */
+  /** The feature that all nodes must support before the setting can be used. */
   readonly feature?: (typeof SETTING_FEATURES)[number]
 }
 

@@ -1,4 +1,4 @@
-/** The words of the space report, which the command line and the console share. */
+/** Text of the space report, shared by the command line and the console. */
 import { showBytes } from '../base/quantity.ts'
 import { showCount } from '../base/text.ts'
 import type { DiskForecast, Growth, SpaceConsumer, SpaceKind } from './space.ts'
@@ -6,7 +6,7 @@ import type { DiskForecast, Growth, SpaceConsumer, SpaceKind } from './space.ts'
 const HOUR_MS = 3_600_000
 const DAY_MS = 24 * HOUR_MS
 
-/** A shorter period says more about the time of day than about growth. */
+/** Minimum period for measuring growth. Shorter periods mostly reflect the time of day. */
 export const GROWTH_PERIOD_MS_MIN = 6 * HOUR_MS
 
 export const KIND_NAMES: Readonly<Record<SpaceKind, string>> = {
@@ -26,17 +26,17 @@ export const INDEXING_NOTE =
 
 export const DISK_REMEDY = 'Reduce the largest items, enlarge the disk, or keep large files in S3.'
 
-/** A week of history says little about a later time. */
+/** Forecast horizon. A week of history cannot predict anything further ahead. */
 const FORECAST_MS_MAX = 365 * DAY_MS
 
-/** Leaves time to order and attach a larger disk. */
-const SOON_MS = 30 * DAY_MS
+/** Warning period before a disk is full. It leaves time to order and attach a larger disk. */
+const FULL_SOON_MS = 30 * DAY_MS
 
 export function consumerName({ kind, repository }: SpaceConsumer): string {
   return repository ?? KIND_NAMES[kind]
 }
 
-/** `+1.5 GB/day`, or a dash for an unknown growth. */
+/** Formats a growth rate, such as `+1.5 GB/day`. Returns a dash if the rate is unknown. */
 export function showGrowth(growth: Growth | undefined): string {
   if (growth === undefined) return '-'
   const { bytesPerDay } = growth
@@ -44,7 +44,7 @@ export function showGrowth(growth: Growth | undefined): string {
   return `${bytesPerDay > 0 ? '+' : '-'}${showBytes(Math.abs(bytesPerDay))}/day`
 }
 
-/** Says when a disk will be full, as in `in 12 days`. */
+/** Describes when a disk will be full, such as `in 12 days`. */
 export function showForecast({ growth, fullInMs }: DiskForecast): string {
   if (fullInMs === undefined) return growth === undefined ? 'not known yet' : 'not growing'
   if (fullInMs === 0) return 'now'
@@ -52,10 +52,10 @@ export function showForecast({ growth, fullInMs }: DiskForecast): string {
 }
 
 export function isFullSoon({ fullInMs = Infinity }: DiskForecast): boolean {
-  return fullInMs < SOON_MS
+  return fullInMs < FULL_SOON_MS
 }
 
-/** Says what the growth of these rows is based on. */
+/** Returns a note that names the period over which the growth in `rows` was measured. */
 export function growthNote(rows: readonly { readonly growth?: Growth | undefined }[]): string {
   const periodsMs = rows.flatMap(({ growth }) => growth?.periodMs ?? [])
   if (periodsMs.length === 0) {

@@ -3,15 +3,17 @@ import * as z from 'zod/mini'
 import { adminSpec } from '../slice/index.ts'
 import type { Infer } from './endpoint.ts'
 
-/** `removed` is a repository whose files have outlasted it. `stages` are the unpublished releases. */
+/**
+ * `removed` holds files left behind by a removed repository. `stages` holds unpublished releases.
+ */
 const Kind = z.enum(['hosted', 'proxy', 'cache', 'removed', 'stages', 'trash'])
 export type SpaceKind = Infer<typeof Kind>
 
-/** The average change over the period that ends now. Absent while the history is too short. */
+/** Average change over the last `periodMs`. Absent while the history is too short. */
 const Growth = z.optional(z.object({ bytesPerDay: z.number(), periodMs: z.number() }))
 export type Growth = NonNullable<Infer<typeof Growth>>
 
-/** The command that reduces the size, or a sentence where no command does. */
+/** A command that reduces the size, or written advice if there is no such command. */
 const Remedy = z.optional(z.string())
 
 const Consumer = z.object({
@@ -41,9 +43,9 @@ const Disk = z.object({
   node: z.string(),
   freeBytes: z.number(),
   totalBytes: z.number(),
-  /** Of everything on the file system, also of what other programs store. */
+  /** Growth of the whole file system, including the data of other programs. */
   growth: Growth,
-  /** Until the node rejects uploads. Absent if the growth is unknown or not positive. */
+  /** Time until the node rejects uploads. Absent if the growth is unknown or not positive. */
   fullInMs: z.optional(z.number()),
 })
 export type DiskForecast = Infer<typeof Disk>
@@ -64,16 +66,16 @@ export const getSpace = adminSpec({
   input: z.strictObject({}),
   output: z.object({
     measuredMs: z.number(),
-    /** The search index is being updated, so sizes may be outdated, and their growth is absent. */
+    /** The search index is being updated, so sizes may be outdated, and growth is not reported. */
     isIndexing: z.boolean(),
-    /** The largest first. */
+    /** Space consumers, largest first. */
     consumers: z.array(Consumer),
     total: z.object({ bytes: z.number(), growth: Growth }),
     largestArtifacts: z.array(Artifact),
     disks: z.array(Disk),
-    /** Members that are down, or have not reported their disk. */
+    /** Members that are down, or have not reported their disk usage. */
     unmeasuredNodes: z.array(z.string()),
-    /** The oldest first. The last point is this measurement. */
+    /** Measurements, oldest first. The last point is the current measurement. */
     history: z.array(HistoryPoint),
   }),
 })

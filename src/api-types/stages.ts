@@ -4,28 +4,28 @@ import { adminSpec } from '../slice/index.ts'
 import type { Infer } from './endpoint.ts'
 import { REFUSABLE } from './repository-settings.ts'
 
-/** A few jobs and those who approve a release. */
-const NAMED_MAX = 50
+/** Limit on the principals that share a stage: enough for a few jobs and the release approvers. */
+const COLLABORATORS_MAX = 50
 
 const Id = z.string().check(z.minLength(1), z.maxLength(64))
 const Amount = { files: z.int(), bytes: z.int() }
 
 export const Stage = z.object({
   id: z.string(),
-  /** Builds deploy to the server's URL with this path, and tests resolve from it. */
+  /** The stage's URL path on the server. Builds deploy to it, and tests resolve from it. */
   path: z.string(),
-  /** The destination. */
+  /** The repository to which the stage is published. */
   repository: z.string(),
   state: z.enum(['open', 'publishing', 'published', 'dropped']),
   openedBy: z.string(),
-  /** Who else may fill, publish and drop it. */
+  /** Other principals that may upload to, publish and drop the stage. */
   with: z.array(z.string()),
   openedMs: z.number(),
-  /** When it is dropped if it is still open. */
+  /** Time at which the stage is dropped if it is still open. */
   expiresMs: z.number(),
-  /** `g:a:v` of one of its modules, to tell stages apart. */
+  /** `g:a:v` of one module in the stage, to help identify the stage. */
   artifact: z.optional(z.string()),
-  /** Of a stage that has ended, such as `ci has dropped it`. */
+  /** How the stage was closed, such as `ci has dropped it`. */
   outcome: z.optional(z.string()),
 })
 export type Stage = Infer<typeof Stage>
@@ -38,26 +38,26 @@ export type StageFault = Infer<typeof StageFault>
 
 const Contents = {
   ...Amount,
-  /** `g:a:v`, or the directory of files outside Maven's layout. Empty once the stage has ended. */
+  /** `g:a:v`, or the directory of files outside Maven's layout. Empty once the stage is closed. */
   artifacts: z.array(z.object({ artifact: z.string(), ...Amount })),
   warnings: z.array(z.string()),
 }
 
 const Checks = {
-  /** A dependency on a SNAPSHOT is only a warning. */
+  /** Treats a SNAPSHOT dependency as a warning instead of an error. */
   allowSnapshots: z.optional(z.boolean()),
-  /** An advisory of this severity or worse is a fault. */
+  /** Treats an advisory of this severity or higher as an error. */
   failOn: z.optional(z.enum(REFUSABLE)),
-  /** With `failOn`, a module that could not be checked in full is only a warning. */
+  /** With `failOn`, treats a module that could not be fully checked as a warning. */
   allowUnchecked: z.optional(z.boolean()),
 }
 export type StageChecks = Infer<z.ZodMiniObject<typeof Checks>>
 
 export const DEFAULT_DESTINATION = 'releases'
 
-/** Names of tokens, `user:<name>` or `trust:<rule>`. */
-const Named = z._default(
-  z.array(z.string().check(z.minLength(1), z.maxLength(300))).check(z.maxLength(NAMED_MAX)),
+/** Principals that share a stage: token names, `user:<name>` or `trust:<rule>`. */
+const Collaborators = z._default(
+  z.array(z.string().check(z.minLength(1), z.maxLength(300))).check(z.maxLength(COLLABORATORS_MAX)),
   [],
 )
 
@@ -67,7 +67,10 @@ export const openStage = adminSpec({
     'Open a stage, which collects the files of a release so that they can be published atomically',
   right: 'deploy:somewhere',
   audit: { action: 'open-stage' },
-  input: z.strictObject({ repository: z._default(z.string(), DEFAULT_DESTINATION), with: Named }),
+  input: z.strictObject({
+    repository: z._default(z.string(), DEFAULT_DESTINATION),
+    with: Collaborators,
+  }),
   output: Stage,
   aliases: [{ method: 'POST', path: '/stages', status: 201 }],
 })
@@ -81,7 +84,7 @@ export const openStageRun = adminSpec({
   input: z.strictObject({
     /** If absent, the first upload chooses the destination. */
     repository: z.optional(z.string()),
-    with: Named,
+    with: Collaborators,
   }),
   output: z.extend(Stage, {
     /** The repositories for which the caller may stage a release. */
@@ -111,7 +114,7 @@ export const listStages = adminSpec({
   readOnly: true,
   input: z.strictObject({
     repository: z.optional(z.string()),
-    /** Also those that were published or dropped in the last day. */
+    /** Includes the stages that were published or dropped in the last day. */
     all: z.optional(z.boolean()),
   }),
   output: z.object({ stages: z.array(Stage) }),

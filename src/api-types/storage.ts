@@ -1,29 +1,34 @@
 import * as z from 'zod/mini'
 import { endpoint, type Infer } from './endpoint.ts'
 
-/** The `[storage]` of one node. The sizes are of the partitions that it leads, so they add up. */
+/**
+ * One node's object store status. Sizes cover only the partitions that the node leads, so they can
+ * be summed across nodes.
+ */
 const NodeStorage = z.object({
   url: z.string(),
   isMovingBack: z.boolean(),
   offloadedBytes: z.number(),
   localBytes: z.number(),
-  /** False for a moment after a start or a failover, while the sizes are too low. */
+  /** False briefly after a start or failover, while the sizes are still too low. */
   isCounted: z.boolean(),
   cacheBytes: z.number(),
-  /** Why content does not move, or cannot be read. */
+  /** The error that prevents content from being moved or read. */
   failure: z.optional(z.string()),
-  /** Why unused objects are not deleted. */
+  /** The error that prevents unused objects from being deleted. */
   deletionFailure: z.optional(z.string()),
-  /** Whether the node's attempt to read from the store has ended in time for this answer. */
+  /** Whether the node's test read from the store finished in time for this response. */
   isChecked: z.optional(z.boolean()),
 })
 
 const StorageReport = z.object({
-  /** Absent for a node without an object store. The other fields are of such a node. */
+  /** Absent for a node without an object store. The other fields apply only to such a node. */
   storage: z.optional(NodeStorage),
-  /** Says that content is in an object store all the same, and what to do. */
+  /**
+   * Warning, with advice, that content is in an object store although the node has none configured.
+   */
   missingStore: z.optional(z.string()),
-  /** True for a moment after a start, while the node does not know that yet. */
+  /** True briefly after a start, until the node has determined `missingStore`. */
   isCounting: z.optional(z.boolean()),
 })
 export type StorageReport = Infer<typeof StorageReport>
@@ -35,7 +40,7 @@ export const getStorageStatus = endpoint({
   right: 'administer',
   response: z.object({
     nodes: z.array(z.extend(StorageReport, { node: z.string() })),
-    /** Nodes that are down, do not answer in time, or are of an older version. */
+    /** Nodes that are down, did not respond in time, or run an older version. */
     silent: z.array(z.string()),
   }),
 })

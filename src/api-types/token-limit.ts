@@ -1,8 +1,11 @@
-/** What a token's role and scope exclude. The node and the console use the same words for it. */
+/** Explains why a token's role or scope denies a request. Shared by the node and the console. */
 import { type Action, type Permission, PermissionIndex, targetOf } from '../slice/principal.ts'
 import type { Role, ScopedRole } from './tokens.ts'
 
-/** No role deletes without administering: no build needs to, and deployed artifacts should stay. */
+/**
+ * The action that each role permits. Only `admin` may delete: builds never need to, and deployed
+ * artifacts should be kept.
+ */
 export const ROLE_ACTIONS: Readonly<Record<Role, Action>> = {
   read: 'read',
   deploy: 'deploy',
@@ -10,7 +13,7 @@ export const ROLE_ACTIONS: Readonly<Record<Role, Action>> = {
   admin: 'administer',
 }
 
-/** Returns the action of the role on each pair of a repository and a group. */
+/** Returns one permission for each combination of the role's repositories and groupIds. */
 export function permissionsOfRole({ role, repositories, groupIds }: ScopedRole): Permission[] {
   const action = ROLE_ACTIONS[role]
   return (repositories ?? [undefined]).flatMap((repository) =>
@@ -19,8 +22,8 @@ export function permissionsOfRole({ role, repositories, groupIds }: ScopedRole):
 }
 
 /**
- * Returns a clause such as `has only the role read`, or undefined if the token allows `needed`. It
- * has no text from `needed`, so it can be part of a status line.
+ * Returns a clause such as `has only the role read`, or undefined if the token allows `needed`. The
+ * clause contains no text from `needed`, so it is safe in an HTTP status line.
  */
 export function describeTokenLimit(token: ScopedRole, needed: Permission): string | undefined {
   const { role, groupIds, repositories } = token

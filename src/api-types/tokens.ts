@@ -4,7 +4,9 @@ import { endpoint, type Infer, Word } from './endpoint.ts'
 export const Role = z.enum(['read', 'deploy', 'release', 'admin'])
 export type Role = Infer<typeof Role>
 
-/** The name is in the log and in the records of files, where `anonymous` means no token. */
+/**
+ * Token names appear in the log and in file records, where `anonymous` is reserved for "no token".
+ */
 export const TokenName = z
   .string()
   .check(
@@ -25,13 +27,16 @@ const GroupId = z
     z.regex(/^[\w-]+(?:\.[\w-]+)*$/, 'must be a groupId like com.acme, without * or artifactId'),
   )
 
-/** Each repository is combined with each group. More than these are better given as grants. */
+/**
+ * Limit on each scope list. Every repository is combined with every groupId, so larger scopes
+ * should use grants.
+ */
 const SCOPE_ENTRIES_MAX = 20
 
 const scopeList = (entry: z.ZodMiniString) =>
   z.optional(z.array(entry).check(z.minLength(1), z.maxLength(SCOPE_ENTRIES_MAX)))
 
-/** A role, and the part of the artifacts to which it is limited. An absent list means all. */
+/** A role, limited to certain repositories and groupIds. An absent list means no limit. */
 export const ScopedRole = z.object({
   role: Role,
   repositories: scopeList(RepositoryName),
@@ -45,35 +50,35 @@ export type ScopedRole = Infer<typeof ScopedRole>
 export const Token = z.extend(ScopedRole, {
   name: Word,
   blueprint: z.optional(z.string()),
-  /** By the clock of the node that made it; unknown for old tokens. */
+  /** Creation time, by the clock of the creating node. Unknown for old tokens. */
   createdMs: z.optional(z.number()),
-  /** Who created a cluster token: `user:<name>` or a token's name. Unknown before 0.6.0. */
+  /** Creator of a cluster token: `user:<name>` or a token name. Unknown before 0.6.0. */
   createdBy: z.optional(z.string()),
   /** Absent for a token that never expires. */
   expiresMs: z.optional(z.number()),
-  /** Up to ten minutes earlier than the true last use; absent when none is known. */
+  /** Time of last use, up to ten minutes behind. Absent if no use is known. */
   lastUsedMs: z.optional(z.number()),
-  /** The closed site for which the files that it asks for are noted. */
+  /** Air-gapped site for which this token's downloads are recorded. */
   records: z.optional(z.string()),
-  /** The token was issued by a sign-in, and may manage the other tokens of its user. */
+  /** The token was issued by a sign-in, and may manage its user's other tokens. */
   isLogin: z.optional(z.boolean()),
-  /** The token is a kept password, which is valid only with this user name. */
+  /** Set if the token is an imported password, which is valid only with this user name. */
   userName: z.optional(z.string()),
 })
 export type Token = Infer<typeof Token>
 
-/** The text of a personal token. The group is the key of its owner's record. */
+/** Format of a personal token. The capture group is the key of the owner's user record. */
 export const PERSONAL_TOKEN = /^aether_u([0-9a-f]{24})_[\w-]{43}$/
 
-/** Whether a text begins as the tokens of Aether and JSON Web Tokens do. */
+/** Reports whether `text` starts like an Aether token or a JSON Web Token. */
 export function looksLikeToken(text: string): boolean {
   return /^(?:aether_|eyJ)/.test(text)
 }
 
-/** Only the answer to its creation has the text of a token. */
+/** A newly created token. This is the only response that contains the secret value. */
 export const NewToken = z.extend(Token, { token: Word, warning: z.optional(z.string()) })
 
-/** A hundred years: any longer would leave the range of dates. */
+/** One hundred years, which keeps the expiry time within the range of valid dates. */
 const LIFETIME_MS_MAX = 36_500 * 86_400_000
 
 export const TokenRequest = z.strictObject({
@@ -83,7 +88,7 @@ export const TokenRequest = z.strictObject({
 })
 export type TokenRequest = Infer<typeof TokenRequest>
 
-/** A kept password bridges the time until the jobs have tokens. */
+/** One year. An imported password is only a stopgap until the CI jobs use tokens. */
 const PASSWORD_LIFETIME_MS_MAX = 366 * 86_400_000
 
 export const PasswordRequest = z.strictObject({
@@ -191,9 +196,10 @@ export const revokeOwnToken = endpoint({
   response: Token,
 })
 
-/** Such as `deploy com.acme, com.example in releases`, or `release shop`. */
+/** Describes a role, such as `deploy com.acme, com.example in releases` or `release shop`. */
 export function describeRole({ role, blueprint, groupIds, repositories }: ScopedRole): string {
   const where = repositories && `in ${repositories.join(', ')}`
-  const groups = groupIds && `${blueprint === undefined ? '' : 'and '}${groupIds.join(', ')}`
+  const conjunction = blueprint === undefined ? '' : 'and '
+  const groups = groupIds && `${conjunction}${groupIds.join(', ')}`
   return [role, blueprint, groups, where].filter((part) => part !== undefined).join(' ')
 }

@@ -6,7 +6,7 @@ const Text = z
   .string()
   .check(z.regex(/^\P{C}{1,512}$/u, 'must be a single line of 1 to 512 characters'))
 
-/** A public key as in RFC 7517. */
+/** A public key in JSON Web Key format (RFC 7517). */
 const PublicKey = z
   .looseObject({ kty: z.enum(['RSA', 'EC', 'OKP']) })
   .check(z.refine((key) => !('d' in key), 'must be a public key, not a private key'))
@@ -17,9 +17,9 @@ export const TrustRule = z.strictObject({
   name: TokenName,
   issuer: Text,
   audience: Text,
-  /** All must match. In a value `*` stands for any text. */
+  /** Claims that the token must all match. In a value, `*` matches any text. */
   claims: z.record(Text, Text),
-  /** The signing keys of an issuer that cannot be asked for them. */
+  /** The issuer's signing keys, if the server cannot fetch them. */
   keys: z.optional(z.array(PublicKey).check(z.minLength(1))),
 })
 export type TrustRule = Infer<typeof TrustRule>
@@ -31,7 +31,7 @@ export const listTrustRules = endpoint({
   right: 'administer',
   response: z.object({
     rules: z.array(TrustRule),
-    /** For each rule that the jobs of strangers can match. */
+    /** One warning for each rule that outsiders' CI jobs could match. */
     warnings: z.optional(z.array(z.object({ rule: z.string(), text: z.string() }))),
   }),
 })
@@ -43,7 +43,7 @@ export const addTrustRule = endpoint({
   right: 'administer',
   audit: { action: 'trust' },
   body: TrustRule,
-  // The rule has to fit into one value of the control state.
+  // The rule must fit into one control state value.
   bodyBytesMax: 32 * 1_024,
   status: 201,
   response: TrustRule,

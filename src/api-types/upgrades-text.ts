@@ -1,4 +1,4 @@
-/** The words for upgrades that the command line and the console share. */
+/** Text of upgrade advice, shared by the command line and the console. */
 import { showCount } from '../base/text.ts'
 import type { Finding } from './advisories.ts'
 import { firstOf } from './advisories-text.ts'
@@ -9,39 +9,47 @@ export function libraryOf(component: string): string {
   return component.split(':', 2).join(':')
 }
 
-/** Keeps probable findings apart from the certain findings of the same library. */
+/**
+ * Returns a grouping key that separates a library's probable findings from its certain findings.
+ */
 export function libraryKeyOf({ component, isProbable = false }: Finding): string {
   return `${libraryOf(component)} ${isProbable}`
 }
 
-/** Versions of a library for which the advice is the same. */
+/** Versions of a library that share the same upgrade advice. */
 export type UpgradeStep = {
-  /** `2.13.0, 2.14.1` */
+  /** The affected versions, such as `2.13.0, 2.14.1`. */
   readonly from: string
   readonly to: string | undefined
-  /** What the upgrade leaves open, or that there is no upgrade. */
+  /** A note that the upgrade leaves advisories unfixed, or that no fix is known. */
   readonly caveat: string | undefined
 }
 
 export function upgradeSteps(upgrades: readonly Upgrade[]): UpgradeStep[] {
-  const alike = Map.groupBy(upgrades, ({ to }) => to)
-  return Array.from(alike, ([to, all]) => {
-    const from = firstOf(all.map(({ component }) => component.split(':').slice(2).join(':')))
-    const unfixed = all[0]?.unfixed ?? 0
+  const byTarget = Map.groupBy(upgrades, ({ to }) => to)
+  return Array.from(byTarget, ([to, group]) => {
+    const versions = group.map(({ component }) => component.split(':').slice(2).join(':'))
+    const from = firstOf(versions)
+    const unfixed = group[0]?.unfixed ?? 0
     if (to === undefined) return { from, to, caveat: 'no fix is known' }
     const caveat = `${showCount(unfixed, 'advisory', 'advisories')} without a fix`
     return { from, to, caveat: unfixed === 0 ? undefined : caveat }
   })
 }
 
-/** `2.11.0 → 2.12.2; 2.14.1 → 2.17.1 (1 advisory without a fix)` */
+/** Formats upgrades, such as `2.11.0 → 2.12.2; 2.14.1 → 2.17.1 (1 advisory without a fix)`. */
 export function describeUpgrades(upgrades: readonly Upgrade[]): string {
-  const describe = ({ from, to, caveat }: UpgradeStep) =>
-    (to === undefined ? from : `${from} → ${to}`) + (caveat === undefined ? '' : ` (${caveat})`)
+  const describe = ({ from, to, caveat }: UpgradeStep) => {
+    const versions = to === undefined ? from : `${from} → ${to}`
+    return caveat === undefined ? versions : `${versions} (${caveat})`
+  }
   return upgradeSteps(upgrades).map(describe).join('; ')
 }
 
-/** Returns the libraries of a listing. A server before 0.7.0 gives a row for each finding. */
+/**
+ * Returns the libraries in a listing. Servers before 0.7.0 send only findings, which each become a
+ * row.
+ */
 export function librariesIn(listing: {
   readonly findings: readonly ListedFinding[]
   readonly total: number

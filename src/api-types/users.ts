@@ -7,24 +7,26 @@ import { NewToken, PERSONAL_TOKEN, Token } from './tokens.ts'
 export const User = z.object({
   name: z.string(),
   groups: z.array(z.string()),
-  /** 0 for a local user who has never signed in. */
+  /** Time of the last sign-in, or 0 for a local user who has never signed in. */
   signedInMs: z.number(),
   /** When the identity provider last confirmed the account and its groups. */
   confirmedMs: z.number(),
-  /** Since when the user is suspended: no token works until the provider confirms them again. */
+  /**
+   * Start of the user's suspension. No token works until the provider confirms the account again.
+   */
   leftMs: z.optional(z.number()),
   suspendedBecause: z.optional(z.string()),
-  /** Why groups may be missing, and what helps. */
+  /** Explains why groups may be missing, and how to fix that. */
   warning: z.optional(z.string()),
   tokens: z.array(Token),
   isLocal: z.optional(z.boolean()),
-  /** The local user has no password yet, and can set one by their link until then. */
+  /** Expiry of the link for setting a password. Present while a local user has no password. */
   linkExpiresMs: z.optional(z.number()),
   /** When an administrator disabled the user, who can neither sign in nor use a token. */
   disabledMs: z.optional(z.number()),
-  /** After too many wrong passwords, a node rejects the user's sign-ins until then. */
+  /** End of the lockout after too many wrong passwords. Until then, a node rejects sign-ins. */
   lockedUntilMs: z.optional(z.number()),
-  /** The valid cluster tokens that the user created, directly or with such a token. */
+  /** Valid cluster tokens that the user created, directly or through another such token. */
   clusterTokens: z.optional(z.array(Token)),
 })
 export type User = Infer<typeof User>
@@ -37,7 +39,7 @@ export type SignedIn = Infer<typeof SignedIn>
 
 const Url = z.url({ protocol: /^https?$/ }).check(z.maxLength(8_192))
 
-/** 43 to 128 characters, as RFC 7636 has them for a code verifier. */
+/** Format of a PKCE code verifier (RFC 7636): 43 to 128 characters. */
 const RandomText = z.string().check(z.regex(/^[\w.~-]{43,128}$/))
 
 export const TypedName = z.string().check(z.maxLength(256))
@@ -49,11 +51,11 @@ export const signInMethod = endpoint({
   summary: 'Get the available sign-in methods',
   right: 'anyone',
   response: z.object({
-    /** The kind of the identity provider. */
+    /** The type of identity provider. */
     method: z.enum(['oidc', 'ldap', 'none']),
-    /** Local users have been added, who sign in with a password whatever the `method`. */
+    /** Local users exist. They sign in with a password regardless of `method`. */
     hasLocalUsers: z.optional(z.boolean()),
-    /** What the credentials of Ivy and sbt have to name. Nodes before 0.5.0 have `aether`. */
+    /** The realm that Ivy and sbt credentials must specify. Nodes before 0.5.0 use `aether`. */
     realm: z.optional(z.string()),
   }),
 })
@@ -97,7 +99,7 @@ export const finishSignIn = endpoint({
   right: 'anyone',
   audit: { action: 'sign in' },
   body: z.strictObject({
-    /** The redirect URI with the query that the provider has added. */
+    /** The redirect URI, including the query that the provider added. */
     callbackUrl: Url,
     state: RandomText,
     codeVerifier: RandomText,
@@ -124,9 +126,9 @@ export const whoAmI = endpoint({
     name: z.string(),
     permissions: z.array(Permission),
     artifactPermissions: z.optional(z.array(Permission)),
-    /** The name of the token, if it comes from a sign-in. */
+    /** The token name, if the token was issued by a sign-in. */
     loginToken: z.optional(Word),
-    /** The one blueprint that the token of a release may update. */
+    /** The blueprint that a token with the role `release` may update. */
     releases: z.optional(z.string()),
     /** The server's URL for links and build files. Absent without the setting `public_url`. */
     publicUrl: z.optional(z.string()),
@@ -140,7 +142,7 @@ export const listUsers = endpoint({
   right: 'administer',
   response: z.object({
     users: z.array(User),
-    /** What is unsafe in the settings for signing in, and what helps. */
+    /** Describes an unsafe sign-in setting, and how to fix it. */
     warning: z.optional(z.string()),
   }),
 })

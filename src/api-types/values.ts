@@ -1,13 +1,14 @@
 /**
- * The key-value stores. A key is a resource, and the version of its value the ETag. PUT and DELETE
- * take `If-Match` and `If-None-Match: *` as compare-and-set, and an `Idempotency-Key`.
+ * Declares the endpoints of a key-value store. Each key is a resource whose ETag is the value's
+ * version. PUT and DELETE accept `If-Match` and `If-None-Match: *` for compare-and-set, and an
+ * `Idempotency-Key`.
  */
 import * as z from 'zod/mini'
 import { BYTES, endpoint, type Payload, type Right } from './endpoint.ts'
 
 function valueEndpoints<const Path extends string>(
   path: Path,
-  what: string,
+  description: string,
   right: Right,
   value: Payload,
 ) {
@@ -18,12 +19,12 @@ function valueEndpoints<const Path extends string>(
       method: 'GET',
       path,
       right,
-      summary: `Read ${what}`,
+      summary: `Read ${description}`,
       response: value,
       otherStatuses,
     }),
-    put: endpoint({ ...change, method: 'PUT', summary: `Write ${what}`, body: value }),
-    delete: endpoint({ ...change, method: 'DELETE', summary: `Delete ${what}` }),
+    put: endpoint({ ...change, method: 'PUT', summary: `Write ${description}`, body: value }),
+    delete: endpoint({ ...change, method: 'DELETE', summary: `Delete ${description}` }),
   }
 }
 
@@ -63,7 +64,7 @@ export const listSliceMap = endpoint({
   }),
   response: z.object({
     entries: z.array(z.object({ key: z.string(), version: z.string(), value: z.unknown() })),
-    /** The `after` of the next page. */
+    /** The `after` parameter that fetches the next page. */
     next: z.optional(z.string()),
   }),
 })

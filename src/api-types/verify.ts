@@ -16,17 +16,17 @@ const NodeCheck = z.object({
 })
 
 const Verification = z.object({
-  /** `check` is absent for a member that does not answer. */
+  /** `check` is absent for a member that does not respond. */
   nodes: z.array(z.object({ node: z.string(), check: z.optional(NodeCheck) })),
 })
 export type Verification = Infer<typeof Verification>
 
 const Unreadable = z.object({
-  /** Each as `<repository>/<path>`. */
+  /** Unreadable repository files, as `<repository>/<path>`. */
   files: z.array(z.string()),
-  /** What is no file of a repository: `blob <sha256>` or `record <space> <key> <key>`. */
+  /** Other unreadable data, as `blob <sha256>` or `record <space> <key> <key>`. */
   others: z.array(z.string()),
-  /** False if a member did not answer in time, or there are more than are listed. */
+  /** False if a member did not respond in time, or if the lists are truncated. */
   isComplete: z.boolean(),
 })
 export type Unreadable = Infer<typeof Unreadable>

@@ -4,7 +4,7 @@ import { endpoint, type Infer, Word } from './endpoint.ts'
 export const WebhookEvent = z.enum(['deploy', 'delete', 'advisory'])
 export type WebhookEvent = Infer<typeof WebhookEvent>
 
-/** Those of a webhook that names none. */
+/** Events sent to a webhook that does not specify any. */
 export const DEFAULT_EVENTS: readonly WebhookEvent[] = ['deploy', 'delete']
 
 const Name = z
@@ -18,9 +18,9 @@ const Name = z
 
 const Webhook = z.object({
   name: Word,
-  /** Without the rest of the URL, which may be a secret. */
+  /** The URL's origin. The rest of the URL is omitted, because it may contain a secret. */
   origin: z.string(),
-  /** In hex, so that whoever knows a URL can tell whether it is this one. */
+  /** SHA-256 of the URL in hex, so that a client can compare the URL without receiving it. */
   urlSha256: z.optional(z.string()),
   events: z.array(WebhookEvent),
   repository: z.optional(z.string()),
@@ -29,7 +29,7 @@ const Webhook = z.object({
 })
 
 export const WebhookStatus = z.extend(Webhook, {
-  /** Messages that wait, counted up to 1,000. */
+  /** Number of undelivered messages, capped at 1,000. */
   pending: z.int(),
   lastAttempt: z.optional(z.object({ timeMs: z.number(), error: z.optional(z.string()) })),
 })
