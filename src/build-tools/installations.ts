@@ -10,9 +10,9 @@ type Tool = {
   readonly name: string
   readonly program: string
   readonly homeVariables: readonly string[]
-  /** Globs, of which each installation has one. */
+  /** Globs that identify an installation. At least one of them matches in every installation. */
   readonly files: readonly string[]
-  /** The directory into which its wrapper downloads. */
+  /** Returns the directory into which the tool's wrapper downloads distributions. */
   readonly userHome: (env: Variables) => string
 }
 
@@ -32,18 +32,20 @@ export const GRADLE: Tool = {
   userHome: (env) => env['GRADLE_USER_HOME'] || join(homeOf(env), '.gradle'),
 }
 
-/** The home directory of the installation that the user most likely runs. */
+/** Returns the home directory of the installation that the user most likely runs. */
 export function installationOf(tool: Tool, env: Variables): string | undefined {
   for (const directory of candidatesFor(tool, env)) {
-    // Homebrew has the installation in `libexec`, Nix in `maven`, and mvnd in `mvn`.
-    const homes = ['', 'libexec', tool.name, tool.program].map((below) => join(directory, below))
+    // Homebrew keeps the installation in `libexec`, Nix in `maven`, and mvnd in `mvn`.
+    const homes = ['', 'libexec', tool.name, tool.program].map((subdirectory) =>
+      join(directory, subdirectory),
+    )
     const found = homes.find((cwd) => globSync([...tool.files], { cwd }).length > 0)
     if (found !== undefined) return found
   }
   return undefined
 }
 
-/** Java on Windows ignores `HOME`, which Git Bash sets. */
+/** Returns the user's home directory. On Windows, Java ignores the `HOME` that Git Bash sets. */
 export function homeOf(env: Variables): string {
   return env[process.platform === 'win32' ? 'USERPROFILE' : 'HOME'] || homedir()
 }
@@ -52,7 +54,7 @@ function* candidatesFor(tool: Tool, env: Variables): Generator<string> {
   yield* tool.homeVariables.flatMap((name) => env[name] || [])
   yield* homesOnPath(tool.program, env)
   if (tool === MAVEN) yield* homesOnPath('mvnd', env)
-  // Version managers put shims on the PATH, or change it in interactive shells only.
+  // Version managers put shims on the PATH, or change the PATH only in interactive shells.
   const home = homeOf(env)
   yield join(env['SDKMAN_DIR'] || join(home, '.sdkman'), 'candidates', tool.name, 'current')
   const asdf = env['ASDF_DATA_DIR'] || join(home, '.asdf')
@@ -61,30 +63,41 @@ function* candidatesFor(tool: Tool, env: Variables): Generator<string> {
   yield* homesBelow(join(tool.userHome(env), 'wrapper', 'dists'))
 }
 
-/** Above the program's `bin`, and above that of the program which it starts, if it is a script. */
+/**
+ * Returns candidate home directories for a program on the PATH: the parent of its `bin` directory
+ * and, if it is a wrapper script, the same for each program that the script starts.
+ */
 function homesOnPath(name: string, env: Variables): readonly string[] {
   const program = (env['PATH'] ?? env['Path'] ?? '')
     .split(delimiter)
-    .flatMap((directory) => ['', '.cmd', '.bat'].map((ending) => join(directory, name + ending)))
+    .flatMap((directory) =>
+      ['', '.cmd', '.bat'].map((extension) => join(directory, name + extension)),
+    )
     .find((path) => sizeOf(path) !== undefined)
   if (program === undefined) return []
-  const started = new RegExp(`"(/[^"\\n]+)/bin/${name}"|\\s(/\\S+)/bin/${name}\\s`, 'g')
-  const named = [...scriptIn(program).matchAll(started)].flatMap((it) => it[1] ?? it[2] ?? [])
-  return [dirname(dirname(realpathSync(program))), ...named]
+  const invocation = new RegExp(`"(/[^"\\n]+)/bin/${name}"|\\s(/\\S+)/bin/${name}\\s`, 'g')
+  const matches = [...scriptIn(program).matchAll(invocation)]
+  const invokedHomes = matches.flatMap(([, quoted, unquoted]) => quoted ?? unquoted ?? [])
+  return [dirname(dirname(realpathSync(program))), ...invokedHomes]
 }
 
-/** A wrapper has a few lines; a shim may be a large binary. */
+/**
+ * Size limit for reading a program as a script. Wrappers are short, but a shim may be a large
+ * binary.
+ */
 const SCRIPT_BYTES_MAX = 16 * 1_024
 
+/** Returns the text of a script, or an empty string if the file is unreadable or too large. */
 export function scriptIn(program: string): string {
   try {
-    return (sizeOf(program) ?? Infinity) <= SCRIPT_BYTES_MAX ? readFileSync(program, 'utf8') : ''
+    const sizeBytes = sizeOf(program) ?? Infinity
+    return sizeBytes <= SCRIPT_BYTES_MAX ? readFileSync(program, 'utf8') : ''
   } catch {
     return ''
   }
 }
 
-/** Undefined for what is no readable file. */
+/** Returns the size of a regular file, or undefined if there is no accessible file at `path`. */
 function sizeOf(path: string): number | undefined {
   try {
     const stats = statSync(path)
@@ -94,7 +107,7 @@ function sizeOf(path: string): number | undefined {
   }
 }
 
-/** The installations in a directory of versions, the newest first. */
+/** Returns the installations in a directory of versions, newest first. */
 function homesBelow(directory: string): readonly string[] {
   return globSync(['*/lib', '*/*/lib', '*/*/*/lib'], { cwd: directory })
     .map((lib) => join(directory, dirname(lib)))

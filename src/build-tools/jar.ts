@@ -7,7 +7,9 @@ import { type ArchivedFile, embeddedProjects } from '../safeguards/upload/embedd
 import type { EmbeddedProject } from '../safeguards/upload/project-choice.ts'
 import { openZip } from '../slice/zip.disk.ts'
 
-/** Reads the projects under `META-INF/maven` of a jar, and nothing else. */
+/**
+ * Reads the Maven projects embedded under `META-INF/maven` in a jar. Other entries are not read.
+ */
 export async function readEmbeddedProjects(
   path: string,
 ): Promise<Result<readonly EmbeddedProject[], Failure>> {
@@ -29,8 +31,8 @@ export async function readEmbeddedProjects(
 }
 
 /**
- * The first file of a jar whose name is like this; undefined when there is none, or no readable
- * jar.
+ * Reads the first jar entry whose name matches `name`. Returns undefined if there is no such entry,
+ * or if the jar is unreadable.
  */
 export async function readFromJar(path: string, name: RegExp): Promise<Uint8Array | undefined> {
   const zip = await openZip(path).catch(() => {})
@@ -53,7 +55,7 @@ async function* filesOf(zip: ZipFile): AsyncIterable<ArchivedFile> {
   }
 }
 
-/** The zip reader refuses entries that unpack to more than they announce. */
+/** Reads a size-limited entry. The zip reader rejects entries that exceed their declared size. */
 async function readEntry(zip: ZipFile, entry: Entry, bytesMax: number): Promise<Buffer> {
   if (entry.uncompressedSize > bytesMax) {
     throw new Error(`${entry.fileName} has ${entry.uncompressedSize} bytes, ${bytesMax} at most`)

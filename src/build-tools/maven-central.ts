@@ -11,13 +11,13 @@ import { isMirrorOf, MAVEN_CENTRAL } from './mirror-of.ts'
 
 const CENTRAL = MAVEN_CENTRAL.id
 
-const ADD = 'aether repo add central --url'
-const NEXT = `Specify the URL: ${ADD} <Maven repository URL>`
+const ADD_COMMAND = 'aether repo add central --url'
+const SPECIFY_URL_ADVICE = `Specify the URL: ${ADD_COMMAND} <Maven repository URL>`
 
 /**
- * Where Maven on this machine gets `central` from: a mirror, an active profile, the repositories of
- * Maven 4's settings, or the POM from which all others inherit. An address of `server` itself does
- * not count: builds may use it already.
+ * Finds the URL that the local Maven uses for `central`. It can come from a mirror, an active
+ * profile, the repositories in Maven 4's settings, or the super POM. URLs that point to `server`
+ * are skipped, because builds may already be configured to use it.
  */
 export async function findCentral(
   env: Variables,
@@ -32,30 +32,32 @@ export async function findCentral(
     .map((address) => ({ ...address, url: interpolate(address.url, properties) }))
     .find(({ url }) => !isSameServer(url, server))
   if (found === undefined) {
-    // Companies replace the settings of an installation, and Maven 4's entry with them.
-    const ofMaven4 = interpolate(properties.get('maven.repo.central')?.trim() ?? '', properties)
-    const url = ofMaven4 || (maven && (await superPomUrl(join(maven, 'lib'))))
-    return url ? ok(url) : err(await withoutMaven(env))
+    // Companies often replace an installation's settings.xml, which drops Maven 4's entry for
+    // central.
+    const property = properties.get('maven.repo.central')?.trim() ?? ''
+    const maven4Url = interpolate(property, properties)
+    const url = maven4Url || (maven && (await superPomUrl(join(maven, 'lib'))))
+    return url ? ok(url) : err(await noMavenFailure(env))
   }
   const { url, file, serverId } = found
-  if (url.includes('${'))
-    return err(
-      refused(`the URL for central in ${file} contains an unresolved variable: ${url}`, NEXT),
-    )
-  const login = serverId && loginFlagsFor(serverId, settings.value)
-  if (!login) return ok(url)
+  if (url.includes('${')) {
+    const message = `the URL for central in ${file} contains an unresolved variable: ${url}`
+    return err(refused(message, SPECIFY_URL_ADVICE))
+  }
+  const loginFlags = serverId && loginFlagsFor(serverId, settings.value)
+  if (!loginFlags) return ok(url)
   const message = `${url}, configured for central in ${file}, needs a password`
-  return err(refused(message, `${ADD} ${url} ${login}`))
+  return err(refused(message, `${ADD_COMMAND} ${url} ${loginFlags}`))
 }
 
-/** Where Maven is installed. */
+/** Returns Maven's installation directory. */
 export function mavenHome(env: Variables): string | undefined {
   return installationOf(MAVEN, env)
 }
 
 type Settings = { readonly file: string; readonly root: XmlElement }
 
-/** `serverId` names the `<server>` with its credentials. */
+/** A candidate URL for central. `serverId` identifies the `<server>` that holds its credentials. */
 type Address = { readonly url: string; readonly file: string; readonly serverId?: string }
 
 async function readSettings(
@@ -67,16 +69,18 @@ async function readSettings(
     const bytes = await readFile(file).catch(() => undefined)
     if (bytes === undefined || bytes.length === 0) continue
     const parsed = parseXml(bytes, { root: 'settings', bytesMax: SETTINGS_BYTES_MAX, children })
-    // The file may name a mirror that has to be used.
-    if (!parsed.ok) return err(refused(`${file} cannot be read: ${parsed.error.detail}`, NEXT))
+    // An unreadable file cannot be skipped, because it may configure a mandatory mirror.
+    if (!parsed.ok) {
+      return err(refused(`${file} cannot be read: ${parsed.error.detail}`, SPECIFY_URL_ADVICE))
+    }
     found.push({ file, root: parsed.value })
   }
   return ok(found)
 }
 
-/** All addresses for central, in the order in which Maven prefers them. */
+/** Returns all configured URLs for central, in Maven's order of preference. */
 function addressesIn(settings: readonly Settings[]): readonly Address[] {
-  const of = (select: (root: XmlElement) => readonly XmlElement[]) =>
+  const collect = (select: (root: XmlElement) => readonly XmlElement[]) =>
     settings.flatMap(({ file, root }) =>
       select(root).flatMap((element) => {
         const url = textOf(element, 'url')
@@ -84,7 +88,7 @@ function addressesIn(settings: readonly Settings[]): readonly Address[] {
       }),
     )
   const mirrors = (matches: (mirrorOf: string) => boolean) =>
-    of((root) =>
+    collect((root) =>
       itemsOf(root, 'mirrors', 'mirror').filter(
         (each) => textOf(each, 'blocked') !== 'true' && matches(textOf(each, 'mirrorOf') ?? ''),
       ),
@@ -92,20 +96,20 @@ function addressesIn(settings: readonly Settings[]): readonly Address[] {
   return [
     ...mirrors((mirrorOf) => mirrorOf === CENTRAL),
     ...mirrors((mirrorOf) => isMirrorOf(mirrorOf, MAVEN_CENTRAL)),
-    // Nexus recommends a profile with the address `http://central`, which a mirror replaces.
-    ...of((root) => activeProfilesOf(root).flatMap(centralIn)).filter(
+    // Nexus recommends a profile with the placeholder `http://central`, which a mirror replaces.
+    ...collect((root) => activeProfilesOf(root).flatMap(centralIn)).filter(
       ({ url }) => URL.parse(url)?.hostname !== CENTRAL,
     ),
-    // A <server> called central has the password for publishing there; reading needs none.
-    ...of(centralIn).map(({ url, file }) => ({ url, file })),
+    // A <server> called central holds the password for publishing. Downloads do not need it.
+    ...collect(centralIn).map(({ url, file }) => ({ url, file })),
   ]
 }
 
-/** A later one overrides an earlier one, so it comes first. */
+/** Returns the active profiles in reverse order, because later profiles override earlier ones. */
 function activeProfilesOf(root: XmlElement): readonly XmlElement[] {
-  const named = itemsOf(root, 'activeProfiles', 'activeProfile').map(({ text }) => text.trim())
+  const activeIds = itemsOf(root, 'activeProfiles', 'activeProfile').map(({ text }) => text.trim())
   const isActive = (profile: XmlElement) =>
-    named.includes(textOf(profile, 'id') ?? 'default') ||
+    activeIds.includes(textOf(profile, 'id') ?? 'default') ||
     textOf(childrenOf(profile, 'activation')[0], 'activeByDefault') === 'true'
   return itemsOf(root, 'profiles', 'profile').filter(isActive).reverse()
 }
@@ -115,7 +119,7 @@ function centralIn(parent: XmlElement): readonly XmlElement[] {
   return repositories.filter((repository) => textOf(repository, 'id') === CENTRAL)
 }
 
-/** The flags of `repo add` that correspond to the credentials of a `<server>`, if it has any. */
+/** Returns the `repo add` flags that match a `<server>`'s credentials, if it has any. */
 function loginFlagsFor(id: string, settings: readonly Settings[]): string | undefined {
   const servers = settings.flatMap(({ root }) => itemsOf(root, 'servers', 'server'))
   const server = servers.find((each) => textOf(each, 'id') === id)
@@ -127,7 +131,7 @@ function loginFlagsFor(id: string, settings: readonly Settings[]): string | unde
   return name && `--header ${name}`
 }
 
-/** Maven 4 has the address in `maven.repo.central`. The first file that has a property counts. */
+/** Maven 4's property files, highest precedence first. `maven.repo.central` holds central's URL. */
 const PROPERTY_FILES = ['maven-user.properties', 'maven.properties', 'maven-system.properties']
 
 async function readProperties(
@@ -142,10 +146,10 @@ async function readProperties(
   ])
 }
 
-/** Properties may refer to each other, even in a circle. */
+/** Limit on interpolation rounds, since properties can refer to each other in a cycle. */
 const NESTING_MAX = 10
 
-/** Replaces `${name}` and `${name:-default}`. What is unknown stays. */
+/** Replaces `${name}` and `${name:-default}`. Unknown properties are left unchanged. */
 function interpolate(text: string, properties: ReadonlyMap<string, string | undefined>): string {
   let result = text
   for (let depth = 0; depth < NESTING_MAX; depth++) {
@@ -157,24 +161,27 @@ function interpolate(text: string, properties: ReadonlyMap<string, string | unde
   return result
 }
 
-/** Gradle's address is only suggested: its init scripts, which may replace it, are programs. */
-async function withoutMaven(env: Variables): Promise<Failure> {
+/**
+ * Builds the error for a machine without Maven. Gradle's URL is only suggested, because init
+ * scripts may override it, and those cannot be evaluated here.
+ */
+async function noMavenFailure(env: Variables): Promise<Failure> {
   const message = 'cannot determine the URL of Maven Central: no Maven installation was found'
   const gradle = installationOf(GRADLE, env)
   const url = gradle && (await gradleUrl(join(gradle, 'lib')))
-  if (url) return refused(message, `To use the same URL as Gradle: ${ADD} ${url}`)
+  if (url) return refused(message, `To use the same URL as Gradle: ${ADD_COMMAND} ${url}`)
   const script = 'println(repositories.mavenCentral().url)'
   return refused(
     message,
-    `${NEXT}. To print Gradle's URL for Maven Central, add ${script} to a Gradle build file.`,
+    `${SPECIFY_URL_ADVICE}. To print Gradle's URL for Maven Central, add ${script} to a Gradle build file.`,
   )
 }
 
-/** The constant `MAVEN_CENTRAL_URL` of Gradle's API, which a class file has as text. */
+/** Extracts Gradle's `MAVEN_CENTRAL_URL` constant, which its class file contains as plain text. */
 async function gradleUrl(lib: string): Promise<string | undefined> {
-  const owner = /^org\/gradle\/api\/artifacts\/ArtifactRepositoryContainer\.class$/
+  const classFile = /^org\/gradle\/api\/artifacts\/ArtifactRepositoryContainer\.class$/
   for (const jar of await filesIn(lib, /^gradle-core-.*\.jar$/)) {
-    const bytes = await readFromJar(jar, owner)
+    const bytes = await readFromJar(jar, classFile)
     const text = Buffer.from(bytes ?? []).toString('latin1')
     const url = /https?:\/\/[\w.:-]+\/maven2\b/.exec(text)?.[0]
     if (url !== undefined) return url
@@ -182,7 +189,9 @@ async function gradleUrl(lib: string): Promise<string | undefined> {
   return undefined
 }
 
-/** Whether two addresses have the same host and port. All names of this machine are one. */
+/**
+ * Reports whether two URLs have the same scheme, host and port. All loopback hosts count as equal.
+ */
 export function isSameServer(url: string, server: string): boolean {
   const [one, other] = [url, server].map((each) => {
     const parsed = URL.parse(each)

@@ -1,4 +1,4 @@
-/** Finds the settings that a command line of Maven would use, or says why it cannot. */
+/** Determines the settings that a Maven command line would use. */
 import { existsSync, statSync } from 'node:fs'
 import { userInfo } from 'node:os'
 import { basename, dirname, join, resolve } from 'node:path'
@@ -27,21 +27,24 @@ import { type MavenSettings, NO_SETTINGS, readSettingsFile } from './maven-setti
 import { type BuildCommand, writeSecret } from './run-build.ts'
 
 export type MavenCommand = {
-  /** Otherwise it may be a script that starts Maven. */
+  /** True if the program is Maven itself. Otherwise it may be a script that starts Maven. */
   readonly isMaven: boolean
-  /** For a script, that of the first Maven which its text names, or else of `mvn`. */
+  /**
+   * The Maven launcher. For a script, this is the first Maven that it mentions, or `mvn` by
+   * default.
+   */
   readonly launcher: Launcher
-  /** The arguments from all sources, in the order in which Maven looks for an option. */
+  /** The arguments from all sources, in the order in which Maven searches them for an option. */
   readonly flags: readonly string[]
-  /** Those of `-D` and the JVM, and the environment as `env.<name>`. */
+  /** Properties from `-D` and the JVM, plus environment variables as `env.<name>`. */
   readonly properties: ReadonlyMap<string, string | undefined>
-  /** It may not exist. */
+  /** Path of the project's POM, which may not exist. */
   readonly pomFile: string
   readonly userSettings: MavenSettings
   readonly globalSettings: MavenSettings
 }
 
-const NAME_THE_FILE =
+const FIX_SETTINGS_ADVICE =
   'The build was not started. Fix the file, or specify another settings file with -s.'
 
 export function isMavenProgram(program: string): boolean {
@@ -49,54 +52,55 @@ export function isMavenProgram(program: string): boolean {
 }
 
 export async function readMavenCommand(
-  { words, env: given }: BuildCommand,
+  { words, env: shellEnv }: BuildCommand,
   cwd: string,
 ): Promise<Result<MavenCommand, Failure>> {
   const [program = '', ...rest] = words
   const isMaven = isMavenProgram(program)
   const args = isMaven ? rest : []
-  const afterRc = await afterRcFiles(given, cwd)
+  const afterRc = await afterRcFiles(shellEnv, cwd)
   if (!afterRc.ok) return afterRc
   const env = afterRc.value
   const launcher = await launcherOf(isMaven ? program : mavenInScript(words, cwd), env, cwd)
-  const usualFlags = launcher.isModern || !isMaven ? wordsIn(env['MAVEN_ARGS']) : []
-  const replaceable = settingsNamedIn(wordsIn(given['MAVEN_ARGS']))
-  if (settingsNamedIn(usualFlags).some((file) => !replaceable.includes(file))) {
+  const envFlags = launcher.isModern || !isMaven ? wordsIn(env['MAVEN_ARGS']) : []
+  const overridableFiles = settingsNamedIn(wordsIn(shellEnv['MAVEN_ARGS']))
+  if (settingsNamedIn(envFlags).some((file) => !overridableFiles.includes(file))) {
     const message =
       'MAVEN_ARGS in a mavenrc file specifies a settings file, which this command cannot override'
     return err(refused(message, 'Set MAVEN_ARGS in your shell instead of in the mavenrc file.'))
   }
-  const pomFile = pomFileOf([...usualFlags, ...args], cwd)
-  const top = dirname(pomFile)
-  const root = env['MAVEN_BASEDIR'] || (directoryWith('.mvn', top) ?? top)
-  const ofProject = await projectFlags(root, launcher)
+  const pomFile = pomFileOf([...envFlags, ...args], cwd)
+  const topDirectory = dirname(pomFile)
+  const root = env['MAVEN_BASEDIR'] || (directoryWith('.mvn', topDirectory) ?? topDirectory)
+  const configFlags = await projectFlags(root, launcher)
   const defined = definedIn([
     ...(await jvmOptions(root, env)),
-    ...ofProject,
-    ...usualFlags,
+    ...configFlags,
+    ...envFlags,
     ...args,
   ])
   const home = defined.get('user.home') ?? accountHome(env)
   const properties = new Map([
     ...Object.entries(env).map(([name, value]) => [`env.${name}`, value] as const),
     ['user.home', home],
-    ['session.topDirectory', top],
+    ['session.topDirectory', topDirectory],
     ['session.rootDirectory', root],
     ['maven.multiModuleProjectDirectory', root],
     ...defined,
   ])
-  const command = { isMaven, flags: [...usualFlags, ...args, ...ofProject], properties, pomFile }
-  const user = await settingsOf(command, USER_SETTINGS, join(home, '.m2'), cwd)
-  if (!user.ok) return err({ ...user.error, next: NAME_THE_FILE })
+  const command = { isMaven, flags: [...envFlags, ...args, ...configFlags], properties, pomFile }
+  const user = await readSettingsFor(command, USER_SETTINGS, join(home, '.m2'), cwd)
+  if (!user.ok) return err({ ...user.error, next: FIX_SETTINGS_ADVICE })
   const conf = launcher.home && join(launcher.home, 'conf')
-  const global = await settingsOf(command, GLOBAL_SETTINGS, conf, cwd)
-  if (!global.ok) return err({ ...global.error, next: NAME_THE_FILE })
+  const global = await readSettingsFor(command, GLOBAL_SETTINGS, conf, cwd)
+  if (!global.ok) return err({ ...global.error, next: FIX_SETTINGS_ADVICE })
   return ok({ ...command, launcher, userSettings: user.value, globalSettings: global.value })
 }
 
 /**
- * Makes the build use a changed copy of its settings. A script gets changed global settings through
- * `MAVEN_ARGS`, since it may name user settings of its own.
+ * Returns a build command that uses a modified copy of its settings. For a script, the global
+ * settings are modified and passed in `MAVEN_ARGS`, since the script may specify its own user
+ * settings.
  */
 export async function withChangedSettings(
   { words, env }: BuildCommand,
@@ -108,17 +112,21 @@ export async function withChangedSettings(
   const conflict = isMaven ? undefined : checkScript(words, cwd, [option])
   if (conflict !== undefined) return err(conflict)
   const copy = join(directory, 'settings.xml')
-  await writeSecret(copy, change((isMaven ? userSettings : globalSettings).text))
-  const usual = withoutOption(wordsIn(env['MAVEN_ARGS']), option)
+  const original = isMaven ? userSettings : globalSettings
+  await writeSecret(copy, change(original.text))
+  const otherEnvFlags = withoutOption(wordsIn(env['MAVEN_ARGS']), option)
   const [program = '', ...args] = words
-  const own = [option.short, copy]
+  const settingsArgs = [option.short, copy]
+  const mavenArgs = isMaven ? otherEnvFlags : [...settingsArgs, ...otherEnvFlags]
   return ok({
-    words: isMaven ? [program, ...own, ...withoutOption(args, option)] : words,
-    env: { ...env, MAVEN_ARGS: (isMaven ? usual : [...own, ...usual]).join(' ') },
+    words: isMaven ? [program, ...settingsArgs, ...withoutOption(args, option)] : words,
+    env: { ...env, MAVEN_ARGS: mavenArgs.join(' ') },
   })
 }
 
-/** Rejects a script that passes Maven one of these options, which `MAVEN_ARGS` would override. */
+/**
+ * Rejects a script that passes one of `options` to Maven, because `MAVEN_ARGS` would override it.
+ */
 export function checkScript(
   words: readonly string[],
   cwd: string,
@@ -138,7 +146,9 @@ function mavenInScript(words: readonly string[], cwd: string): string {
   return wordsIn(scriptTextOf(words, cwd)).find(isMavenProgram) ?? 'mvn'
 }
 
-/** Joins the command and the script that it names, as in `./release.sh` or `sh release.sh`. */
+/**
+ * Returns the command line plus the text of its script, as in `./release.sh` or `sh release.sh`.
+ */
 function scriptTextOf(words: readonly string[], cwd: string): string {
   const files = words.slice(0, 2).map((word) => resolve(cwd, word))
   return [words.join(' '), ...files.map(scriptIn)].join('\n').replace(/^\s*#.*|\\\r?\n/gm, ' ')
@@ -152,12 +162,15 @@ function pomFileOf(args: readonly string[], cwd: string): string {
   return pomFileAt(resolve(cwd, valuesOf(args, POM_FILE)[0] ?? '.'))
 }
 
-/** Maven accepts a directory wherever it expects a POM. */
+/** Resolves a directory to its `pom.xml`. Maven accepts a directory wherever it expects a POM. */
 export function pomFileAt(path: string): string {
   return existsSync(path) && statSync(path).isDirectory() ? join(path, 'pom.xml') : path
 }
 
-/** Java takes `user.home` from the account, not from `HOME`. They differ in many CI containers. */
+/**
+ * Returns Java's `user.home`, which comes from the account, not from `HOME`. The two differ in many
+ * CI containers.
+ */
 function accountHome(env: Variables): string {
   try {
     return userInfo().homedir
@@ -166,20 +179,27 @@ function accountHome(env: Variables): string {
   }
 }
 
-/** Reads the file that the option names, or else the optional file in the default directory. */
-async function settingsOf(
+/**
+ * Reads the settings file given by `option`. Falls back to the file in the default directory, if
+ * any.
+ */
+async function readSettingsFor(
   { flags, properties }: Pick<MavenCommand, 'flags' | 'properties'>,
   option: MavenOption,
   defaultDirectory: string | undefined,
   cwd: string,
 ): Promise<Result<MavenSettings, Failure>> {
-  const [named] = valuesOf(flags, option)
-  if (named === undefined) {
+  const [specifiedPath] = valuesOf(flags, option)
+  if (specifiedPath === undefined) {
     const file = defaultDirectory && resolve(cwd, defaultDirectory, 'settings.xml')
     return file && existsSync(file) ? readSettingsFile(file) : ok(NO_SETTINGS)
   }
-  const path = named.replace(/\$\{([^}]+)\}/g, (whole, name) => properties.get(name) ?? whole)
-  if (path.includes('${'))
+  const path = specifiedPath.replace(
+    /\$\{([^}]+)\}/g,
+    (whole, name) => properties.get(name) ?? whole,
+  )
+  if (path.includes('${')) {
     return err(refused(`${option.long} ${path} refers to an undefined property`))
+  }
   return readSettingsFile(resolve(cwd, path))
 }

@@ -1,17 +1,23 @@
-/** Where a module may deploy. Profiles are not evaluated, so each value is a list. Pure. */
+/**
+ * Determines where a module may deploy, without I/O. Profile activation is not evaluated, so each
+ * result is a list of possible values.
+ */
 import { textOf, type XmlElement } from '../maven/index.ts'
 import type { MavenCommand } from './maven-command.ts'
 import { elementsAt, gavOf, type ProjectModule, textsAt } from './maven-project.ts'
 
-/** A plugin that uploads by itself, whatever the deploy plugin is told. */
+/** A plugin that uploads artifacts itself, regardless of the deploy plugin's configuration. */
 export type PublishingPlugin = { readonly name: string; readonly url: string | undefined }
 
-/** The deploy plugin's properties, the stronger first. Version 2.7 knows only the second. */
+/** The deploy plugin's redirect properties, by precedence. Version 2.7 supports only the second. */
 export const RELEASE_REDIRECT = 'altReleaseDeploymentRepository'
 export const ANY_REDIRECT = 'altDeploymentRepository'
 
-/** The parameters with each plugin's URL. Without parameters it always has another server. */
-const PUBLISHERS: ReadonlyMap<string, readonly string[]> = new Map([
+/**
+ * The parameters that hold each publishing plugin's URL. A plugin without such parameters always
+ * uploads to another server.
+ */
+const URL_PARAMETERS_BY_PLUGIN: ReadonlyMap<string, readonly string[]> = new Map([
   ['central-publishing-maven-plugin', []],
   ['jreleaser-maven-plugin', []],
   ['artifactory-maven-plugin', ['publisher/contextUrl']],
@@ -21,7 +27,7 @@ const PUBLISHERS: ReadonlyMap<string, readonly string[]> = new Map([
   ['maven-deploy-plugin', ['url', RELEASE_REDIRECT, ANY_REDIRECT]],
 ])
 
-/** Ends properties that refer to each other. */
+/** Limit on property substitutions, since properties can refer to each other in a cycle. */
 const REPLACEMENTS_MAX = 200
 
 export class DeployTargets {
@@ -39,7 +45,10 @@ export class DeployTargets {
     this.#settingsProfiles = settingsProfiles
   }
 
-  /** Returns the URLs to which the deploy plugin may send a release; undefined if unknown. */
+  /**
+   * Returns the URLs to which the deploy plugin may send a release, or undefined if they are
+   * unknown.
+   */
   releaseUrls(): readonly string[] | undefined {
     const declared = this.#declaredUrls()
     if (declared.length === 0 && !this.#module.isComplete) return undefined
@@ -47,7 +56,7 @@ export class DeployTargets {
     return urls.some((url) => url.includes('${')) ? undefined : urls
   }
 
-  /** Whether a `-D` in a script could change the URL. */
+  /** Reports whether a `-D` option in a script could change the URL. */
   get hasVariableUrl(): boolean {
     return this.#declaredUrls().some((text) => /\$\{(?!env\.)/.test(text))
   }
@@ -60,7 +69,7 @@ export class DeployTargets {
     return this.#property(RELEASE_REDIRECT).length > 0
   }
 
-  /** Returns the ids of the `<server>` entries with which plugins may upload. */
+  /** Returns the ids of the `<server>` entries that plugins may use for uploads. */
   serverIds(): readonly string[] {
     const plugins = [...this.#plugins('build'), ...this.#plugins('build/pluginManagement')]
     const ids = ['repositoryId', 'serverId', RELEASE_REDIRECT, ANY_REDIRECT].flatMap((name) => [
@@ -75,16 +84,18 @@ export class DeployTargets {
   publishingPlugins(): readonly PublishingPlugin[] {
     const used = this.#plugins('build')
     const managed = this.#plugins('build/pluginManagement')
-    return [...PUBLISHERS].flatMap(([name, parameters]): readonly PublishingPlugin[] => {
-      const hasName = (plugin: XmlElement) => textOf(plugin, 'artifactId') === name
-      if (name !== 'maven-deploy-plugin' && !used.some(hasName)) return []
-      if (parameters.length === 0) return [{ name, url: undefined }]
-      const plugins = [...used, ...managed].filter(hasName)
-      return parameters
-        .flatMap((parameter) => parameterOf(plugins, parameter))
-        .flatMap((text) => this.#expand(text))
-        .map((text) => ({ name, url: withoutServerId(text) }))
-    })
+    return [...URL_PARAMETERS_BY_PLUGIN].flatMap(
+      ([name, parameters]): readonly PublishingPlugin[] => {
+        const hasName = (plugin: XmlElement) => textOf(plugin, 'artifactId') === name
+        if (name !== 'maven-deploy-plugin' && !used.some(hasName)) return []
+        if (parameters.length === 0) return [{ name, url: undefined }]
+        const plugins = [...used, ...managed].filter(hasName)
+        return parameters
+          .flatMap((parameter) => parameterOf(plugins, parameter))
+          .flatMap((text) => this.#expand(text))
+          .map((text) => ({ name, url: withoutServerId(text) }))
+      },
+    )
   }
 
   #plugins(path: string): readonly XmlElement[] {
@@ -113,26 +124,37 @@ export class DeployTargets {
     return this.#inherited(name.split('.').slice(1).join('/'))
   }
 
-  /** Collects the values of profiles, up to the nearest POM that has a value of its own. */
+  /**
+   * Collects the values at `path` from POMs and their profiles, up to the nearest POM that sets the
+   * value outside a profile.
+   */
   #inherited(path: string): readonly string[] {
     const values: string[] = []
     for (const { pom, profiles } of this.#module.layers) {
-      const own = elementsAt([pom], path).map(({ text }) => text.trim())
-      values.push(...textsAt(profiles, path), ...own)
-      if (own.length > 0) break
+      const pomValues = elementsAt([pom], path).map(({ text }) => text.trim())
+      values.push(...textsAt(profiles, path), ...pomValues)
+      if (pomValues.length > 0) break
     }
     return values
   }
 
-  /** Replaces properties by each of their values. An unknown property stays. */
+  /**
+   * Returns one text for each possible value of its properties. Unknown properties are left
+   * unchanged.
+   */
   #expand(text: string): readonly string[] {
     const texts = [text]
-    for (let at = 0, count = 0; at < texts.length && count < REPLACEMENTS_MAX; count++) {
-      const current = texts[at] ?? ''
+    let index = 0
+    for (let count = 0; index < texts.length && count < REPLACEMENTS_MAX; count++) {
+      const current = texts[index] ?? ''
       const [reference = '', name] = /\$\{([^}]+)\}/.exec(current) ?? []
       const values = name === undefined ? [] : [...new Set(this.#property(name))]
-      if (values.length === 0) at += 1
-      else texts.splice(at, 1, ...values.map((value) => current.replace(reference, () => value)))
+      if (values.length === 0) {
+        index += 1
+        continue
+      }
+      const expanded = values.map((value) => current.replace(reference, () => value))
+      texts.splice(index, 1, ...expanded)
     }
     return texts
   }
@@ -143,7 +165,7 @@ function parameterOf(plugins: readonly XmlElement[], name: string): readonly str
   return textsAt(owners, `configuration/${name}`)
 }
 
-/** Takes the URL out of `id::url` or `id::layout::url`. */
+/** Extracts the URL from `id::url` or `id::layout::url`. */
 function withoutServerId(text: string): string {
   return text.replace(/^(?:[^:/]*::){1,2}/, '')
 }

@@ -1,4 +1,6 @@
-/** What Maven's start script adds to a command: its rc files, and the project's `.mvn` folder. */
+/**
+ * Emulates Maven's start script, which adds options from rc files and the project's `.mvn` folder.
+ */
 import { execFile } from 'node:child_process'
 import { existsSync, globSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
@@ -10,26 +12,32 @@ import { homeOf, installationOf, MAVEN, type Variables } from './installations.t
 import { wordsIn } from './maven-options.ts'
 
 export type Launcher = {
-  /** Undefined if no installation was found, or the wrapper has yet to download it. */
+  /**
+   * Maven's home directory. Undefined if none was found, or if the wrapper has not downloaded it
+   * yet.
+   */
   readonly home: string | undefined
-  /** From 3.9 on, Maven reads `MAVEN_ARGS`, and one argument from each line of `maven.config`. */
+  /**
+   * True for Maven 3.9 or later, which reads `MAVEN_ARGS`, and one argument per line of
+   * `maven.config`.
+   */
   readonly isModern: boolean
   readonly isMaven4: boolean
 }
 
-/** An rc file sets a few variables, and at most looks for a JDK. */
+/** Time limit for rc files, which only set a few variables and perhaps search for a JDK. */
 const RC_TIMEOUT_MS = 30_000
 
 const PRINT_VARIABLES =
   'for file do . "$file" >&2 </dev/null; done; printf "%s\\0%s" "$MAVEN_OPTS" "$MAVEN_ARGS"'
 
-/** Returns the variables as they are after the rc files, which are shell scripts. */
+/** Sources Maven's rc files, which are shell scripts, and returns the resulting environment. */
 export async function afterRcFiles(
   env: Variables,
   cwd: string,
 ): Promise<Result<Variables, Failure>> {
-  const all = ['/usr/local/etc/mavenrc', '/etc/mavenrc', join(homeOf(env), '.mavenrc')]
-  const files = all.filter((file) => existsSync(file))
+  const candidates = ['/usr/local/etc/mavenrc', '/etc/mavenrc', join(homeOf(env), '.mavenrc')]
+  const files = candidates.filter((file) => existsSync(file))
   if (env['MAVEN_SKIP_RC'] || process.platform === 'win32' || files.length === 0) return ok(env)
   try {
     const args = ['-c', PRINT_VARIABLES, 'sh', ...files]
@@ -43,28 +51,30 @@ export async function afterRcFiles(
   }
 }
 
-/** Finds the nearest directory that has an entry of this name, from `start` upwards. */
+/** Finds the nearest directory, from `start` upwards, that contains an entry called `name`. */
 export function directoryWith(name: string, start: string): string | undefined {
   if (existsSync(join(start, name))) return start
   return dirname(start) === start ? undefined : directoryWith(name, dirname(start))
 }
 
-/** Finds the installation that `program` starts. The scripts ignore `MAVEN_HOME`. */
+/** Finds the installation that `program` starts. Maven's start scripts ignore `MAVEN_HOME`. */
 export async function launcherOf(program: string, env: Variables, cwd: string): Promise<Launcher> {
   const directory = dirname(resolve(cwd, program))
   if (/^mvnw/i.test(basename(program))) return wrapperIn(directory, env)
-  const path = basename(program) === program ? {} : { PATH: directory }
+  const pathOverride = basename(program) === program ? {} : { PATH: directory }
   const home =
-    installationOf({ ...MAVEN, homeVariables: [] }, { ...env, ...path }) ??
+    installationOf({ ...MAVEN, homeVariables: [] }, { ...env, ...pathOverride }) ??
     installationOf(MAVEN, env)
-  const script = home === undefined ? '' : await textIn(join(home, 'bin', 'mvn'))
+  const script = home === undefined ? '' : await readTextOrEmpty(join(home, 'bin', 'mvn'))
   const isModern = !script.includes('classworlds') || script.includes('MAVEN_ARGS')
   const isMaven4 = home !== undefined && globSync('lib/maven-api-*', { cwd: home }).length > 0
   return { home, isModern, isMaven4 }
 }
 
 async function wrapperIn(directory: string, env: Variables): Promise<Launcher> {
-  const properties = await textIn(join(directory, '.mvn', 'wrapper', 'maven-wrapper.properties'))
+  const properties = await readTextOrEmpty(
+    join(directory, '.mvn', 'wrapper', 'maven-wrapper.properties'),
+  )
   const [, name = ''] = /^distributionUrl.*\/([\w.-]+)-bin\./m.exec(properties) ?? []
   const cwd = join(MAVEN.userHome(env), 'wrapper', 'dists')
   const [conf] = name === '' ? [] : globSync(`${name}{,-bin}/{*,*/*}/conf`, { cwd })
@@ -77,37 +87,43 @@ async function wrapperIn(directory: string, env: Variables): Promise<Launcher> {
 
 /** Reads the arguments in `.mvn/maven.config`. */
 export async function projectFlags(root: string, launcher: Launcher): Promise<readonly string[]> {
-  const lines = await linesIn(join(root, '.mvn', 'maven.config'))
-  return lines.flatMap((line) =>
-    launcher.isModern && !/^-[\w-]+\s/.test(line) ? line : wordsIn(line),
-  )
+  const lines = await readConfigLines(join(root, '.mvn', 'maven.config'))
+  return lines.flatMap((line) => {
+    const isSingleArgument = launcher.isModern && !/^-[\w-]+\s/.test(line)
+    return isSingleArgument ? line : wordsIn(line)
+  })
 }
 
-/** Collects the options of Maven's JVM, the strongest last. */
+/** Collects the options for Maven's JVM. Later options override earlier ones. */
 export async function jvmOptions(root: string, env: Variables): Promise<readonly string[]> {
-  const ofProject = await linesIn(join(root, '.mvn', 'jvm.config'))
+  const projectOptions = await readConfigLines(join(root, '.mvn', 'jvm.config'))
   const before = [env['JAVA_TOOL_OPTIONS'], env['JDK_JAVA_OPTIONS']]
   const after = [env['MAVEN_OPTS'], env['MAVEN_DEBUG_OPTS'], env['_JAVA_OPTIONS']]
-  return [...before, ...ofProject, ...after].flatMap((text) => wordsIn(text))
+  return [...before, ...projectOptions, ...after].flatMap((text) => wordsIn(text))
 }
 
 /**
- * No single variable is enough. Scripts and rc files often overwrite the first, the release plugin
- * may clear the second, and Maven 3.8 ignores the third.
+ * Variables that pass properties to Maven. All three are needed: scripts and rc files often
+ * overwrite `MAVEN_OPTS`, the release plugin may clear `MAVEN_DEBUG_OPTS`, and Maven 3.8 ignores
+ * `MAVEN_ARGS`.
  */
 const PROPERTY_VARIABLES = ['MAVEN_OPTS', 'MAVEN_DEBUG_OPTS', 'MAVEN_ARGS']
 
-/** Adds `-D` flags for each Maven that a build starts, and for no other JVM. */
+/** Adds `-D` flags that reach every Maven process of a build, but no other JVM. */
 export function withMavenProperties(env: Variables, flags: readonly string[]): Variables {
-  const added = PROPERTY_VARIABLES.map((name) => [name, [env[name] || [], flags].flat().join(' ')])
+  const added = PROPERTY_VARIABLES.map((name) => {
+    const existing = env[name]
+    const words = existing ? [existing, ...flags] : flags
+    return [name, words.join(' ')]
+  })
   return { ...env, ...Object.fromEntries(added) }
 }
 
-async function linesIn(file: string): Promise<readonly string[]> {
-  const lines = (await textIn(file)).split('\n').map((line) => line.trim())
+async function readConfigLines(file: string): Promise<readonly string[]> {
+  const lines = (await readTextOrEmpty(file)).split('\n').map((line) => line.trim())
   return lines.filter((line) => line !== '' && !line.startsWith('#'))
 }
 
-function textIn(file: string): Promise<string> {
+function readTextOrEmpty(file: string): Promise<string> {
   return readFile(file, 'utf8').catch(() => '')
 }

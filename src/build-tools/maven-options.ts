@@ -1,9 +1,9 @@
-/** Reads the options of Maven's command line, in each form that Maven accepts. Pure. */
+/** Parses Maven's command-line options in every form that Maven accepts. Performs no I/O. */
 
 export type MavenOption = {
   readonly short: string
   readonly long: string
-  /** Other options that begin like `short`. */
+  /** Matches other options that start with `short`. */
   readonly lookalikes?: RegExp
 }
 
@@ -22,11 +22,11 @@ export const PROFILES: MavenOption = { short: '-P', long: '--activate-profiles' 
 const DEFINE: MavenOption = { short: '-D', long: '--define' }
 
 export function valuesOf(args: readonly string[], option: MavenOption): readonly string[] {
-  return split(args, option).values
+  return extractOption(args, option).values
 }
 
 export function withoutOption(args: readonly string[], option: MavenOption): readonly string[] {
-  return split(args, option).others
+  return extractOption(args, option).others
 }
 
 /** Returns the properties that `-D` defines. The last definition wins. */
@@ -40,15 +40,16 @@ export function definedIn(args: readonly string[]): ReadonlyMap<string, string> 
 }
 
 export function withoutProperty(args: readonly string[], name: string): readonly string[] {
-  return split(args, DEFINE, (definition) => definition.split('=')[0] === name).others
+  return extractOption(args, DEFINE, (definition) => definition.split('=')[0] === name).others
 }
 
-/** Splits at white space outside double quotes. */
+/** Splits `text` at whitespace outside double quotes. */
 export function wordsIn(text = ''): readonly string[] {
   return text.match(/(?:"[^"\n]*"|\S)+/g) ?? []
 }
 
-function split(
+/** Separates the values of an option from all other arguments. */
+function extractOption(
   args: readonly string[],
   { short, long, lookalikes }: MavenOption,
   isWanted = (_value: string) => true,
@@ -57,16 +58,16 @@ function split(
   const pattern = new RegExp(`^(?:-?${long.slice(1)}(?:=|$)|${short}=?)(.*)`, 's')
   const values: string[] = []
   const others: string[] = []
-  for (let at = 0; at < args.length; at++) {
-    const arg = args[at] ?? ''
-    const attached = lookalikes?.test(arg) ? undefined : pattern.exec(arg)?.[1]
-    const value = attached === '' ? args[at + 1] : attached
+  for (let index = 0; index < args.length; index++) {
+    const arg = args[index] ?? ''
+    const inlineValue = lookalikes?.test(arg) ? undefined : pattern.exec(arg)?.[1]
+    const value = inlineValue === '' ? args[index + 1] : inlineValue
     if (value === undefined || !isWanted(value)) {
       others.push(arg)
       continue
     }
     values.push(value.replaceAll('"', ''))
-    if (attached === '') at += 1
+    if (inlineValue === '') index += 1
   }
   return { values, others }
 }

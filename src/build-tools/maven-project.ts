@@ -14,13 +14,13 @@ import {
 import { type MavenCommand, pomFileAt } from './maven-command.ts'
 import { PROFILES, valuesOf } from './maven-options.ts'
 
-/** A POM with those of its profiles that may be active. */
+/** A POM and its profiles that may be active. */
 export type PomLayer = { readonly pom: XmlElement; readonly profiles: readonly XmlElement[] }
 
 export type ProjectModule = {
-  /** Its own POM, and then its parents. */
+  /** The module's POM, followed by its parent POMs. */
   readonly layers: readonly PomLayer[]
-  /** False if its POM, or a parent of the same organization, could not be read. */
+  /** False if the module's POM, or a parent POM of the same organization, could not be read. */
   readonly isComplete: boolean
 }
 
@@ -29,13 +29,13 @@ export type FetchPom = (path: string) => Promise<Uint8Array | undefined>
 
 type LoadedPom = { readonly pom: XmlElement; readonly file?: string }
 
-/** More than the largest builds have. */
+/** Limit on modules read, well above the size of the largest builds. */
 const MODULES_MAX = 5_000
 
-/** Ends parents that inherit from each other. */
+/** Limit on the parent chain, since parents can inherit from each other in a cycle. */
 const PARENTS_MAX = 20
 
-const READ = [
+const PARSED_ELEMENTS = [
   'parent',
   'groupId',
   'artifactId',
@@ -71,22 +71,25 @@ export class MavenProject {
     this.#settings = [command.userSettings.root, command.globalSettings.root]
   }
 
-  /** The profiles of the settings that may be active. */
+  /** Returns the profiles in settings.xml that may be active. */
   get settingsProfiles(): readonly XmlElement[] {
     return this.#settings.flatMap((settings) => this.#profilesOf(settings))
   }
 
-  /** Reads these POMs and the POMs of all their modules. */
+  /** Reads the given POMs and, recursively, the POMs of their modules. */
   async modules(pomFiles: readonly string[]): Promise<readonly ProjectModule[]> {
     const modules: ProjectModule[] = []
     const files = new Set(pomFiles)
-    // The loop also visits what it adds.
+    // Iterating over a Set also visits the entries that are added during the loop.
     for (const file of files) {
       const module = await this.#read(file)
       if (module === undefined) continue
       modules.push(module)
-      const own = module.layers.slice(0, 1).flatMap(({ pom, profiles }) => [pom, ...profiles])
-      const names = [...textsAt(own, 'modules/module'), ...textsAt(own, 'subprojects/subproject')]
+      const sections = module.layers.slice(0, 1).flatMap(({ pom, profiles }) => [pom, ...profiles])
+      const names = [
+        ...textsAt(sections, 'modules/module'),
+        ...textsAt(sections, 'subprojects/subproject'),
+      ]
       for (const name of names.slice(0, MODULES_MAX - files.size)) {
         files.add(pomFileAt(resolve(file, '..', name)))
       }
@@ -95,17 +98,18 @@ export class MavenProject {
   }
 
   async #read(file: string): Promise<ProjectModule | undefined> {
-    const bytes = await bytesIn(file)
+    const bytes = await readIfExists(file)
     if (bytes === undefined) return undefined
-    const own = parse(bytes)
+    const modulePom = parse(bytes)
     const layers: PomLayer[] = []
-    let current: LoadedPom | undefined = own && { pom: own, file }
+    let current: LoadedPom | undefined = modulePom && { pom: modulePom, file }
     while (current !== undefined && layers.length < PARENTS_MAX) {
       layers.push({ pom: current.pom, profiles: this.#profilesOf(current.pom) })
       const [parent] = childrenOf(current.pom, 'parent')
       if (parent === undefined) return { layers, isComplete: true }
       const isThirdParty = organizationOf(parent) !== organizationOf(current.pom)
-      current = (await this.#localParent(parent, current.file)) ?? (await this.#stored(parent))
+      current =
+        (await this.#localParent(parent, current.file)) ?? (await this.#repositoryParent(parent))
       if (current === undefined && isThirdParty) return { layers, isComplete: true }
     }
     return { layers, isComplete: false }
@@ -115,18 +119,18 @@ export class MavenProject {
     const relativePath = childrenOf(parent, 'relativePath')[0]?.text.trim() ?? '..'
     if (child === undefined || relativePath === '') return undefined
     const file = pomFileAt(resolve(child, '..', relativePath))
-    const pom = await this.#cached(file, () => bytesIn(file))
+    const pom = await this.#cached(file, () => readIfExists(file))
     if (pom === undefined) return undefined
     const found = gavOf(pom)
     const wanted = gavOf(parent)
-    // Maven 4 infers the coordinates that a child leaves out.
+    // Maven 4 infers the parent coordinates that a child omits.
     const isMatch = (['groupId', 'artifactId', 'version'] as const).every(
       (key) => wanted[key] === '' || wanted[key] === found[key],
     )
     return isMatch ? { pom, file } : undefined
   }
 
-  async #stored(parent: XmlElement): Promise<LoadedPom | undefined> {
+  async #repositoryParent(parent: XmlElement): Promise<LoadedPom | undefined> {
     const gav = gavOf(parent)
     if (!isValidGav(gav)) return undefined
     const { properties } = this.#command
@@ -135,7 +139,7 @@ export class MavenProject {
       textsAt(this.#settings, 'localRepository')[0] ??
       join(properties.get('user.home') ?? '', '.m2', 'repository')
     const path = artifactPath({ ...gav, extension: 'pom' })
-    const load = async () => (await bytesIn(join(localRepository, path))) ?? this.#fetch(path)
+    const load = async () => (await readIfExists(join(localRepository, path))) ?? this.#fetch(path)
     const pom = await this.#cached(path, load)
     return pom && { pom }
   }
@@ -145,24 +149,28 @@ export class MavenProject {
     return this.#parents.get(key)
   }
 
-  /** Leaves out only what is certainly inactive. Scripts and the release plugin add profiles. */
+  /**
+   * Returns all profiles that may be active. Scripts and the release plugin can activate any
+   * profile.
+   */
   #profilesOf(owner: XmlElement): readonly XmlElement[] {
     const { isMaven, flags } = this.#command
     const all = elementsAt([owner], 'profiles/profile')
-    if (!isMaven || flags.some((flag) => /release.*:(?:perform|stage)$/.test(flag))) return all
-    const named = [
+    const isReleaseGoal = (flag: string) => /release.*:(?:perform|stage)$/.test(flag)
+    if (!isMaven || flags.some(isReleaseGoal)) return all
+    const activatedIds = [
       ...valuesOf(flags, PROFILES).flatMap((list) => list.split(/[\s,+?]+/)),
       ...textsAt(this.#settings, 'activeProfiles/activeProfile'),
     ]
     return all.filter(
       (profile) =>
-        named.includes(textOf(profile, 'id') ?? 'default') ||
+        activatedIds.includes(textOf(profile, 'id') ?? 'default') ||
         childrenOf(profile, 'activation').length > 0,
     )
   }
 }
 
-/** Returns the coordinates of a `<project>` or `<parent>`, with properties as they are written. */
+/** Returns the coordinates of a `<project>` or `<parent>`, without expanding properties. */
 export function gavOf(element: XmlElement): Gav {
   const [parent] = childrenOf(element, 'parent')
   const inherited = (name: string) => textOf(element, name) ?? textOf(parent, name) ?? ''
@@ -174,11 +182,13 @@ function organizationOf(element: XmlElement): string {
   return gavOf(element).groupId.split('.', 2).join('.')
 }
 
-function bytesIn(file: string): Promise<Uint8Array | undefined> {
+function readIfExists(file: string): Promise<Uint8Array | undefined> {
   return readFile(file).catch(() => undefined)
 }
 
 function parse(bytes: Uint8Array | undefined): XmlElement | undefined {
-  const pom = bytes && parseXml(bytes, { root: 'project', bytesMax: POM_BYTES_MAX, children: READ })
+  const pom =
+    bytes &&
+    parseXml(bytes, { root: 'project', bytesMax: POM_BYTES_MAX, children: PARSED_ELEMENTS })
   return pom?.ok ? pom.value : undefined
 }

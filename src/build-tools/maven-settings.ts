@@ -1,16 +1,19 @@
-/** Reads a `settings.xml`, and makes changed copies of it that last for one build. */
+/** Reads a `settings.xml`, and creates modified copies of it for a single build. */
 import { readFile } from 'node:fs/promises'
 import { err, ok, type Result } from '../base/result.ts'
 import { type Failure, fileFailure, refused } from '../client/failure.ts'
 import { decodeXml, escapeXml, parseXml, type XmlElement } from '../maven/index.ts'
 
 export type MavenSettings = {
-  /** Without comments, whose examples look like settings, and without the declared encoding. */
+  /**
+   * The XML text, without the XML declaration and without comments, whose examples look like
+   * settings.
+   */
   readonly text: string
   readonly root: XmlElement
 }
 
-/** Far more than anybody writes by hand. */
+/** Size limit for a settings.xml, far above that of any handwritten file. */
 export const SETTINGS_BYTES_MAX = 1_024 * 1_024
 
 export const NO_SETTINGS: MavenSettings = {
@@ -36,17 +39,17 @@ export async function readSettingsFile(file: string): Promise<Result<MavenSettin
   return ok({ text, root: root.value })
 }
 
-/** Adds an entry at the end of a section of `MavenSettings.text`, which need not exist. */
+/** Appends an entry to a section of `MavenSettings.text`, creating the section if it is missing. */
 export function withEntry(settings: string, section: string, entry: string): string {
-  const end = new RegExp(`</${section}\\s*>`)
-  return end.test(settings)
-    ? settings.replace(end, (tag) => entry + tag)
+  const closingTag = new RegExp(`</${section}\\s*>`)
+  return closingTag.test(settings)
+    ? settings.replace(closingTag, (tag) => entry + tag)
     : settings.replace('</settings>', (tag) => `<${section}>${entry}</${section}>${tag}`)
 }
 
 /**
- * The header is sent unasked; credentials would be only after a refusal, which a node on loopback
- * never gives.
+ * Adds a `<server>` that sends the token in a header with every request. Maven would send
+ * credentials only after a challenge, and a node on loopback never sends one.
  */
 export function withServer(settings: string, id: string, token: string): string {
   const header = `<property><name>Authorization</name><value>Bearer ${escapeXml(token)}</value></property>`
@@ -54,7 +57,9 @@ export function withServer(settings: string, id: string, token: string): string 
   return withEntry(settings, 'servers', `<server><id>${id}</id>${configuration}</server>`)
 }
 
-/** Gives every server a list of headers, also these new servers, which get no credentials. */
+/**
+ * Adds servers without credentials for `newIds`, and gives every server an `<httpHeaders>` list.
+ */
 export function withHeaderLists(settings: string, newIds: readonly string[]): string {
   const added = newIds.map((id) => `<server><id>${escapeXml(id)}</id></server>`).join('')
   const list = '<httpHeaders></httpHeaders>'
@@ -62,18 +67,23 @@ export function withHeaderLists(settings: string, newIds: readonly string[]): st
     /(?<=<server>)\s*<(?!\/).*?(?=<\/server>)/gs,
     (server) => {
       if (server.includes('<httpHeaders')) return server
-      if (server.includes('</configuration>'))
+      if (server.includes('</configuration>')) {
         return server.replace('</configuration>', `${list}$&`)
+      }
       return `${server}<configuration>${list}</configuration>`
     },
   )
 }
 
-/** Adds a user agent to servers with their own headers, which replace all of Maven 3.8's. */
+/**
+ * Adds a user agent to each server with custom headers, which replace all of Maven 3.8's defaults.
+ */
 export function withUserAgent(settings: string, userAgent: string): string {
-  const own = /(<name>\s*User-Agent\s*<\/name>\s*<value>[^<]*)/i
+  const existingHeader = /(<name>\s*User-Agent\s*<\/name>\s*<value>[^<]*)/i
   const header = `<property><name>User-Agent</name><value>${userAgent}</value></property>`
   return settings.replace(/(?<=<httpHeaders\s*>).*?(?=<\/httpHeaders)/gs, (headers) =>
-    own.test(headers) ? headers.replace(own, `$1 ${userAgent}`) : headers + header,
+    existingHeader.test(headers)
+      ? headers.replace(existingHeader, `$1 ${userAgent}`)
+      : headers + header,
   )
 }

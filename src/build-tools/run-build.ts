@@ -1,4 +1,4 @@
-/** Runs the user's build for `mirror record` and `stage run`, with settings that last as long. */
+/** Runs the user's build with temporary settings, for `mirror record` and `stage run`. */
 import type { StdioOptions } from 'node:child_process'
 import { existsSync, statSync } from 'node:fs'
 import { copyFile, mkdir, mkdtemp, readdir, rm, symlink, writeFile } from 'node:fs/promises'
@@ -12,19 +12,22 @@ import { GRADLE, type Variables } from './installations.ts'
 
 export type BuildCommand = { readonly words: readonly string[]; readonly env: Variables }
 
-/** The exit code of the build. One that was told to stop has failed, however it ends. */
+/**
+ * Runs the build and returns its exit code. A build that was sent a stop signal always counts as
+ * failed.
+ */
 export async function runBuild(
   { words: [program = '', ...args], env }: BuildCommand,
   { environment: { cwd }, json }: { readonly environment: Environment; readonly json: boolean },
-  // With `--json` stdout is for the document.
+  // With `--json`, stdout is reserved for the JSON document.
   stdio: StdioOptions = ['inherit', json ? 2 : 'inherit', 'inherit'],
 ): Promise<Result<number, Failure>> {
-  // On Windows `mvn` and `gradlew` are batch files, which Node's own `spawn` refuses.
+  // On Windows, `mvn` and `gradlew` are batch files, which Node's built-in `spawn` rejects.
   const build = spawn(program, args, { env, cwd, stdio })
-  let stoppedCode: number | undefined
+  let signalExitCode: number | undefined
   const stop = (signal: NodeJS.Signals) => {
-    stoppedCode = 128 + constants.signals[signal]
-    // Ctrl-C reaches the build too, but a CI server may signal this process alone.
+    signalExitCode = 128 + constants.signals[signal]
+    // Ctrl-C also reaches the build, but a CI server may signal only this process.
     build.kill(signal)
   }
   process.on('SIGINT', stop).on('SIGTERM', stop)
@@ -33,14 +36,16 @@ export async function runBuild(
       build.once('error', ({ message }) =>
         resolve(err(refused(`${program} cannot be started: ${message}`))),
       )
-      build.once('close', (code) => resolve(ok(stoppedCode ?? code ?? 1)))
+      build.once('close', (code) => resolve(ok(signalExitCode ?? code ?? 1)))
     })
   } finally {
     process.off('SIGINT', stop).off('SIGTERM', stop)
   }
 }
 
-/** Does `work` with a directory that only this user can read, and removes it afterwards. */
+/**
+ * Runs `work` with a temporary directory that only this user can read, and removes it afterwards.
+ */
 export async function inPrivateDirectory<T>(
   prefix: string,
   work: (directory: string) => Promise<T>,
@@ -62,14 +67,14 @@ export function isGradleProgram(program: string): boolean {
   return /^gradlew?(?:\.bat)?$/i.test(basename(program))
 }
 
-/** Whether a build with empty caches keeps this entry of Gradle's home. */
+/** Reports whether an entry of Gradle's user home is kept for a build with empty caches. */
 export function isGradleSetting(name: string): boolean {
   return ['wrapper', 'gradle.properties', 'jdks', 'init.gradle', 'init.gradle.kts'].includes(name)
 }
 
 /**
- * A home for Gradle with `script` after the user's own init scripts, and with links to the other
- * entries of the user's home that are `kept`.
+ * Creates a Gradle user home in which `script` runs after the user's init scripts. Entries of the
+ * real user home that satisfy `isKept` are linked into it.
  */
 export async function gradleHomeIn(
   directory: string,
@@ -77,22 +82,25 @@ export async function gradleHomeIn(
   script: string,
   isKept: (name: string) => boolean,
 ): Promise<string> {
-  const own = GRADLE.userHome(env)
+  const userHome = GRADLE.userHome(env)
   const home = join(directory, 'gradle')
   await writeSecret(join(home, 'init.d', 'zz-aether-run.gradle'), script)
-  const namesIn = (folder: string) => readdir(join(own, folder)).catch(() => [])
+  const namesIn = (folder: string) => readdir(join(userHome, folder)).catch(() => [])
   const names = [
     ...(await namesIn('')).filter((name) => name !== 'init.d' && isKept(name)),
     ...(await namesIn('init.d')).map((name) => join('init.d', name)),
   ]
   for (const name of names.filter((each) => !existsSync(join(home, each)))) {
-    await link(join(own, name), join(home, name))
+    await link(join(userHome, name), join(home, name))
   }
   return home
 }
 
-/** On Windows only administrators may make symbolic links, while junctions are for directories. */
+/**
+ * Links `path` to `target`. On Windows, files are copied instead: only administrators may create
+ * symbolic links, and junctions work only for directories.
+ */
 function link(target: string, path: string): Promise<void> {
-  const isCopied = process.platform === 'win32' && !statSync(target).isDirectory()
-  return isCopied ? copyFile(target, path) : symlink(target, path, 'junction')
+  const mustCopy = process.platform === 'win32' && !statSync(target).isDirectory()
+  return mustCopy ? copyFile(target, path) : symlink(target, path, 'junction')
 }
