@@ -4,65 +4,65 @@ import { err, ok, type Result } from '../base/result.ts'
 import { MANIFEST_BYTES_MAX, SET_BYTES_MAX } from './manifest.ts'
 
 /**
- * How parts travel between a server and the command line: one line of JSON, then the bytes of files
- * one after the other. The line says which files, and how long they are.
+ * Encodes the first line of a frame. A frame carries a part between a server and the command line:
+ * one line of JSON that lists the files and their sizes, followed by the files' bytes.
  */
 export function frameHead(head: object): Uint8Array {
   return utf8(`${JSON.stringify(head)}\n`)
 }
 
-/** Texts within JSON may take twice their length. */
+/** Size limit for the first line. JSON escaping can double the length of the embedded texts. */
 const HEAD_BYTES_MAX = 2 * (MANIFEST_BYTES_MAX + SET_BYTES_MAX)
 
 export type FrameRefusal = { readonly kind: 'no-frame'; readonly detail: string }
 
 /**
- * Reads a frame. Pieces of the source are valid only until the next one is asked for, and so are
- * those that it gives out.
+ * Reader for a frame. Chunks from the source, and the chunks that the reader yields, are valid only
+ * until the next chunk is requested.
  */
 export class Frame {
   readonly #source: AsyncIterator<Uint8Array>
-  /** What of the last piece has not been given out. */
+  /** The unconsumed remainder of the last source chunk. */
   #rest: Uint8Array = EMPTY
-  /** Bytes of earlier files that nobody has read. */
-  #skippedBytes = 0
-  #leftBytes = 0
+  /** Unread bytes of earlier files, which must be skipped. */
+  #bytesToSkip = 0
+  #remainingBytes = 0
 
   constructor(source: AsyncIterable<Uint8Array>) {
     this.#source = source[Symbol.asyncIterator]()
   }
 
   /**
-   * The first line; it needs no end when nothing follows. Call it first. Rejects when the source
-   * does.
+   * Reads and parses the first line, whose line feed is optional if nothing follows. Must be called
+   * first. Rejects if the source rejects.
    */
   async head(bytesMax = HEAD_BYTES_MAX): Promise<Result<unknown, FrameRefusal>> {
-    const parts: Uint8Array[] = []
+    const chunks: Uint8Array[] = []
     let sizeBytes = 0
     for (let end = -1; end < 0; ) {
       const next = await this.#source.next()
       if (next.done) break
       end = next.value.indexOf(LINE_FEED)
-      const part = next.value.slice(0, end < 0 ? undefined : end)
-      sizeBytes += part.length
+      const chunk = next.value.slice(0, end < 0 ? undefined : end)
+      sizeBytes += chunk.length
       if (sizeBytes > bytesMax) {
         return err({ kind: 'no-frame', detail: 'its first line is too long' })
       }
-      parts.push(part)
+      chunks.push(chunk)
       if (end >= 0) this.#rest = next.value.subarray(end + 1)
     }
-    const json = parseJson(concat(parts))
+    const json = parseJson(concat(chunks))
     if (json !== undefined) return ok(json)
     return err({ kind: 'no-frame', detail: 'its first line is not JSON' })
   }
 
   /**
-   * The next file. What nobody has read of the one before is skipped. Throws when the source ends
-   * early.
+   * Returns the bytes of the next file, skipping any unread rest of the previous file. Throws if
+   * the source ends early.
    */
   file(sizeBytes: number): AsyncGenerator<Uint8Array, undefined> {
-    this.#skippedBytes += this.#leftBytes
-    this.#leftBytes = sizeBytes
+    this.#bytesToSkip += this.#remainingBytes
+    this.#remainingBytes = sizeBytes
     return this.#read()
   }
 
@@ -71,12 +71,13 @@ export class Frame {
   }
 
   async *#read(): AsyncGenerator<Uint8Array, undefined> {
-    while (this.#skippedBytes > 0)
-      this.#skippedBytes -= (await this.#next(this.#skippedBytes)).length
-    while (this.#leftBytes > 0) {
-      const part = await this.#next(this.#leftBytes)
-      this.#leftBytes -= part.length
-      yield part
+    while (this.#bytesToSkip > 0) {
+      this.#bytesToSkip -= (await this.#next(this.#bytesToSkip)).length
+    }
+    while (this.#remainingBytes > 0) {
+      const chunk = await this.#next(this.#remainingBytes)
+      this.#remainingBytes -= chunk.length
+      yield chunk
     }
   }
 
@@ -86,9 +87,9 @@ export class Frame {
       if (next.done) throw new Error('the body ends before its last file')
       this.#rest = next.value
     }
-    const part = this.#rest.subarray(0, bytesMax)
-    this.#rest = this.#rest.subarray(part.length)
-    return part
+    const chunk = this.#rest.subarray(0, bytesMax)
+    this.#rest = this.#rest.subarray(chunk.length)
+    return chunk
   }
 }
 
@@ -96,8 +97,8 @@ const EMPTY = new Uint8Array()
 const LINE_FEED = 0x0a
 
 /**
- * Fewer and larger pieces: thousands of small files cost as little as one. Each piece is a buffer
- * of its own.
+ * Merges `pieces` into blocks of `blockBytes`, so that thousands of small files cost as little as
+ * one large file. Each block is a newly allocated buffer.
  */
 export async function* inBlocks(
   pieces: AsyncIterable<Uint8Array>,
@@ -106,11 +107,11 @@ export async function* inBlocks(
   let block = new Uint8Array(blockBytes)
   let filled = 0
   for await (const piece of pieces) {
-    for (let at = 0; at < piece.length; ) {
-      const part = piece.subarray(at, at + blockBytes - filled)
-      block.set(part, filled)
-      filled += part.length
-      at += part.length
+    for (let offset = 0; offset < piece.length; ) {
+      const chunk = piece.subarray(offset, offset + blockBytes - filled)
+      block.set(chunk, filled)
+      filled += chunk.length
+      offset += chunk.length
       if (filled < blockBytes) continue
       yield block
       block = new Uint8Array(blockBytes)

@@ -1,6 +1,6 @@
 /**
- * The format in which files travel into closed networks: pure, and the same for the server and the
- * command line.
+ * The bundle format, which carries files into air-gapped networks. It performs no I/O, and is
+ * shared by the server and the command line.
  */
 export { Frame, frameHead, inBlocks } from './frame.ts'
 export {

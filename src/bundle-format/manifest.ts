@@ -3,7 +3,9 @@ import type { Digest } from '../base/ids.ts'
 import { parseJson } from '../base/json.ts'
 import { err, ok, type Result } from '../base/result.ts'
 
-/** Names of the files in a part that describe the others. No repository has a name with a dot. */
+/**
+ * Names of a part's metadata files. They cannot clash with repository names, which contain no dots.
+ */
 export const MANIFEST = 'manifest.json'
 export const SIGNATURE = 'manifest.dsse.json'
 export const SBOM = 'sbom.cdx.json'
@@ -11,21 +13,26 @@ export const SET = 'set.sha256'
 export const ADVISORIES = 'advisories.zip'
 export const NOTICE = 'NOTICE.txt'
 
-/** More make manifests that are slow to read; 10,000 small files have about 100 MB. */
+/**
+ * Limit on files per part, which keeps manifests fast to read. 10,000 small files are about 100 MB.
+ */
 export const PART_FILES_MAX = 10_000
 
-/** Some 400 bytes a file, with room for long paths. */
+/** Allows about 400 bytes per file, plus room for long paths. */
 export const MANIFEST_BYTES_MAX = 16 * 1_024 * 1_024
 
-/** For the paths that a manifest declares absent: some 40,000, in a quarter of its size. */
+/** Size limit for the manifest's list of absent paths: about 40,000 paths. */
 export const ANSWERS_BYTES_MAX = MANIFEST_BYTES_MAX / 4
 
-/** Some 150 bytes for each of the files of a site; ten times what large builds need. */
+/**
+ * Size limit for a site's file list. At about 150 bytes per file, it is ten times what large builds
+ * need.
+ */
 export const SET_BYTES_MAX = 128 * 1_024 * 1_024
 
 /**
- * Sites share the rule of repositories and tokens; the name is a part of the names of files and
- * tokens.
+ * Site names use the same characters as repository and token names, because they become part of
+ * file names and token names.
  */
 export const SITE_NAME = /^[a-z0-9][a-z0-9_-]{0,39}$/
 
@@ -37,8 +44,8 @@ const Size = z.int().check(z.nonnegative())
 const RepositoryName = z.string().check(z.regex(/^[a-z0-9][a-z0-9_-]{0,62}$/))
 
 /**
- * A path below a repository: no step up, no empty or absolute name, nothing that a file system
- * reads in another way.
+ * A safe relative path in a repository. It has no empty, `.` or `..` segments, and no characters
+ * that file systems treat specially.
  */
 const Path = z
   .string()
@@ -47,17 +54,17 @@ const Path = z
     z.regex(/^(?!.*(?:^|\/)\.{0,2}(?:\/|$))[^\\:\p{Cc}]+$/u, 'is not a safe relative path'),
   )
 
-const Place = { repository: RepositoryName, path: Path }
+const FileLocation = { repository: RepositoryName, path: Path }
 
 const File = z.object({
-  ...Place,
+  ...FileLocation,
   sizeBytes: Size,
   sha256: Sha256,
   sha1: z.string().check(z.regex(/^[0-9a-f]{40}$/)),
-  /** When it was stored where the part comes from, milliseconds since 1970, and by whom. */
+  /** Time when the file was stored on the exporting server, in Unix milliseconds. */
   timeMs: Size,
   publisher: z.string(),
-  /** The remote repository that had it; absent for what was deployed. */
+  /** The upstream that supplied the file. Absent for deployed files. */
   origin: z.optional(
     z.object({
       url: z.string(),
@@ -68,33 +75,39 @@ const File = z.object({
   ),
 })
 
-/** An export of OSV, as it came. */
+/** An unmodified OSV export. */
 const Advisories = z.object({
   sha256: Sha256,
   sizeBytes: Size,
   records: Size,
-  /** When its source last had no newer one, and the latest change of any record. */
+  /**
+   * Time when the export was last confirmed as current. `newestMs` is the latest change of any
+   * record.
+   */
   checkedMs: Size,
   newestMs: Size,
-  /** The text of `NOTICE`: the attribution that the licences of the records ask for. */
+  /** The text of `NOTICE`: the attribution that the records' licences require. */
   notice: z.string(),
 })
 
-/** Only a part with advisories has this format: older programs refuse it, and take all others. */
+/**
+ * Format number of parts that contain advisories. Older versions of Aether reject these parts, but
+ * still accept all others.
+ */
 export const FORMAT_WITH_ADVISORIES = 2
 
 const Manifest = z.object({
   format: z.literal([1, FORMAT_WITH_ADVISORIES]),
   site: z.string().check(z.regex(SITE_NAME)),
   /**
-   * Milliseconds since 1970. Of two statements about a file the later one holds, in whatever order
-   * they arrive.
+   * Creation time in Unix milliseconds. If two manifests disagree about a file, the newer one wins,
+   * regardless of import order.
    */
   createdMs: Size,
   files: z.readonly(z.array(File).check(z.maxLength(PART_FILES_MAX))),
-  /** Releases that the site was given and that were deleted since. */
-  withdrawn: z.readonly(z.array(z.object({ ...Place, sha256: Sha256 }))),
-  /** The prefixes by which Maven finds the plugins among the files. */
+  /** Release files that were exported to the site and have since been deleted. */
+  withdrawn: z.readonly(z.array(z.object({ ...FileLocation, sha256: Sha256 }))),
+  /** Prefixes of the Maven plugins among the files. */
   plugins: z.readonly(
     z.array(
       z.object({
@@ -106,14 +119,16 @@ const Manifest = z.object({
       }),
     ),
   ),
-  /** Files for which recorded builds got 404. Older parts lack this and the next. */
+  /**
+   * Paths for which recorded builds got a 404. Older parts have neither `absent` nor `versions`.
+   */
   absent: z.optional(z.readonly(z.array(Path))),
-  /** By the directories of artifacts, those of their versions that recorded builds were shown. */
+  /** For each artifact directory, the versions that were listed to recorded builds. */
   versions: z.optional(
     z.readonly(
       z.array(
         z.object({
-          ...Place,
+          ...FileLocation,
           versions: z.readonly(z.array(z.string())),
           /** This proxy may supply the artifact despite a claim. Older sites ignore it. */
           isShared: z.optional(z.boolean()),
@@ -123,7 +138,10 @@ const Manifest = z.object({
   ),
   advisories: z.optional(Advisories),
   sbom: z.object({ sha256: Sha256 }),
-  /** Everything that the site should have: this part, all others, and what it was sent before. */
+  /**
+   * All files that the site should have: those in this part, in the other parts and in earlier
+   * bundles.
+   */
   set: z.object({ sha256: Sha256, sizeBytes: Size, files: Size }),
 })
 
@@ -135,18 +153,18 @@ export type PartAdvisories = z.output<typeof Advisories>
 export type PluginName = Manifest['plugins'][number]
 export type VersionList = NonNullable<Manifest['versions']>[number]
 
-/** `detail` is a clause. */
+/** The reason why a part is invalid. `detail` is a clause to embed in a message. */
 export type PartRefusal = { readonly kind: 'malformed'; readonly detail: string }
 
-/** Reads a manifest whose text has been vouched for, or will be. */
+/** Parses and validates a manifest. The caller is responsible for verifying its signature. */
 export function parseManifest(bytes: Uint8Array): Result<Manifest, PartRefusal> {
-  const given = parseJson(bytes)
-  if (given === undefined) return malformed('the manifest is not JSON')
-  const { format } = given as { readonly format?: unknown }
+  const json = parseJson(bytes)
+  if (json === undefined) return malformed('the manifest is not JSON')
+  const { format } = json as { readonly format?: unknown }
   if (typeof format === 'number' && format > FORMAT_WITH_ADVISORIES) {
     return malformed(`the manifest has format ${format}, which requires a newer version of Aether`)
   }
-  const { data, error } = z.safeParse(Manifest, given)
+  const { data, error } = z.safeParse(Manifest, json)
   if (data === undefined) {
     const [issue] = error.issues
     return malformed(`the manifest is invalid at ${issue?.path.join('.')}: ${issue?.message}`)
@@ -164,14 +182,14 @@ export function malformed(detail: string): { readonly ok: false; readonly error:
   return err({ kind: 'malformed', detail })
 }
 
-/** A file's name in a part, and in the list of the set. */
+/** Returns the name under which a file appears in a part and in the site's file list. */
 export function nameOf({ repository, path }: Pick<PartFile, 'repository' | 'path'>): string {
   return `${repository}/${path}`
 }
 
 export type Listed = Pick<PartFile, 'repository' | 'path' | 'sha256'>
 
-/** The list of a set as `sha256sum` writes it, so that `sha256sum -c` checks unpacked parts. */
+/** Formats a file list like `sha256sum`, so that `sha256sum -c` can verify unpacked parts. */
 export function renderSet(files: readonly Listed[]): string {
   return files.map((file) => `${file.sha256}  ${nameOf(file)}\n`).join('')
 }

@@ -13,7 +13,7 @@ export type Component = {
   readonly about: About
 }
 
-/** What the POM says, or its parents. */
+/** Descriptive metadata from an artifact's POM or its parent POMs. */
 export type About = {
   readonly description?: string | undefined
   readonly licences: readonly Licence[]
@@ -21,18 +21,18 @@ export type About = {
 
 export type { Licence }
 
-/** A software bill of materials in CycloneDX 1.6, as text. */
+/** Renders a software bill of materials as CycloneDX 1.6 JSON. */
 export function renderSbom(
   components: readonly Component[],
   { site, createdMs }: { readonly site: string; readonly createdMs: number },
 ): string {
   const metadata = { component: { type: 'data', name: site, 'bom-ref': site } }
   return JSON.stringify(
-    cycloneDxDocument(createdMs, metadata, { components: components.map(render) }),
+    cycloneDxDocument(createdMs, metadata, { components: components.map(renderComponent) }),
   )
 }
 
-function render(component: Component): object {
+function renderComponent(component: Component): object {
   const { sha1, sha256, origin, path } = component.file
   const { description, licences } = component.about
   return {
@@ -42,16 +42,20 @@ function render(component: Component): object {
   }
 }
 
-type Named = Omit<Component, 'file' | 'about' | 'extension'> & { readonly extension?: string }
+type PurlCoordinates = Omit<Component, 'file' | 'about' | 'extension'> & {
+  readonly extension?: string
+}
 
-/** The package URL. An empty version stands for all, and a plain jar needs no qualifiers. */
+/**
+ * Returns the package URL. An empty version means all versions, and a plain jar has no qualifiers.
+ */
 export function purlOf({
   groupId,
   artifactId,
   version,
   classifier,
   extension = 'jar',
-}: Named): string {
+}: PurlCoordinates): string {
   const qualifiers = {
     ...(classifier && { classifier }),
     ...(extension !== 'jar' && { type: extension }),
