@@ -11,7 +11,7 @@ import type { TrustFlags } from './trust.ts'
 
 type Run = (work: (session: Session) => Outcome) => Promise<void>
 
-/** Adds the commands that decide who may do what. `run` runs commands that ask a server. */
+/** Adds the access control commands. `run` executes a command against a server. */
 export function defineAccess(program: Command, run: Run): void {
   defineToken(program, run)
   defineGrants(program, run)
@@ -30,7 +30,7 @@ function defineToken(program: Command, run: Run): void {
     '--personal',
     'manage your personal tokens (without this option, administrators manage the tokens of the cluster)',
   ] as const
-  const ofUser = () =>
+  const userOption = () =>
     new Option('--user <name>', "manage this user's personal tokens").conflicts('personal')
   withRole(token.command('create <name>').alias('add'))
     .description('create a token and print it once; limit its scope with --repository and --group')
@@ -46,7 +46,7 @@ function defineToken(program: Command, run: Run): void {
   token
     .command('list')
     .description('list the tokens with their roles, expiry, last use and creator')
-    .addOption(ofUser())
+    .addOption(userOption())
     .option(...personal)
     .action((flags: TokenFlags) =>
       run(async (session) => (await tokens()).tokenList(flags, session)),
@@ -55,7 +55,7 @@ function defineToken(program: Command, run: Run): void {
     .command('revoke <name>')
     .alias('remove')
     .description('revoke a token')
-    .addOption(ofUser())
+    .addOption(userOption())
     .option(...personal)
     .action((name: string, flags: TokenFlags) =>
       run(async (session) => (await tokens()).tokenRevoke(name, flags, session)),
@@ -209,7 +209,7 @@ function defineUser(program: Command, run: Run): void {
     .action(() => run(async (session) => (await users()).whoami(session)))
 }
 
-/** The first is the default, since it may do the least. */
+/** The first role is the default, because it has the fewest permissions. */
 const ROLES: readonly Role[] = ['read', 'deploy', 'release', 'admin']
 
 function withRole(command: Command): Command {

@@ -26,7 +26,7 @@ export type GrantFlags = {
   readonly what?: string | undefined
 }
 
-/** `aether grant group:payments deploy --repository releases --group com.acme.payments` */
+/** Runs `aether grant`, as in `aether grant group:payments deploy --repository releases`. */
 export async function grant(
   who: string,
   action: string,
@@ -34,7 +34,8 @@ export async function grant(
   session: Session,
 ): Outcome {
   const body = grantOf(who, action, flags, session)
-  const added = body.ok ? await callApi(session.server, addGrant, { body: body.value }) : body
+  if (!body.ok) return body
+  const added = await callApi(session.server, addGrant, { body: body.value })
   if (!added.ok) return added
   const { grant, isNew, warning } = added.value
   warn(session, warning)
@@ -67,7 +68,7 @@ const ANONYMOUS_ACCESS = {
   none: 'Every request needs a token, unless a grant to anonymous allows it.',
 }
 
-/** `aether access require-tokens` */
+/** Runs `aether access require-tokens`. */
 export async function setTokensRequired(isRequired: boolean, { server }: Session): Outcome {
   const set = await callApi(server, requireTokens, { body: { isRequired } })
   return set.ok ? ok({ data: set.value, text: ANONYMOUS_ACCESS[set.value.anonymous] }) : set
@@ -76,43 +77,50 @@ export async function setTokensRequired(isRequired: boolean, { server }: Session
 export async function list(who: string | undefined, { server }: Session): Outcome {
   const listed = await callApi(server, listGrants)
   if (!listed.ok) return listed
-  const isWanted = ({ subject }: Grant) => subject.toLowerCase() === (who ?? subject).toLowerCase()
+  const isWanted = ({ subject }: Grant) =>
+    who === undefined || subject.toLowerCase() === who.toLowerCase()
   const all = [...listed.value.grants, ...(listed.value.artifactGrants ?? [])]
   const grants = all.filter(isWanted)
   const rows = grants.map((it) => [it.subject, it.action, it.repository ?? '*', it.groupId ?? '*'])
   const table = plainTable(['who', 'may', 'repository', 'group'], rows)
-  const lines = [rows.length === 0 ? plain(noGrantTo(who, all)) : table, ...otherRightsOf(who)]
+  const lines = [
+    rows.length === 0 ? plain(noGrantsMessage(who, all)) : table,
+    ...otherPermissionHints(who),
+  ]
   return ok({ data: { grants }, text: lines.join('\n') })
 }
 
-/** The grants to a name are not all of its rights. */
-function otherRightsOf(who = ''): readonly string[] {
-  if (who.startsWith('token:'))
+/** Returns hints about the permissions that a subject has in addition to its grants. */
+function otherPermissionHints(who = ''): readonly string[] {
+  if (who.startsWith('token:')) {
     return ['A token also has the permissions of its role. To see the role: aether token list']
-  if (who.startsWith('trust:'))
+  }
+  if (who.startsWith('trust:')) {
     return ['Jobs that match this trust rule also get its role. To see the role: aether trust list']
-  if (who.startsWith('user:'))
+  }
+  if (who.startsWith('user:')) {
     return ['A user also has the permissions of their groups. To see the groups: aether user list']
+  }
   return []
 }
 
-function noGrantTo(who: string | undefined, grants: readonly Grant[]): string {
+function noGrantsMessage(who: string | undefined, grants: readonly Grant[]): string {
   if (who === undefined) return 'No grants found. To add a grant, see: aether grant --help'
   const subjects = [...new Set(grants.map(({ subject }) => subject))]
-  const near = suggestNear(who, subjects, (subject) => subject.replace(/^\w+:/, ''))
-  return `No grants found for ${who}${near || ': aether grant --help'}`
+  const suggestion = suggestNear(who, subjects, (subject) => subject.replace(/^\w+:/, ''))
+  return `No grants found for ${who}${suggestion || ': aether grant --help'}`
 }
 
-/** `aether access check user:alice deploy releases/com.acme`: one line for each member. */
+/** Runs `aether access check`. For a group repository, it prints one line per member. */
 export async function check(
   who: string,
   action: string,
   flags: GrantFlags,
   session: Session,
 ): Outcome {
-  const asked = grantOf(who, action, flags, session)
-  if (!asked.ok) return asked
-  const query = await narrowestQuestion(asked.value, session)
+  const requested = grantOf(who, action, flags, session)
+  if (!requested.ok) return requested
+  const query = await compatibleQuery(requested.value, session)
   const checked = await callApi(session.server, checkAccess, { query })
   if (!checked.ok) return checked
   const { decisions, note, warning, artifactPermissions = [] } = checked.value
@@ -122,7 +130,7 @@ export async function check(
     const what = describePermission({ ...query, repository })
     return by === undefined
       ? `no: ${who} may not ${what}`
-      : `yes: ${who} may ${what}, ${reason(by)}`
+      : `yes: ${who} may ${what}, ${describeSource(by)}`
   })
   const isAllowed = decisions.some(({ by }) => by !== undefined)
   const held = permissions.map((each) => `  ${describePermission(each)}, via ${each.source}`)
@@ -132,16 +140,19 @@ export async function check(
   return ok({ data, text: lines.map(plain).join('\n'), exitCode: isAllowed ? 0 : 1 })
 }
 
-/** The group stands for an artifact that no grant names. Servers of 0.3.0 know no other question. */
-async function narrowestQuestion(asked: Grant, { server }: Session): Promise<Grant> {
-  if (!isForArtifact(asked)) return asked
+/**
+ * Replaces an artifact by its groupId unless a grant names that artifact. The result is the same,
+ * and 0.3.0 servers support only groupId queries.
+ */
+async function compatibleQuery(requested: Grant, { server }: Session): Promise<Grant> {
+  if (!isForArtifact(requested)) return requested
   const listed = await callApi(server, listGrants)
   const grants = listed.ok ? (listed.value.artifactGrants ?? []) : []
-  const isNamed = grants.some(({ groupId }) => groupId === asked.groupId)
-  return isNamed ? asked : { ...asked, groupId: asked.groupId?.split(':')[0] }
+  const hasArtifactGrant = grants.some(({ groupId }) => groupId === requested.groupId)
+  return hasArtifactGrant ? requested : { ...requested, groupId: requested.groupId?.split(':')[0] }
 }
 
-function reason(permission: ExplainedPermission): string {
+function describeSource(permission: ExplainedPermission): string {
   return `via ${permission.source} (${describePermission(permission)})`
 }
 
@@ -151,34 +162,35 @@ function grantOf(
   { group = [], artifact = [], what }: GrantFlags,
   session: Session,
 ): Result<Grant, Failure> {
-  const [limit, other] = [...group, ...artifact]
+  const [scope, extraScope] = [...group, ...artifact]
   if (artifact.some((each) => !each.includes(':'))) {
     return err(badUsage('--artifact needs group:artifact', 'Example: --artifact com.acme:parent'))
   }
-  if (other !== undefined || session.repositories.length > 1) {
-    const flag = other === undefined ? '--repository' : '--group or --artifact'
+  if (extraScope !== undefined || session.repositories.length > 1) {
+    const flag = extraScope === undefined ? '--repository' : '--group or --artifact'
     return err(
       badUsage(`a grant accepts only one ${flag}`, 'Create a separate grant for each value.'),
     )
   }
-  const { repository = session.repository, groupId = limit } = targetOf(what)
+  const { repository = session.repository, groupId = scope } = targetOf(what)
   if (session.repository !== undefined && session.repository !== repository) {
     warnOfOption(
       session,
       `--repository ${session.repository} has no effect when combined with ${what}`,
     )
   }
-  if (limit !== undefined && limit !== groupId) {
-    warnOfOption(
-      session,
-      `${group.length > 0 ? '--group' : '--artifact'} ${limit} has no effect when combined with ${what}`,
-    )
+  if (scope !== undefined && scope !== groupId) {
+    const flag = group.length > 0 ? '--group' : '--artifact'
+    warnOfOption(session, `${flag} ${scope} has no effect when combined with ${what}`)
   }
-  const named = action === 'admin' ? 'administer' : action
-  return checkUsage(Grant, { subject, action: named, repository, groupId })
+  const apiAction = action === 'admin' ? 'administer' : action
+  return checkUsage(Grant, { subject, action: apiAction, repository, groupId })
 }
 
-/** A word is a repository; with a dot or a colon it is a group, or coordinates. */
+/**
+ * Parses the target of a check. A single word is a repository, unless it contains a dot (groupId)
+ * or a colon (coordinates).
+ */
 function targetOf(what: string | undefined): Omit<Permission, 'action'> {
   if (what === undefined) return {}
   const [first = '', ...rest] = what.split('/').filter(Boolean)

@@ -21,8 +21,8 @@ import { userNameOf } from './users.ts'
 
 export type UserFlags = { readonly memberOf?: readonly string[] }
 
-export async function userAdd(given: string, flags: UserFlags, session: Session): Outcome {
-  const body = checkUsage(addUser.body, { name: userNameOf(given), groups: groupsOf(flags) })
+export async function userAdd(nameArgument: string, flags: UserFlags, session: Session): Outcome {
+  const body = checkUsage(addUser.body, { name: userNameOf(nameArgument), groups: groupsOf(flags) })
   if (!body.ok) return body
   const added = await callApi(session.server, addUser, { body: body.value })
   if (!added.ok) return added
@@ -30,8 +30,8 @@ export async function userAdd(given: string, flags: UserFlags, session: Session)
   return showLink(`Added ${name}, ${describeGroups(groups)}.`, added.value, session)
 }
 
-export async function userSet(given: string, flags: UserFlags, session: Session): Outcome {
-  const name = userNameOf(given)
+export async function userSet(nameArgument: string, flags: UserFlags, session: Session): Outcome {
+  const name = userNameOf(nameArgument)
   const groups = groupsOf(flags)
   const confirmed = await confirmAccessChange({ kind: 'set-groups', name, groups }, session)
   if (!confirmed.ok) return confirmed
@@ -43,48 +43,58 @@ export async function userSet(given: string, flags: UserFlags, session: Session)
   return ok({ data: changed.value, text: plain(`${user.name} is ${describeGroups(user.groups)}.`) })
 }
 
-export async function userReset(given: string, flags: OffboardingFlags, session: Session): Outcome {
-  const name = userNameOf(given)
+export async function userReset(
+  nameArgument: string,
+  flags: OffboardingFlags,
+  session: Session,
+): Outcome {
+  const name = userNameOf(nameArgument)
   const confirmed = await confirmAccessChange({ kind: 'reset-user', name }, session)
   if (!confirmed.ok) return confirmed
   const reset = await callApi(session.server, resetUser, { params: { name } })
   if (!reset.ok) return reset
   const { revokedTokens, exitCode } = await offerToRevoke(reset.value.user, flags, session)
-  const done = `The password and all personal tokens of ${reset.value.user.name} were revoked.`
-  const { data, text } = showLink(done, reset.value, session).value
+  const summary = `The password and all personal tokens of ${reset.value.user.name} were revoked.`
+  const { data, text } = showLink(summary, reset.value, session).value
   return ok({ data: { ...data, revokedTokens }, text, exitCode })
 }
 
 export async function userPassword({ server, environment }: Session): Outcome {
-  const asked = await askNewPassword(environment, ['Old password: '])
-  if (!asked.ok) return asked
-  const [oldPassword = '', password = ''] = asked.value
+  const entered = await askNewPassword(environment, ['Old password: '])
+  if (!entered.ok) return entered
+  const [oldPassword = '', password = ''] = entered.value
   const changed = await callApi(server, changePassword, { body: { oldPassword, password } })
   if (!changed.ok) return changed
   const text = 'Changed your password and signed out your other sessions. Your builds keep working.'
   return ok({ data: changed.value, text })
 }
 
-/** The answers to the `earlier` questions, and then the new password. A terminal asks twice. */
+/**
+ * Shows the `earlierPrompts`, then prompts for a new password, and returns all answers in that
+ * order. On a terminal, the password must be entered twice.
+ */
 export async function askNewPassword(
   environment: CliEnvironment,
-  earlier: readonly string[] = [],
+  earlierPrompts: readonly string[] = [],
 ): Promise<Result<readonly string[], Failure>> {
-  const again = environment.stdin.isTTY === true ? ['Confirm password: '] : []
-  const answers = await askSecrets([...earlier, 'New password: ', ...again], environment)
-  const [password = '', repeated = password] = answers.slice(earlier.length)
+  const confirmPrompts = environment.stdin.isTTY === true ? ['Confirm password: '] : []
+  const answers = await askSecrets(
+    [...earlierPrompts, 'New password: ', ...confirmPrompts],
+    environment,
+  )
+  const [password = '', repeated = password] = answers.slice(earlierPrompts.length)
   if (password === '') return err(badUsage('no new password was entered'))
   return password === repeated ? ok(answers) : err(badUsage('the new passwords do not match'))
 }
 
-/** Only the link goes to stdout, for scripts. */
-function showLink(done: string, { code, ...invitation }: Invitation, session: Session) {
+/** Shows a password link. Only the link goes to stdout, so that scripts can capture it. */
+function showLink(summary: string, { code, ...invitation }: Invitation, session: Session) {
   const { user, expiresMs, warning } = invitation
   const serverUrl = invitation.publicUrl ?? session.server.url
   const link = passwordLink({ serverUrl, username: user.name, code })
   warn(session, warning)
-  const use = `Give the user this link to set their password. It can be used once, until ${showDay(expiresMs, '')}:`
-  const lines = [plain(done), ...remarksOnAddress(serverUrl), use]
+  const instructions = `Give the user this link to set their password. It can be used once, until ${showDay(expiresMs, '')}:`
+  const lines = [plain(summary), ...remarksOnAddress(serverUrl), instructions]
   if (!session.json) session.environment.stderr.write(`${lines.join('\n')}\n`)
   return ok({ data: { ...invitation, link }, text: link })
 }

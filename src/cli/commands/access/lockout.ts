@@ -10,7 +10,7 @@ import { askYesNo } from '../../input/prompt.ts'
 import { warn } from '../../output/warn.ts'
 import type { Session } from '../../session/session.ts'
 
-/** Warns of a change that ends the caller's own access, and on a terminal asks first. */
+/** Warns if a change would lock out the caller. On a terminal, it also prompts for confirmation. */
 export async function confirmAccessChange(
   change: AccessChange,
   session: Session,
@@ -26,7 +26,10 @@ export async function confirmAccessChange(
   return isConfirmed ? ok(undefined) : err(refused('nothing was changed'))
 }
 
-/** Ignores failures: the change itself reports a missing permission or an outage. */
+/**
+ * Reads users, tokens and grants. Failures are ignored, because the change itself will report a
+ * missing permission or an outage.
+ */
 async function readAccessLists(server: Server): Promise<AccessLists> {
   const [users, tokens, grants] = await Promise.all([
     callApi(server, listUsers),

@@ -18,8 +18,8 @@ export async function offerToRevoke(user: User, flags: OffboardingFlags, session
   const warning = remainingTokensWarning(user)
   if (warning !== undefined && !flags.revokeTokens) warn(session, warning)
   for (const { name } of user.clusterTokens ?? []) {
-    const isWanted = flags.revokeTokens || (await askYesNo(`Revoke ${name}?`, environment))
-    if (!isWanted) {
+    const shouldRevoke = flags.revokeTokens || (await askYesNo(`Revoke ${name}?`, environment))
+    if (!shouldRevoke) {
       environment.stderr.write(`  aether token revoke ${shellWord(name)}\n`)
       continue
     }

@@ -16,22 +16,25 @@ export function scopedRoleOf({ role, group, blueprint }: RoleFlags, session: Ses
   return { role, repositories, groupIds: group, blueprint }
 }
 
-/** Checks a request before it is sent, and names the first value that is wrong. */
+/** Validates a request before it is sent, and reports the first invalid value as a usage error. */
 export function checkUsage<T>(schema: z.ZodMiniType<T>, request: object): Result<T, Failure> {
   const parsed = schema.safeParse(request)
   if (parsed.success) return ok(parsed.data)
   const [{ path = [], message = '' } = {}] = parsed.error.issues
   const value = path.reduce<unknown>((parent, key) => Object(parent)[key], request)
-  const what = typeof value === 'string' ? JSON.stringify(value) : String(path[0])
-  return err(badUsage(`${what} ${message.startsWith('must') ? message : 'is not valid here'}`))
+  const subject = typeof value === 'string' ? JSON.stringify(value) : String(path[0])
+  const problem = message.startsWith('must') ? message : 'is not valid here'
+  return err(badUsage(`${subject} ${problem}`))
 }
 
-/** Prints a warning of the server. With `--json` the document has it. */
+/**
+ * Prints a server warning to stderr, except with `--json`, where the output already contains it.
+ */
 export function warn({ json, environment }: Session, warning: string | undefined): void {
   if (warning !== undefined && !json) environment.stderr.write(`warning: ${plain(warning)}\n`)
 }
 
-/** The day in UTC, or `none`. */
-export function showDay(timeMs: number | undefined, none: string): string {
-  return timeMs === undefined ? none : new Date(timeMs).toISOString().slice(0, 10)
+/** Formats a time as a UTC date. Returns `fallback` if the time is undefined. */
+export function showDay(timeMs: number | undefined, fallback: string): string {
+  return timeMs === undefined ? fallback : new Date(timeMs).toISOString().slice(0, 10)
 }

@@ -33,22 +33,22 @@ export type TokenFlags = RoleFlags & {
   readonly keepPassword?: string
 }
 
-/** `aether token create ci`: only the token goes to stdout, so that a script can take it. */
+/** Runs `aether token create`. Only the token goes to stdout, so that scripts can capture it. */
 export async function tokenCreate(name: string, flags: TokenFlags, session: Session): Outcome {
-  if (!isTokenName(name)) return err(notAName(name))
+  if (!isTokenName(name)) return err(invalidTokenName(name))
   const lifetimeMs = flags.expires === undefined ? undefined : parseDuration(flags.expires)
   if (flags.expires !== undefined && lifetimeMs === undefined) {
     return err(
       badUsage(`--expires ${flags.expires} is not a valid duration`, 'Examples: 30m, 12h, 90d.'),
     )
   }
-  if (flags.keepPassword !== undefined) return passwordKeep(name, lifetimeMs, flags, session)
+  if (flags.keepPassword !== undefined) return importPassword(name, lifetimeMs, flags, session)
   const body = checkUsage(TokenRequest, { name, ...scopedRoleOf(flags, session), lifetimeMs })
   if (!body.ok) return body
   const isOwn = await isPersonal(flags, session)
   const endpoint = isOwn ? createOwnToken : createToken
   const created = await callApi(session.server, endpoint, { body: body.value })
-  if (!created.ok) return err(explained(created.error, isOwn))
+  if (!created.ok) return err(withSignInAdvice(created.error, isOwn))
   const { expiresMs, token, warning } = created.value
   warn(session, warning)
   const until = expiresMs === undefined ? '' : `, until ${showDay(expiresMs, '')}`
@@ -64,8 +64,8 @@ export async function tokenCreate(name: string, flags: TokenFlags, session: Sess
   return ok({ data: created.value, text: token })
 }
 
-/** `aether token create ci --keep-password jenkins`: the password is read from stdin. */
-async function passwordKeep(
+/** Runs `aether token create --keep-password`, which reads the password from stdin. */
+async function importPassword(
   name: string,
   lifetimeMs: number | undefined,
   flags: TokenFlags,
@@ -80,7 +80,7 @@ async function passwordKeep(
   const { keepPassword: userName = '' } = flags
   const question = `Password for ${plain(userName)}: `
   const password = await askLine(question, session.environment, { isSecret: true })
-  // Checked apart, since `checkUsage` shows a wrong value.
+  // Validate the password separately, because `checkUsage` would print the invalid value.
   if (!PasswordRequest.shape.password.safeParse(password).success) {
     const next =
       'Type the existing password of the account, or pipe it to stdin. If the account already uses an Aether token, you do not need --keep-password.'
@@ -96,12 +96,12 @@ async function passwordKeep(
   return ok({ data: kept.value, text: plain(text) })
 }
 
-/** `aether token list`: never the tokens themselves. */
+/** Runs `aether token list`, which never shows token secrets. */
 export async function tokenList(flags: TokenFlags, session: Session): Outcome {
   if (flags.user !== undefined) return listTokensOf(userNameOf(flags.user), session)
   const isOwn = await isPersonal(flags, session)
   const listed = await callApi(session.server, isOwn ? listOwnTokens : listTokens)
-  if (!listed.ok) return err(explained(listed.error, isOwn))
+  if (!listed.ok) return err(withSignInAdvice(listed.error, isOwn))
   const { tokens } = listed.value
   const withCreator = (token: Token) => [...rowOf(token), token.createdBy ?? 'unknown']
   const text = isOwn
@@ -120,9 +120,9 @@ async function listTokensOf(user: string, { server }: Session): Outcome {
   return ok({ data: { tokens }, text: plainTable(HEADINGS, tokens.map(rowOf)) })
 }
 
-/** `aether token revoke ci`: for good; a new token may get its name. */
+/** Runs `aether token revoke`. Revocation is permanent, but the name can be reused. */
 export async function tokenRevoke(name: string, flags: TokenFlags, session: Session): Outcome {
-  if (!isTokenName(name)) return err(notAName(name))
+  if (!isTokenName(name)) return err(invalidTokenName(name))
   const revoked = await sendRevocation(name, flags, session)
   if (!revoked.ok) return revoked
   return ok({ data: revoked.value, text: `Revoked the token ${name}.` })
@@ -137,13 +137,16 @@ async function sendRevocation(name: string, flags: TokenFlags, session: Session)
   }
   if (await isPersonal(flags, session)) {
     const revoked = await callApi(server, revokeOwnToken, { params: { name } })
-    return revoked.ok ? revoked : err(explained(revoked.error, true))
+    return revoked.ok ? revoked : err(withSignInAdvice(revoked.error, true))
   }
   const confirmed = await confirmAccessChange({ kind: 'revoke-token', name }, session)
   return confirmed.ok ? callApi(server, revokeToken, { params: { name } }) : confirmed
 }
 
-/** People mean their own tokens, unless they are administrators. */
+/**
+ * Reports whether the command applies to personal tokens. That is the default for signed-in users
+ * who are not administrators.
+ */
 async function isPersonal({ personal }: TokenFlags, { server }: Session): Promise<boolean> {
   if (personal === true) return true
   if (!isPersonalToken(server.headers['authorization'])) return false
@@ -151,7 +154,7 @@ async function isPersonal({ personal }: TokenFlags, { server }: Session): Promis
   return me.ok && !me.value.permissions.some(({ action }) => action === 'administer')
 }
 
-function explained(failure: Failure, isOwn: boolean): Failure {
+function withSignInAdvice(failure: Failure, isOwn: boolean): Failure {
   const isDenied = failure.statusCode === 401 || failure.statusCode === 403
   return isOwn && isDenied ? { ...failure, next: NEEDS_SIGN_IN } : failure
 }
@@ -165,11 +168,10 @@ function isPersonalToken(authorization = ''): boolean {
 function rowOf(token: Token): string[] {
   const { name, isLogin, createdMs, expiresMs, lastUsedMs } = token
   const isExpired = expiresMs !== undefined && expiresMs <= Date.now()
+  const passwordNote = token.userName ? ` (password of ${token.userName})` : ''
   return [
     name,
-    isLogin
-      ? 'sign-in'
-      : describeRole(token) + (token.userName ? ` (password of ${token.userName})` : ''),
+    isLogin ? 'sign-in' : describeRole(token) + passwordNote,
     showDay(createdMs, '?'),
     isExpired ? 'expired' : showDay(expiresMs, 'never'),
     showDay(lastUsedMs, '-'),
@@ -180,7 +182,7 @@ function isTokenName(name: string): boolean {
   return /^[a-z0-9][a-z0-9_-]{0,62}$/.test(name)
 }
 
-function notAName(name: string): Failure {
+function invalidTokenName(name: string): Failure {
   return badUsage(
     `"${name}" is not a valid token name`,
     'Use at most 63 lowercase letters, digits, - and _.',

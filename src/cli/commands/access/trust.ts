@@ -22,7 +22,7 @@ export type TrustFlags = RoleFlags & {
   readonly keys?: string
 }
 
-/** `aether trust add shop-ci --issuer https://ci.example.com --claim project_path=acme/shop` */
+/** Runs `aether trust add`, which gives a role to CI jobs with a matching OIDC token. */
 export async function trustAdd(name: string, flags: TrustFlags, session: Session): Outcome {
   const { issuer, audience = session.server.url } = flags
   const claims = parseClaims(flags.claim ?? [])
@@ -32,7 +32,8 @@ export async function trustAdd(name: string, flags: TrustFlags, session: Session
   const role = scopedRoleOf(flags, session)
   const rule = { name, issuer, audience, claims: claims.value, keys: keys.value, ...role }
   const body = checkUsage(TrustRule, rule)
-  const added = body.ok ? await callApi(session.server, addTrustRule, { body: body.value }) : body
+  if (!body.ok) return body
+  const added = await callApi(session.server, addTrustRule, { body: body.value })
   if (!added.ok) return added
   const text =
     `Jobs that match ${name} have the role ${describeRole(role)}.\n` +
@@ -49,8 +50,8 @@ export async function trustList(session: Session): Outcome {
     return [rule.name, describeRole(rule), rule.issuer, rule.audience, claims.join(' ')]
   })
   const table = plainTable(['name', 'role', 'issuer', 'audience', 'claims'], rows)
-  const none = 'No trust rules found. To add a rule, see: aether trust add --help'
-  return ok({ data: listed.value, text: rows.length === 0 ? none : table })
+  const emptyMessage = 'No trust rules found. To add a rule, see: aether trust add --help'
+  return ok({ data: listed.value, text: rows.length === 0 ? emptyMessage : table })
 }
 
 export async function trustRemove(name: string, { server }: Session): Outcome {
@@ -58,7 +59,7 @@ export async function trustRemove(name: string, { server }: Session): Outcome {
   return removed.ok ? ok({ data: removed.value, text: `${name} is no longer trusted.` }) : removed
 }
 
-/** `aether token exchange`: only the token goes to stdout, so that a script can take it. */
+/** Runs `aether token exchange`. Only the token goes to stdout, so that scripts can capture it. */
 export async function tokenExchange({ server }: Session): Outcome {
   const exchanged = await callApi(server, exchangeJobToken)
   return exchanged.ok ? ok({ data: exchanged.value, text: exchanged.value.token }) : exchanged
@@ -85,15 +86,15 @@ function parseClaims(texts: readonly string[]): Result<Record<string, string>, F
 }
 
 async function readKeys(file: string, { environment }: Session): Promise<Result<unknown, Failure>> {
-  const notKeys = badUsage(
+  const invalidKeySet = badUsage(
     `${file} is not a JSON Web Key Set`,
     'The expected format is {"keys":[…]}.',
   )
   try {
     const text = await readFile(resolve(environment.cwd, file), 'utf8')
     const keys: unknown = JSON.parse(text.replace(/^\uFEFF/, ''))?.keys
-    return Array.isArray(keys) ? ok(keys) : err(notKeys)
+    return Array.isArray(keys) ? ok(keys) : err(invalidKeySet)
   } catch (cause) {
-    return err(cause instanceof SyntaxError ? notKeys : fileFailure(file, cause))
+    return err(cause instanceof SyntaxError ? invalidKeySet : fileFailure(file, cause))
   }
 }

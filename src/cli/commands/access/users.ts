@@ -61,25 +61,25 @@ function notesOn(user: User): string[] {
   return warning === undefined ? [] : [`Could not determine the groups of ${name}: ${warning}.`]
 }
 
-/** A name may be given as in a grant. */
-export function userNameOf(given: string): string {
-  return given.replace(/^user:/, '')
+/** Strips the optional `user:` prefix, so that a name can be written as in a grant. */
+export function userNameOf(nameArgument: string): string {
+  return nameArgument.replace(/^user:/, '')
 }
 
 export async function userRemove(
-  given: string,
+  nameArgument: string,
   flags: OffboardingFlags,
   session: Session,
 ): Outcome {
-  const name = userNameOf(given)
+  const name = userNameOf(nameArgument)
   const confirmed = await confirmAccessChange({ kind: 'remove-user', name }, session)
   if (!confirmed.ok) return confirmed
   const removed = await callApi(session.server, removeUser, { params: { name } })
   if (!removed.ok) return removed
-  const done = `Removed ${name}, including their personal tokens and grants.`
-  const again =
+  const summary = `Removed ${name}, including their personal tokens and grants.`
+  const signInNote =
     'The user can still sign in again, unless you also remove their access in the identity provider.'
-  const text = removed.value.isLocal ? done : `${done}\n${again}`
+  const text = removed.value.isLocal ? summary : `${summary}\n${signInNote}`
   const { revokedTokens, exitCode } = await offerToRevoke(removed.value, flags, session)
   return ok({ data: { ...removed.value, revokedTokens }, text, exitCode })
 }
@@ -93,14 +93,16 @@ const STATE_CHANGES = {
   unlock: { endpoint: unlockUser, result: 'is unlocked' },
 }
 
-/** `aether user disable ann`, `enable` and `unlock` */
+/** Runs `aether user disable`, `aether user enable` or `aether user unlock`. */
 export async function userChangeState(
   change: keyof typeof STATE_CHANGES,
-  given: string,
+  nameArgument: string,
   session: Session,
 ): Outcome {
   const { endpoint, result } = STATE_CHANGES[change]
-  const user = await callApi(session.server, endpoint, { params: { name: userNameOf(given) } })
+  const user = await callApi(session.server, endpoint, {
+    params: { name: userNameOf(nameArgument) },
+  })
   if (!user.ok) return user
   if (change === 'disable') warn(session, remainingTokensWarning(user.value))
   return ok({ data: user.value, text: plain(`${user.value.name} ${result}.`) })
@@ -109,10 +111,10 @@ export async function userChangeState(
 export async function whoami({ server }: Session): Outcome {
   const me = await callApi(server, whoAmI)
   if (!me.ok) return me
-  const rights = describeRights(me.value)
-  const what = rights.length === 0 ? 'do nothing.' : 'do the following:'
+  const permissions = describeRights(me.value)
+  const what = permissions.length === 0 ? 'do nothing.' : 'do the following:'
   const heading = `You are ${me.value.name}, and may ${what}`
-  const lines = [heading, ...rights.map((right) => `  ${right}`)]
+  const lines = [heading, ...permissions.map((permission) => `  ${permission}`)]
   return ok({ data: me.value, text: lines.map(plain).join('\n') })
 }
 

@@ -25,7 +25,7 @@ type MethodCall = {
   readonly json: string | undefined
 }
 
-/** `aether admin artifact-repo`: each method with its input and description. */
+/** Runs `aether admin <service>`, which lists each method with its input and description. */
 export async function listMethods(service: string, { server }: Session): Outcome {
   const listed = await callApi(server, listAdminMethods, { params: { name: service } })
   if (!listed.ok) return listed
@@ -41,18 +41,20 @@ export async function listMethods(service: string, { server }: Session): Outcome
   })
 }
 
-/** `aether admin flags set flag=dark-mode on=true`: prints the result as JSON. */
+/** Runs `aether admin <service> <method> [fields...]`, and prints the result as JSON. */
 export async function callMethod(call: MethodCall, session: Session): Outcome {
   const { service, method, fields } = call
-  const given = await readInput(call.json, session)
-  if (!given.ok) return given
+  const jsonInput = await readInput(call.json, session)
+  if (!jsonInput.ok) return jsonInput
   const listed = await callApi(session.server, listAdminMethods, { params: { name: service } })
   if (!listed.ok) return listed
   const names = listed.value.methods.map(({ name }) => name)
   const info = listed.value.methods.find(({ name }) => name === method)
   if (info === undefined) {
-    const meant = nearest(method, names)
-    const next = meant ? `Did you mean ${meant}?` : `List them: aether admin ${shellWord(service)}`
+    const suggestion = nearest(method, names)
+    const next = suggestion
+      ? `Did you mean ${suggestion}?`
+      : `List them: aether admin ${shellWord(service)}`
     return err(badUsage(`${service} has no admin method "${method}"`, next))
   }
   if (info.streams !== undefined) {
@@ -61,7 +63,7 @@ export async function callMethod(call: MethodCall, session: Session): Outcome {
   const usage = plain(['Usage: aether admin', service, method, ...usageOf(info.input)].join(' '))
   const malformed = fields.find((field) => !field.includes('='))
   if (malformed !== undefined) return err(badUsage(`"${malformed}" is not name=value`, usage))
-  const input = { ...given.value, ...inputFromText(info.input, fields.map(splitField)) }
+  const input = { ...jsonInput.value, ...inputFromText(info.input, fields.map(splitField)) }
   const spec = { name: method, input: JsonObject, output: z.unknown() }
   const result = await callAdmin(session, service, spec, input)
   if (!result.ok) {
@@ -85,8 +87,8 @@ async function readInput(
 }
 
 function splitField(field: string): [string, string] {
-  const at = field.indexOf('=')
-  return [field.slice(0, at), field.slice(at + 1)]
+  const separator = field.indexOf('=')
+  return [field.slice(0, separator), field.slice(separator + 1)]
 }
 
 function usageOf(input: JsonSchema): string[] {

@@ -3,7 +3,7 @@ import type { Outcome, Session } from '../../session/session.ts'
 
 type AdminFlags = { readonly input?: string }
 
-/** Adds `aether admin`, which reaches the admin methods of any service. */
+/** Adds `aether admin`, which calls the admin methods of any service. */
 export function defineAdmin(
   program: Command,
   run: (work: (session: Session) => Outcome) => Promise<void>,

@@ -21,7 +21,10 @@ export type DismissFlags = {
   readonly justification?: string
 }
 
-/** `aether advisories dismiss CVE-2021-44228 --for com.acme:shop --reason … --until 90d` */
+/**
+ * Runs `aether advisories dismiss`, which suppresses an advisory for an artifact until a given
+ * time.
+ */
 export async function dismiss(advisory: string, flags: DismissFlags, session: Session): Outcome {
   const justification = JUSTIFICATIONS.find(
     (it) => it === flags.justification?.replaceAll('-', '_'),
@@ -32,9 +35,9 @@ export async function dismiss(advisory: string, flags: DismissFlags, session: Se
   }
   const { for: artifact, reason, until } = flags
   const input = { advisory, artifact, reason, until, justification }
-  const done = await callRepository(session.server, dismissFinding, input)
-  if (!done.ok) return done
-  const { dismissal, isLibrary, warnings } = done.value
+  const response = await callRepository(session.server, dismissFinding, input)
+  if (!response.ok) return response
+  const { dismissal, isLibrary, warnings } = response.value
   for (const warning of warnings) warn(session, warning)
   const lines = [
     `Dismissed ${dismissal.advisory} for ${artifact} until ${showTime(dismissal.untilMs)} UTC.`,
@@ -42,20 +45,20 @@ export async function dismiss(advisory: string, flags: DismissFlags, session: Se
       ? `${artifact} is the affected library itself, so the dismissal also applies to everything that uses it: the advisory is neither reported nor enforced.`
       : 'The advisory is still reported for other artifacts. The dismissal does not unblock downloads of the affected library.',
   ]
-  return ok({ data: done.value, text: lines.map(plain).join('\n') })
+  return ok({ data: response.value, text: lines.map(plain).join('\n') })
 }
 
-/** `aether advisories undismiss CVE-2021-44228 --for com.acme:shop` */
+/** Runs `aether advisories undismiss`. */
 export async function undismiss(advisory: string, artifact: string, session: Session): Outcome {
-  const done = await callRepository(session.server, undismissFinding, { advisory, artifact })
-  if (!done.ok) return done
+  const response = await callRepository(session.server, undismissFinding, { advisory, artifact })
+  if (!response.ok) return response
   return ok({
-    data: done.value,
+    data: response.value,
     text: plain(`Revoked the dismissal of ${advisory} for ${artifact}.`),
   })
 }
 
-/** `aether advisories dismissals` */
+/** Runs `aether advisories dismissals`. */
 export async function list(session: Session): Outcome {
   const listed = await callRepository(session.server, listDismissals, {})
   if (!listed.ok) return listed
@@ -68,7 +71,7 @@ export async function list(session: Session): Outcome {
   return ok({ data: listed.value, text: rows.length === 0 ? 'Nothing is dismissed.' : table })
 }
 
-/** `aether advisories vex > dismissals.openvex.json` */
+/** Runs `aether advisories vex`, which prints the active dismissals as an OpenVEX document. */
 export async function vex(author: string | undefined, session: Session): Outcome {
   const document = await callRepository(session.server, getVex, { author })
   if (!document.ok) return document

@@ -26,35 +26,38 @@ export type ExemptFlags = {
   readonly until: string
 }
 
-/** `aether advisories exempt log4j:log4j:1.2.12 --reason … --until 90d`, or with `--in-use central` */
+/** Runs `aether advisories exempt` for the given versions, plus those selected by `--in-use`. */
 export async function exempt(
-  named: readonly string[],
+  specified: readonly string[],
   flags: ExemptFlags,
   session: Session,
 ): Outcome {
   const { inUse, severity, reason, until } = flags
-  if (inUse === undefined && named.length === 0) {
+  if (inUse === undefined && specified.length === 0) {
     return err(
       badUsage('no version was specified', 'Specify group:artifact:version, or --in-use <proxy>.'),
     )
   }
-  if (inUse === undefined && severity !== undefined)
+  if (inUse === undefined && severity !== undefined) {
     return err(badUsage('--severity needs --in-use'))
+  }
   const used = inUse === undefined ? ok([]) : await versionsInUse(inUse, flags, session)
   if (!used.ok) return used
-  const left = [...new Set([...named, ...used.value])]
+  const pending = [...new Set([...specified, ...used.value])]
   const exemptions: Exemption[] = []
-  while (left.length > 0) {
-    const components = left.splice(0, EXEMPTIONS_AT_ONCE)
-    const done = await callAdmin(session, ARTIFACT_REPO, exemptVersions, {
+  while (pending.length > 0) {
+    const components = pending.splice(0, EXEMPTIONS_AT_ONCE)
+    const response = await callAdmin(session, ARTIFACT_REPO, exemptVersions, {
       components,
       reason,
       until,
     })
-    if (!done.ok && exemptions.length > 0) warn(session, describeExempted(exemptions))
-    if (!done.ok) return done
-    for (const warning of done.value.warnings) warn(session, warning)
-    exemptions.push(...done.value.exemptions)
+    if (!response.ok) {
+      if (exemptions.length > 0) warn(session, describeExempted(exemptions))
+      return response
+    }
+    for (const warning of response.value.warnings) warn(session, warning)
+    exemptions.push(...response.value.exemptions)
   }
   return ok({ data: { exemptions }, text: plain(describeExempted(exemptions)) })
 }
@@ -70,35 +73,36 @@ async function versionsInUse(
   })
   if (!preview.ok) return preview
   const { versions, totalVersions } = preview.value
-  const more = totalVersions - versions.length
-  if (more > 0)
-    warn(
-      session,
-      `${showCount(more, 'more version is', 'more versions are')} in use: repeat this command to exempt the rest`,
-    )
+  const omittedCount = totalVersions - versions.length
+  if (omittedCount > 0) {
+    const subject = showCount(omittedCount, 'more version is', 'more versions are')
+    warn(session, `${subject} in use: repeat this command to exempt the rest`)
+  }
   const malicious = versions.filter(({ advisory }) => advisory.severity === 'malicious')
-  for (const { component } of malicious)
+  for (const { component } of malicious) {
     warn(session, `${component} is malicious, so it was not exempted`)
+  }
   return ok(versions.filter((it) => !malicious.includes(it)).map(({ component }) => component))
 }
 
 function describeExempted(exemptions: readonly Exemption[]): string {
   const [first] = exemptions
-  if (first === undefined)
+  if (first === undefined) {
     return 'Nothing to exempt: the proxy would not reject any version that builds use.'
+  }
   const names = firstOf(exemptions.map(({ component }) => component))
   const count = showCount(exemptions.length, 'version')
   return `Exempted ${count} until ${showTime(first.untilMs)} UTC: ${names}. All findings are still reported.`
 }
 
-/** `aether advisories unexempt log4j:log4j:1.2.12` */
+/** Runs `aether advisories unexempt`. */
 export async function unexempt(component: string, session: Session): Outcome {
-  const done = await callAdmin(session, ARTIFACT_REPO, unexemptVersion, { component })
-  if (!done.ok) return done
-  return ok({ data: done.value, text: plain(`Revoked the exemption of ${component}.`) })
+  const response = await callAdmin(session, ARTIFACT_REPO, unexemptVersion, { component })
+  if (!response.ok) return response
+  return ok({ data: response.value, text: plain(`Revoked the exemption of ${component}.`) })
 }
 
-/** `aether advisories exemptions` */
+/** Runs `aether advisories exemptions`. */
 export async function list(session: Session): Outcome {
   const listed = await callAdmin(session, ARTIFACT_REPO, listExemptions, {})
   if (!listed.ok) return listed

@@ -40,13 +40,16 @@ export type CheckFlags = {
   readonly as?: string
 }
 
-/** A shaded jar may have hundreds of unknown packages. `--json` has all. */
-const DOUBTS_SHOWN = 10
+/**
+ * Limit on printed gaps, since a shaded jar may have hundreds of unknown packages. `--json` lists
+ * all.
+ */
+const GAPS_SHOWN_MAX = 10
 
 const LIBRARY_HEADINGS = ['severity', 'library', 'upgrade', 'advisories', 'running']
 const FINDING_HEADINGS = ['severity', 'advisory', 'library', 'fixed in', 'where']
 
-/** `aether advisories list --running` */
+/** Runs `aether advisories list`. */
 export async function list(flags: ListFlags, session: Session): Outcome {
   const { repository } = session
   const listed = await callAdmin(session, ARTIFACT_REPO, listFindings, { ...flags, repository })
@@ -57,45 +60,39 @@ export async function list(flags: ListFlags, session: Session): Outcome {
   const rows = libraries.map(libraryCells)
   const headings = [...LIBRARY_HEADINGS, ...(flags.running ? [] : ['hosted'])]
   const [worst] = findings
-  const lines = [
-    ...(worst ? [plainTable(headings, rows)] : []),
-    ...(totalRows > rows.length
-      ? [`and ${totalRows - rows.length} more: --limit ${shellWord(totalRows)}`]
-      : []),
+  const lines = worst ? [plainTable(headings, rows)] : []
+  if (totalRows > rows.length) {
+    lines.push(`and ${totalRows - rows.length} more: --limit ${shellWord(totalRows)}`)
+  }
+  lines.push(
     `${countsText(total, dismissed)}.`,
     ...doubts.map(plain),
     describeSet(advisories, Date.now()),
-    ...(worst
-      ? [
-          `See how the artifacts are affected: aether affected ${shellWord(commonName(worst.advisory))}`,
-        ]
-      : []),
-  ]
+  )
+  if (worst) {
+    const name = commonName(worst.advisory)
+    lines.push(`See how the artifacts are affected: aether affected ${shellWord(name)}`)
+  }
   return ok({ data: listed.value, text: lines.join('\n') })
 }
 
-/** `aether advisories check com.acme:shop:1.4 --fail-on high`, or with a jar's path */
+/** Runs `aether advisories check` on a stored version or a local archive. */
 export async function check(target: string, flags: CheckFlags, session: Session): Outcome {
-  const checked = await ask(target, flags, session)
+  const checked = await requestCheck(target, flags, session)
   if (!checked.ok) return checked
   const { components, doubts, advisories } = checked.value
   if (advisories === undefined) return err(refused(NO_ADVISORIES))
   const findings = allFindings(checked.value)
   const open = findings.filter(({ dismissal }) => dismissal === undefined)
   const { failing, failures } = verdictOn(checked.value, open, flags)
-  const rows = open.map((it) => [...cellsOf(it), it.where])
+  const rows = open.map((it) => [...findingCells(it), it.where])
   const counts = countsText(open.length, findings.length - open.length)
   const lines = [
     ...(rows.length > 0 ? [plainTable(FINDING_HEADINGS, rows)] : []),
     ...upgradeLines(checked.value),
     ...findings.flatMap(dismissalText),
     plain(`${counts} in ${showCount(components, 'known component')} of ${target}.`),
-    ...doubts.slice(0, DOUBTS_SHOWN).map((doubt) => plain(`Not checked: ${doubt}`)),
-    ...(doubts.length > DOUBTS_SHOWN
-      ? [
-          `${showCount(doubts.length - DOUBTS_SHOWN, 'more item was', 'more items were')} not checked; --json lists them all`,
-        ]
-      : []),
+    ...gapLines(doubts),
     describeSet(advisories, Date.now()),
     ...failures.map((failure) => `Failed: ${failure}.`),
   ]
@@ -103,7 +100,7 @@ export async function check(target: string, flags: CheckFlags, session: Session)
   return ok({ data, text: lines.join('\n'), exitCode: failures.length > 0 ? 1 : 0 })
 }
 
-/** How many findings fail the check, and all reasons for which it fails. */
+/** Returns the number of findings that fail the check, and every reason why the check fails. */
 function verdictOn(
   { doubts, worstGap }: Checked,
   open: readonly Finding[],
@@ -115,27 +112,32 @@ function verdictOn(
     .filter(({ advisory }) => threshold && isAtLeast(advisory.severity, threshold)).length
   const failures: string[] = []
   if (failing > 0) failures.push(`${failing} of them ${threshold} or worse`)
-  if (worstGap === 'aborted') failures.push('the scan was aborted, so findings may be missing')
-  else if (strict && doubts.length > 0)
+  if (worstGap === 'aborted') {
+    failures.push('the scan was aborted, so findings may be missing')
+  } else if (strict && doubts.length > 0) {
     failures.push(`${showCount(doubts.length, 'gap')}, and --strict allows none`)
+  }
   return { failing, failures }
 }
 
-async function ask(target: string, { as }: CheckFlags, session: Session) {
+async function requestCheck(target: string, { as }: CheckFlags, session: Session) {
   const { server, repository, environment } = session
   const path = resolve(environment.cwd, target)
   const [groupId, artifactId, version, ...rest] = target.split(':')
-  if (existsSync(path) || /[\\/]|\.[jwe]ar$/.test(target) || artifactId === undefined) {
-    if (repository !== undefined)
+  const looksLikePath = /[\\/]|\.[jwe]ar$/.test(target)
+  if (existsSync(path) || looksLikePath || artifactId === undefined) {
+    if (repository !== undefined) {
       warn(session, '--repository is ignored when checking a local file')
+    }
     const inventory = await readLocalJar(path)
     if (!inventory.ok) return inventory
     const body = utf8(JSON.stringify({ ...inventory.value, as }))
     const checked = await callRepository(server, checkJar, {}, body)
     if (!checked.ok || checked.value.probable !== undefined) return checked
-    // A node of 0.4.0 weighs no gaps.
-    if (as !== undefined && checked.value.advisories)
+    // A 0.4.0 node omits `probable`. It ignores `as`, and does not report `worstGap`.
+    if (as !== undefined && checked.value.advisories) {
       warn(session, 'this server is too old to support --as')
+    }
     return inventory.value.isAborted
       ? ok({ ...checked.value, worstGap: 'aborted' as const })
       : checked
@@ -165,13 +167,22 @@ function libraryCells(listed: ListedLibrary): string[] {
   ]
 }
 
+function gapLines(doubts: readonly string[]): string[] {
+  const lines = doubts.slice(0, GAPS_SHOWN_MAX).map((doubt) => plain(`Not checked: ${doubt}`))
+  if (doubts.length > GAPS_SHOWN_MAX) {
+    const omitted = showCount(doubts.length - GAPS_SHOWN_MAX, 'more item was', 'more items were')
+    lines.push(`${omitted} not checked; --json lists them all`)
+  }
+  return lines
+}
+
 function upgradeLines({ upgrades = [] }: Checked): string[] {
   return upgrades
     .filter(({ to }) => to !== undefined)
     .map((it) => plain(`Upgrade ${libraryOf(it.component)}: ${describeUpgrades([it])}`))
 }
 
-function cellsOf({ advisory, component, fixedIn, isProbable }: Finding): string[] {
+function findingCells({ advisory, component, fixedIn, isProbable }: Finding): string[] {
   const library = isProbable ? `${component} (probable)` : component
   return [advisory.severity, commonName(advisory), library, fixedIn ?? 'none']
 }

@@ -10,7 +10,7 @@ import { plainTable } from '../../output/table.ts'
 import { callAdmin } from '../../session/call-admin.ts'
 import type { Outcome, Session } from '../../session/session.ts'
 
-/** `aether advisories gaps` */
+/** Runs `aether advisories gaps`, which lists the versions that could not be fully analysed. */
 export async function gaps(limit: number | undefined, session: Session): Outcome {
   const listed = await callAdmin(session, ARTIFACT_REPO, listGaps, {
     limit,
@@ -25,18 +25,13 @@ export async function gaps(limit: number | undefined, session: Session): Outcome
     describeWorstDoubt(it),
   ])
   const [worst] = versions
-  const more = coverage.incomplete - rows.length
-  const lines = [
-    ...(worst ? [plainTable(['gap', 'version', 'repository', 'what'], rows)] : []),
-    ...(more > 0 ? [`and ${showCount(more, 'more version')}: raise --limit`] : []),
-    describeKnown(coverage, isIndexing),
-    ...(worst
-      ? [
-          plain(
-            `To see what could not be analysed in a version: aether advisories check ${shellWord(worst.artifact)}`,
-          ),
-        ]
-      : []),
-  ]
+  const omittedCount = coverage.incomplete - rows.length
+  const lines = worst ? [plainTable(['gap', 'version', 'repository', 'what'], rows)] : []
+  if (omittedCount > 0) lines.push(`and ${showCount(omittedCount, 'more version')}: raise --limit`)
+  lines.push(describeKnown(coverage, isIndexing))
+  if (worst) {
+    const command = `aether advisories check ${shellWord(worst.artifact)}`
+    lines.push(plain(`To see what could not be analysed in a version: ${command}`))
+  }
   return ok({ data: listed.value, text: lines.join('\n') })
 }

@@ -13,16 +13,19 @@ import type { Outcome, Session } from '../../session/session.ts'
 import { showTime } from '../lifecycle/format.ts'
 import { describeSet } from './set-status.ts'
 
-/** A screen or two. `--json` has a thousand. */
+/** Limit on printed rows: about two screens. `--json` lists up to a thousand. */
 const ROWS_MAX = 50
 
-/** `aether repo set central --refuse malicious,critical --dry-run` */
+/**
+ * Runs `aether repo set --refuse … --dry-run`, which lists the versions in use that would be
+ * rejected.
+ */
 export async function refusalPreview(
   repository: string,
-  { refuse: given, ...others }: Readonly<Record<string, unknown>>,
+  { refuse: refuseSetting, ...otherSettings }: Readonly<Record<string, unknown>>,
   session: Session,
 ): Outcome {
-  const names: readonly unknown[] = Array.isArray(given) ? given : []
+  const names: readonly unknown[] = Array.isArray(refuseSetting) ? refuseSetting : []
   const refuse = REFUSABLE.filter((severity) => names.includes(severity))
   const unknown = names.find((name) => !refuse.some((severity) => severity === name))
   if (unknown !== undefined) {
@@ -33,7 +36,9 @@ export async function refusalPreview(
       ),
     )
   }
-  for (const name of Object.keys(others)) warn(session, `the preview ignores --${flagOf(name)}`)
+  for (const name of Object.keys(otherSettings)) {
+    warn(session, `the preview ignores --${flagOf(name)}`)
+  }
   const preview = await callAdmin(session, ARTIFACT_REPO, previewRefusal, { repository, refuse })
   if (!preview.ok) return preview
   const { days, versions, totalVersions, users, advisories } = preview.value
@@ -48,9 +53,9 @@ export async function refusalPreview(
     ]
   })
   const table = plainTable(['refused', 'for', 'fixed in', 'last used (UTC)', 'by'], rows)
-  const refused = describeRefusal(repository, totalVersions, days)
+  const summary = describeRefusal(repository, totalVersions, days)
   const canExempt = versions.some(({ advisory }) => advisory.severity !== 'malicious')
-  const offer = [
+  const exemptionHint = [
     'To keep serving these versions, exempt them. Their findings are still reported:',
     `  aether advisories exempt --in-use ${shellWord(repository)} --severity ${shellWord(refuse.at(-1) ?? '')} ` +
       `--reason 'In use before the policy change' --until 90d`,
@@ -59,10 +64,10 @@ export async function refusalPreview(
     ...(rows.length > 0 ? [table] : []),
     ...(totalVersions > rows.length ? [`and ${totalVersions - rows.length} more`] : []),
     plain(
-      users.length === 0 ? `${refused}.` : `${refused}. Affected users: ${firstOf(users, 20)}.`,
+      users.length === 0 ? `${summary}.` : `${summary}. Affected users: ${firstOf(users, 20)}.`,
     ),
     'Machines that have already cached a jar are only affected when they download it again.',
-    ...(canExempt ? offer : []),
+    ...(canExempt ? exemptionHint : []),
     describeSet(advisories, Date.now()),
     'Nothing was changed.',
   ]

@@ -21,12 +21,14 @@ import { describeSet } from './set-status.ts'
 
 export type UpdateFlags = { readonly daily?: boolean; readonly force?: true }
 
-/** A busy node takes minutes to read the largest export that it accepts. */
-const READING_MS_MAX = 15 * 60_000
+/**
+ * Idle timeout for an upload. A busy node takes minutes to read the largest export that it accepts.
+ */
+const UPLOAD_IDLE_TIMEOUT_MS = 15 * 60_000
 
-const DAILY = 'The nodes download the advisories every day.'
+const DAILY_DOWNLOAD_NOTE = 'The nodes download the advisories every day.'
 
-/** `aether advisories update`, `… update all.zip`, `… update https://… --daily` */
+/** Runs `aether advisories update`, which loads an OSV export from a URL or a local file. */
 export async function update(
   source: string | undefined,
   flags: UpdateFlags,
@@ -56,37 +58,37 @@ export async function update(
   const lines = [
     isChanged ? `Updated the advisories${before}.` : 'The advisories have not changed.',
     describeSet(advisories, Date.now()),
-    advisories.isDaily ? DAILY : hint,
+    advisories.isDaily ? DAILY_DOWNLOAD_NOTE : hint,
     'See affected artifacts: aether advisories list',
   ]
   return ok({ data: updated.value, text: lines.flat().join('\n') })
 }
 
-/** `aether advisories status` */
+/** Runs `aether advisories status`. */
 export async function status(session: Session): Outcome {
   const read = await callRepository(session.server, getAdvisoryStatus, {})
   if (!read.ok) return read
   const { advisories } = read.value
-  const lines = [
-    describeSet(advisories, Date.now()),
-    ...(advisories
-      ? [advisories.isDaily ? DAILY : 'The advisories are not updated automatically.']
-      : []),
-    ...(advisories?.attribution ?? []).map(plain),
-  ]
+  const lines = [describeSet(advisories, Date.now())]
+  if (advisories) {
+    lines.push(
+      advisories.isDaily ? DAILY_DOWNLOAD_NOTE : 'The advisories are not updated automatically.',
+    )
+    lines.push(...(advisories.attribution ?? []).map(plain))
+  }
   return ok({ data: { advisories }, text: lines.join('\n') })
 }
 
 async function download(
-  given: string | undefined,
+  urlArgument: string | undefined,
   flags: UpdateFlags,
   session: Session,
 ): Promise<Result<Updated, Failure>> {
-  const known = given
-    ? ok({ url: given })
+  const origin = urlArgument
+    ? ok({ url: urlArgument })
     : await callRepository(session.server, getAdvisoryStatus, {})
-  if (!known.ok) return known
-  const { url = OSV_EXPORT_URL } = known.value
+  if (!origin.ok) return origin
+  const { url = OSV_EXPORT_URL } = origin.value
   return callAdmin(session, ARTIFACT_REPO, downloadAdvisories, { url, ...flags })
 }
 
@@ -101,20 +103,20 @@ async function upload(
   const { sizeBytes, open } = part.value
   const query = new URLSearchParams({ name: basename(file), ...(force && { force: 'true' }) })
   const progress = new Progress(session, file, sizeBytes)
-  const answer = await server.uploadForAnswer(
+  const response = await server.uploadForAnswer(
     `${repositoryUrl(server, uploadAdvisories)}?${query}`,
     {
       file,
       sizeBytes,
       open,
-      idleMs: READING_MS_MAX,
+      idleMs: UPLOAD_IDLE_TIMEOUT_MS,
       onProgress: (doneBytes) => progress.show(doneBytes),
     },
   )
   progress.end()
-  if (!answer.ok) return answer
+  if (!response.ok) return response
   try {
-    return ok(Updated.parse(JSON.parse(answer.value)))
+    return ok(Updated.parse(JSON.parse(response.value)))
   } catch {
     return err(
       refused(`${server.url} is not an Aether server`, 'Specify the server with --server <url>.'),

@@ -21,7 +21,7 @@ export type AuditFlags = {
   readonly until?: number
 }
 
-/** `aether audit`: who has changed what, newest first. */
+/** Runs `aether audit`, which prints the matching audit log entries, newest first. */
 export async function audit(
   { count, ...filter }: AuditFlags,
   { server, repository }: Session,
@@ -30,11 +30,11 @@ export async function audit(
   const entries: AuditEntry[] = []
   let after: string | undefined
   do {
-    const left = Math.min(count - entries.length, AUDIT_COUNT_MAX)
-    const query = { ...fields, repository, sinceMs, untilMs, after, count: left }
+    const pageSize = Math.min(count - entries.length, AUDIT_COUNT_MAX)
+    const query = { ...fields, repository, sinceMs, untilMs, after, count: pageSize }
     const page = await callApi(server, listAudit, { query })
     if (!page.ok) return page
-    // Nodes up to 0.3.0 do not know this filter.
+    // Filter again here, because nodes up to 0.3.0 ignore the repository filter.
     entries.push(
       ...page.value.entries.filter((it) => !repository || concernsRepository(it, repository)),
     )
@@ -43,14 +43,16 @@ export async function audit(
   if (entries.length > 0) return ok({ data: { entries }, text: tableOf(entries) })
   const isFiltered = Object.keys(filter).length > 0 || repository !== undefined
   if (!isFiltered) return ok({ data: { entries }, text: 'The audit log is empty.' })
-  const hints = await unmatchedNames(server, { by: filter.by, action: filter.action, repository })
+  const hints = await filterHints(server, { by: filter.by, action: filter.action, repository })
   return ok({ data: { entries }, text: ['Nothing matches.', ...hints].map(plain).join('\n') })
 }
 
-type Names = Readonly<Record<'by' | 'action' | 'repository', string | undefined>>
+type NameFilters = Readonly<Record<'by' | 'action' | 'repository', string | undefined>>
 
-/** A line for each name that none of the latest entries has, with those that they have. */
-async function unmatchedNames(server: Server, wanted: Names): Promise<readonly string[]> {
+/**
+ * Returns a hint for each filter value that matches no recent entry, with the values that do occur.
+ */
+async function filterHints(server: Server, wanted: NameFilters): Promise<readonly string[]> {
   const latest = await callApi(server, listAudit, { query: { count: AUDIT_COUNT_MAX } })
   const entries = latest.ok ? latest.value.entries : []
   const found = {
@@ -59,9 +61,10 @@ async function unmatchedNames(server: Server, wanted: Names): Promise<readonly s
     repository: entries.flatMap(({ artifact }) => artifact?.repository ?? []),
   }
   return (['by', 'action', 'repository'] as const).flatMap((flag) => {
-    const [given, names] = [wanted[flag], [...new Set(found[flag])]]
-    if (given === undefined || names.length === 0 || names.includes(given)) return []
-    return `No recent entry matches --${flag} ${given}. ${alternatives(given, names)}`
+    const value = wanted[flag]
+    const names = [...new Set(found[flag])]
+    if (value === undefined || names.length === 0 || names.includes(value)) return []
+    return `No recent entry matches --${flag} ${value}. ${alternatives(value, names)}`
   })
 }
 

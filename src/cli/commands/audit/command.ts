@@ -5,10 +5,10 @@ import { parseTime } from '../../input/time-flag.ts'
 import type { Outcome, Session } from '../../session/session.ts'
 import type { AuditFlags } from './audit.ts'
 
-/** What the command holds in memory for one table. */
+/** Limit on `--count`, since all entries are held in memory to format the table. */
 const COUNT_MAX = 100_000
 
-/** Adds `aether audit`. `run` runs commands that ask a server. */
+/** Adds `aether audit`. `run` executes a command against a server. */
 export function defineAudit(
   program: Command,
   run: (work: (session: Session) => Outcome) => Promise<void>,

@@ -1,4 +1,4 @@
-/** `BackupSource` and `RestoreTarget` as requests to a server. */
+/** Implements `BackupSource` and `RestoreTarget` with HTTP requests to a server. */
 import * as api from '../../../api-types/backup.ts'
 import type { Endpoint } from '../../../api-types/endpoint.ts'
 import type { BackupSource, RestoreTarget, SourcePage } from '../../../backup/index.ts'
@@ -9,7 +9,9 @@ import { type Failure, refused } from '../../../client/failure.ts'
 import type { Server } from '../../../client/server.ts'
 import { download } from './download.ts'
 
-/** A request has failed. Thrown, since the ports reject. */
+/**
+ * Wraps a request failure in an Error, because the backup interfaces report errors by rejecting.
+ */
 export class RequestFailed extends Error {
   readonly failure: Failure
 
@@ -30,13 +32,13 @@ export function sourceOf(server: Server): BackupSource {
     cursors: async () => (await call(server, api.readCursors)).cursors,
     async page(query) {
       const url = urlOf(server, api.readPage, { query: { ...query, damage: 'list' } })
-      const reader = new BinaryReader(await bytesOf(server, url))
+      const reader = new BinaryReader(await fetchBytes(server, url))
       const head = JSON.parse(reader.sizedText()) as Omit<SourcePage, 'bytes'>
       return head.cursor === undefined ? undefined : { ...head, bytes: reader.rest() }
     },
     async readBlob(digest, start, into) {
       const url = urlOf(server, api.readBlob, { query: { digest, start, size: into.length } })
-      const body = await bytesOf(server, url, into)
+      const body = await fetchBytes(server, url, into)
       if (body.length !== into.length) return false
       if (body !== into) into.set(body)
       return true
@@ -65,16 +67,16 @@ export function targetOf(server: Server): RestoreTarget {
   }
 }
 
-async function bytesOf(server: Server, url: string, into?: Uint8Array): Promise<Uint8Array> {
+async function fetchBytes(server: Server, url: string, into?: Uint8Array): Promise<Uint8Array> {
   const body = unwrap(await download(server, url, into))
   if (body === undefined) throw unsupported(server)
   return body
 }
 
 async function call<E extends Endpoint>(server: Server, endpoint: E, args?: Arguments<E>) {
-  const answer = await callApi(server, endpoint, args)
-  if (!answer.ok && answer.error.statusCode === 404) throw unsupported(server)
-  return unwrap(answer)
+  const response = await callApi(server, endpoint, args)
+  if (!response.ok && response.error.statusCode === 404) throw unsupported(server)
+  return unwrap(response)
 }
 
 function unwrap<T>(result: Result<T, Failure>): T {

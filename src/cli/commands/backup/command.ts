@@ -6,7 +6,7 @@ import type { CreateFlags } from './create.ts'
 import type { RestoreFlags } from './restore.ts'
 import type { SetupFlags } from './setup.ts'
 
-const KEY =
+const KEY_HELP =
   'encryption key file for secrets (default: key_file in [backup] for the configured directory, otherwise ~/.config/aether/backup.key)'
 
 /** Adds `aether backup …`. `run` executes a command and prints its result. */
@@ -36,7 +36,7 @@ export function defineBackup(
   backup
     .command('create <directory>')
     .description('create an incremental backup in a directory or at s3://bucket/prefix')
-    .option('--key <file>', `${KEY}; created if missing`)
+    .option('--key <file>', `${KEY_HELP}; created if missing`)
     .option(
       '--keep <count>',
       'keep this many recent backups, and remove the rest afterwards',
@@ -52,14 +52,14 @@ export function defineBackup(
     )
   withoutServer(backup.command('verify <directory> [id]'))
     .description('read and verify one or all backups in a directory; needs no server')
-    .option('--key <file>', KEY)
+    .option('--key <file>', KEY_HELP)
     .action((directory: string, id: string | undefined, { key }: { key?: string }) =>
       run(async (session) => (await import('./inspect.ts')).verify(directory, id, key, session)),
     )
   backup
     .command('restore <directory> [id]')
     .description('restore a backup (default: the latest) into an empty node or cluster')
-    .option('--key <file>', KEY)
+    .option('--key <file>', KEY_HELP)
     .option(
       '--without-key',
       'restore without the encryption key; only artifacts and durable maps are restored',

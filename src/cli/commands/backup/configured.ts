@@ -1,4 +1,4 @@
-/** Finds out whether a backup directory is the one in `[backup]` of a node on this machine. */
+/** Detects whether a backup directory is configured in the `[backup]` section of a local node. */
 import { existsSync } from 'node:fs'
 import type { BackupDirectory } from '../../../backup/directory.driver.ts'
 import type { Environment } from '../../../client/caller.ts'
@@ -9,18 +9,20 @@ import { installedUnit } from '../../../node/config/unit-file.ts'
 import { enterUnit } from '../../../node/config/unit-user.ts'
 import { isUnreadable } from '../../../node/file-access.ts'
 
-/** Returns the key that the settings name for this directory, if this user can read it. */
+/** Returns the key file that is configured for this directory, if the current user can read it. */
 export function configuredKey(
   directory: BackupDirectory,
   environment: Environment,
 ): string | undefined {
   const keyFile = findSettings(directory, environment)?.keyFile
-  return keyFile !== undefined && existsSync(keyFile) && !isUnreadable(keyFile)
-    ? keyFile
-    : undefined
+  if (keyFile === undefined || !existsSync(keyFile) || isUnreadable(keyFile)) return undefined
+  return keyFile
 }
 
-/** Becomes the service's user before writing to its directory: it could not read root's files. */
+/**
+ * Switches to the systemd service's user if `directory` is its local backup directory. The service
+ * could not read files written by root.
+ */
 export function enterUnitFor(directory: BackupDirectory, { env, cwd }: Environment): void {
   const config = findSettings(directory, { env, cwd })?.config
   if (config !== undefined && directory.store === undefined) {
@@ -33,18 +35,18 @@ function findSettings(directory: BackupDirectory, { env, cwd }: Environment) {
   const nodes = [{ flags: {}, env, cwd }, ...(unit === undefined ? [] : [nodeOf(unit)])]
   for (const node of nodes) {
     const config = settingsPathOf(node)
-    const read = readBackupSection(config, node.cwd)
-    if (!read.ok || read.value === undefined) continue
-    const configured = read.value.directory
+    const section = readBackupSection(config, node.cwd)
+    if (!section.ok || section.value === undefined) continue
+    const configured = section.value.directory
     const isSame =
       directory.store === undefined
         ? isSameDirectory(configured, directory.path)
-        : withoutFinalSlash(configured) === withoutFinalSlash(directory.path)
-    if (isSame) return { config, keyFile: read.value.keyFile }
+        : withoutTrailingSlash(configured) === withoutTrailingSlash(directory.path)
+    if (isSame) return { config, keyFile: section.value.keyFile }
   }
   return undefined
 }
 
-function withoutFinalSlash(url: string): string {
+function withoutTrailingSlash(url: string): string {
   return url.replace(/\/+$/, '')
 }

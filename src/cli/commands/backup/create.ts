@@ -13,12 +13,14 @@ import { excludedLines, keyFileOf, runBackupCommand, unreadableLines } from './r
 
 export type CreateFlags = { readonly key?: string; readonly keep?: number }
 
-/** While some objects are synced, others are fetched and hashed. */
+/** Objects copied concurrently, so that fetching and hashing overlap with syncing to disk. */
 const CONCURRENCY = 4
 
-/** `aether backup create`: fails if the backup lacks files that are damaged on the server. */
-export function create(given: string, flags: CreateFlags, session: Session): Outcome {
-  return runBackupCommand(given, session, async (backups, onProgress) => {
+/**
+ * Runs `aether backup create`. Fails if files were left out because they are damaged on the server.
+ */
+export function create(location: string, flags: CreateFlags, session: Session): Outcome {
+  return runBackupCommand(location, session, async (backups, onProgress) => {
     const keyFile = keyFileOf(flags.key, backups, session)
     if (keyFile === undefined) {
       return err(

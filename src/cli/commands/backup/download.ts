@@ -4,16 +4,18 @@ import { giveBack } from '../../../base/transient.ts'
 import type { Failure } from '../../../client/failure.ts'
 import type { Server } from '../../../client/server.ts'
 
-/** The time-out for a byte is that of the general client. */
-const IDLE_MS = 120_000
+/** Idle timeout, the same as in the general API client. */
+const IDLE_TIMEOUT_MS = 120_000
 
-/** Larger than any page or chunk. */
+/** Size limit for a response body, larger than any page or chunk. */
 const BODY_BYTES_MAX = 16 * 1_024 * 1_024
 
 /**
- * The body of a GET, in `into` if that is given and fits; undefined for 404. A backup makes
- * thousands of these, so the first attempt bypasses the general client, whose buffers cost more
- * processor time than the hashing. If it fails, that client retries and explains the failure.
+ * Downloads a response body, into `into` if that has the right size. Returns undefined for a 404.
+ *
+ * A backup makes thousands of these requests, so the first attempt bypasses the general API client,
+ * whose buffering costs more CPU time than the hashing. If that attempt fails, the general client
+ * retries and explains the failure.
  */
 export async function download(
   server: Server,
@@ -32,23 +34,27 @@ function getDirectly(
   const { promise, resolve } = Promise.withResolvers<Uint8Array | undefined>()
   const receive = (response: IncomingMessage) => {
     const sizeBytes = Number(response.headers['content-length'])
-    if (response.statusCode !== 200 || !(sizeBytes <= BODY_BYTES_MAX)) {
+    // A missing Content-Length is NaN, which also fails this check.
+    const hasAcceptableSize = sizeBytes <= BODY_BYTES_MAX
+    if (response.statusCode !== 200 || !hasAcceptableSize) {
       request.destroy()
       return resolve(undefined)
     }
     const body = into?.length === sizeBytes ? into : new Uint8Array(sizeBytes)
     let filled = 0
-    response.on('data', (piece: Uint8Array) => {
-      body.set(piece, filled)
-      filled += piece.length
-      giveBack(piece)
+    response.on('data', (chunk: Uint8Array) => {
+      body.set(chunk, filled)
+      filled += chunk.length
+      giveBack(chunk)
     })
     response.on('close', () =>
       resolve(response.complete && filled === sizeBytes ? body : undefined),
     )
   }
-  const request = transport.request(url, { headers, timeout: IDLE_MS }).on('response', receive)
-  // The parser has copied what it needs by then. Left to the collector, these reads take 90 MB.
+  const request = transport
+    .request(url, { headers, timeout: IDLE_TIMEOUT_MS })
+    .on('response', receive)
+  // Free socket buffers once the HTTP parser has copied them. Waiting for the GC costs 90 MB.
   request.on('socket', (socket) => {
     socket.on('data', giveBack)
     request.on('close', () => socket.off('data', giveBack))

@@ -1,4 +1,4 @@
-/** `aether backup list` and `verify`, which only read the directory. */
+/** `aether backup list` and `aether backup verify`. Both only read the backup directory. */
 
 import { countUnreadable } from '../../../backup/index.ts'
 import { BackupKey } from '../../../backup/key.disk.ts'
@@ -18,9 +18,11 @@ import {
   unreadableLines,
 } from './run.ts'
 
-/** `aether backup list`, oldest first. Reads only the tables of contents. */
-export function list(given: string, session: Session): Outcome {
-  return runBackupCommand(given, session, async (directory) => {
+/**
+ * Runs `aether backup list`, which prints backups oldest first. It reads only each backup's index.
+ */
+export function list(location: string, session: Session): Outcome {
+  return runBackupCommand(location, session, async (directory) => {
     const backups: object[] = []
     const rows: string[][] = []
     for (const id of await chooseBackups(directory, undefined)) {
@@ -42,8 +44,8 @@ export function list(given: string, session: Session): Outcome {
         unreadableRecords,
       })
       const time = new Date(createdMs).toISOString().slice(0, 19).replace('T', ' ')
-      const lacking = countUnreadable(read.value)
-      const note = lacking > 0 ? `missing files: ${lacking}` : ''
+      const missingCount = countUnreadable(read.value)
+      const note = missingCount > 0 ? `missing files: ${missingCount}` : ''
       rows.push([id, time, showBytes(sizeBytes), aetherVersion, keyId, note])
     }
     const text = plainTable(['id', 'created (UTC)', 'size', 'version', 'key', ''], rows)
@@ -51,14 +53,14 @@ export function list(given: string, session: Session): Outcome {
   })
 }
 
-/** `aether backup verify`: fails if a backup cannot be restored whole. */
+/** Runs `aether backup verify`. Fails if a backup cannot be restored completely. */
 export function verify(
-  given: string,
+  location: string,
   id: string | undefined,
   keyFlag: string | undefined,
   session: Session,
 ): Outcome {
-  return runBackupCommand(given, session, async (directory, onProgress) => {
+  return runBackupCommand(location, session, async (directory, onProgress) => {
     const ids = await chooseBackups(directory, id)
     const keyFile = keyFileOf(keyFlag, directory, session)
     const key = keyFile === undefined ? undefined : await BackupKey.read(keyFile)

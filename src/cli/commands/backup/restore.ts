@@ -31,18 +31,18 @@ export type RestoreFlags = {
   readonly skipDamaged?: boolean
 }
 
-/** `aether backup restore`: checks the key before it changes anything on the server. */
+/** Runs `aether backup restore`. The key is checked before anything is changed on the server. */
 export async function restore(
-  given: string,
-  wanted: string | undefined,
+  location: string,
+  requestedId: string | undefined,
   flags: RestoreFlags,
   session: Session,
 ): Outcome {
   if (flags.withoutKey && flags.key !== undefined) {
     return err(badUsage('--key and --without-key cannot be used together'))
   }
-  return runBackupCommand(given, session, async (directory, onProgress) => {
-    const backup = await chooseBackup(directory, wanted)
+  return runBackupCommand(location, session, async (directory, onProgress) => {
+    const backup = await chooseBackup(directory, requestedId)
     const { id, createdMs, sizeBytes, unreadableBlobs, unreadableRecords, excluded } = backup
     const control = flags.withoutKey
       ? []
@@ -82,7 +82,7 @@ export async function restore(
     const access = await restoredAccess(control, session.server)
     lines.push(...access.lines)
     lines.push(...excludedLines(backup))
-    if (flags.withoutKey) lines.push(WITHOUT_KEY)
+    if (flags.withoutKey) lines.push(WITHOUT_KEY_NOTE)
     if (damage.length > 0) lines.push('Skipped:', ...damageLines(damage))
     if (countUnreadable(backup) > 0) {
       lines.push(
@@ -108,10 +108,10 @@ async function chooseBackup(directory: BackupDirectory, id: string | undefined):
 async function decrypt(backup: Backup, keyFile: string | undefined): Promise<ControlRecord[]> {
   const key = keyFile === undefined ? undefined : await BackupKey.read(keyFile)
   if (key?.id !== backup.keyId) {
-    const has = key === undefined ? 'does not exist' : `has the key ${key.id}`
-    const found = keyFile === undefined ? '' : `, but ${keyFile} ${has}`
+    const keyState = key === undefined ? 'does not exist' : `has the key ${key.id}`
+    const detail = keyFile === undefined ? '' : `, but ${keyFile} ${keyState}`
     throw backupFailure(
-      `the backup ${backup.id} needs the key ${backup.keyId}${found}`,
+      `the backup ${backup.id} needs the key ${backup.keyId}${detail}`,
       'Specify the key file with --key <file>. If it is lost, --without-key restores the artifacts.',
     )
   }
@@ -123,5 +123,5 @@ async function decrypt(backup: Backup, keyFile: string | undefined): Promise<Con
   )
 }
 
-const WITHOUT_KEY =
+const WITHOUT_KEY_NOTE =
   "Repositories, tokens, blueprints and secrets were not restored. To get a repository's artifacts back, add the repository again under its old name."

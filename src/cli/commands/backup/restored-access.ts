@@ -5,12 +5,15 @@ import { callApi } from '../../../client/api.ts'
 import { plain } from '../../../client/plain.ts'
 import type { Server } from '../../../client/server.ts'
 
-/** Lists who has access again after a restore, since some may have left after the backup. */
+/**
+ * Lists the users and tokens that a restore brought back, since some may have been revoked after
+ * the backup.
+ */
 export async function restoredAccess(control: readonly ControlRecord[], server: Server) {
   const tokens = control.flatMap(({ key }) => /^tokens\/(.+)/.exec(key)?.[1] ?? [])
   const listed = await callApi(server, listUsers)
   const users = listed.ok ? listed.value.users : []
-  const entries = [...tokens.map((name) => `  cluster token ${name}`), ...users.map(lineOf)]
+  const entries = [...tokens.map((name) => `  cluster token ${name}`), ...users.map(describeUser)]
   const lines = entries.length === 0 ? [] : [HEADING, ...entries]
   if (!listed.ok) lines.push('The restored users could not be listed. Check them: aether user list')
   return {
@@ -22,9 +25,11 @@ export async function restoredAccess(control: readonly ControlRecord[], server: 
 const HEADING =
   'These accounts and tokens were restored to their state in the backup. If you removed, revoked or reset any of them after the backup, do so again:'
 
-function lineOf({ name, tokens, linkExpiresMs, disabledMs }: User): string {
+function describeUser({ name, tokens, linkExpiresMs, disabledMs }: User): string {
   const user = `  user ${name}${disabledMs === undefined ? '' : ' (disabled)'}`
-  if (linkExpiresMs !== undefined)
+  if (linkExpiresMs !== undefined) {
     return `${user}, who needs a new link to set a password: aether user reset ${shellWord(name)}`
-  return `${user}, personal tokens: ${tokens.map((token) => token.name).join(', ') || 'none'}`
+  }
+  const tokenNames = tokens.map((token) => token.name).join(', ')
+  return `${user}, personal tokens: ${tokenNames || 'none'}`
 }

@@ -1,4 +1,7 @@
-/** What the backup commands share: their files, their progress line and their failures. */
+/**
+ * Code shared by the backup commands: opening backups and keys, showing progress, and reporting
+ * errors.
+ */
 
 import { resolve } from 'node:path'
 import type { BackupDirectory, Damage } from '../../../backup/directory.driver.ts'
@@ -20,36 +23,44 @@ import type { Outcome, Session } from '../../session/session.ts'
 import { RequestFailed } from './client.ts'
 import { configuredKey } from './configured.ts'
 
-/** More lines would push the advice off the screen; `--json` has all. */
+/** Limit on listed items, so that the advice stays on the screen. `--json` lists all. */
 const LINES_MAX = 20
 
-/** Runs a command on the backups at `given` with a progress line, and turns what it throws into a failure. */
+/**
+ * Opens the backups at `location`, and runs `work` with a progress line. Request, backup and file
+ * system errors are converted into a `Failure`.
+ */
 export async function runBackupCommand(
-  given: string,
+  location: string,
   session: Session,
   work: (directory: BackupDirectory, onProgress: OnProgress) => Outcome,
 ): Outcome {
-  let shown: { readonly step: string; readonly progress: Progress } | undefined
+  let current: { readonly step: string; readonly progress: Progress } | undefined
   const onProgress: OnProgress = (step, doneBytes, totalBytes) => {
-    if (shown?.step !== step) shown = { step, progress: new Progress(session, step, totalBytes) }
-    shown.progress.show(doneBytes)
+    if (current?.step !== step) {
+      current = { step, progress: new Progress(session, step, totalBytes) }
+    }
+    current.progress.show(doneBytes)
   }
   try {
-    using directory = await openBackups(given, session.environment.cwd)
+    using directory = await openBackups(location, session.environment.cwd)
     return await work(directory, onProgress)
   } catch (error) {
     if (error instanceof RequestFailed) return err(error.failure)
     if (error instanceof AetherError) return err(refused(plain(error.message), plain(error.next)))
-    const { syscall, path = resolve(session.environment.cwd, given) } =
+    const { syscall, path = resolve(session.environment.cwd, location) } =
       error as NodeJS.ErrnoException
     if (syscall === undefined) throw error
     return err(fileFailure(path, error))
   } finally {
-    shown?.progress.end()
+    current?.progress.end()
   }
 }
 
-/** Returns the key's absolute path: `--key`, that of `[backup]`, or the user's own key. */
+/**
+ * Returns the key file's absolute path, from `--key`, the `[backup]` settings, or the user's
+ * default.
+ */
 export function keyFileOf(
   flag: string | undefined,
   directory: BackupDirectory,
@@ -60,7 +71,9 @@ export function keyFileOf(
   return file === undefined ? undefined : resolve(environment.cwd, file)
 }
 
-/** The ids of all backups, oldest first, or only `id`. Rejects when there is none. */
+/**
+ * Returns `id` if it is given, or else all backup ids, oldest first. Rejects if no backup matches.
+ */
 export async function chooseBackups(
   directory: BackupDirectory,
   id: string | undefined,
@@ -81,10 +94,13 @@ export async function chooseBackups(
 }
 
 export function damageLines(damage: readonly Damage[]): string[] {
-  return shortened(damage.map(({ file, problem }) => `  ${file} is ${problem}`))
+  return truncateLines(damage.map(({ file, problem }) => `  ${file} is ${problem}`))
 }
 
-/** What to do about files of a backup that are in an archive; undefined if there are none. */
+/**
+ * Returns advice for backup files in archive storage such as Glacier, or undefined if there are
+ * none.
+ */
 export function archiveAdvice(damage: readonly Damage[]): string | undefined {
   if (!damage.some(({ problem }) => problem === 'archived')) return undefined
   return 'Restore the archived files with aws s3api restore-object, and run this again. Remove the lifecycle rule that archives them.'
@@ -92,17 +108,20 @@ export function archiveAdvice(damage: readonly Damage[]): string | undefined {
 
 export function unreadableLines({ unreadableBlobs, unreadableRecords }: Unreadable): string[] {
   const blobs = unreadableBlobs.map((digest) => `the file with the SHA-256 ${digest}`)
-  return shortened([...unreadableRecords, ...blobs].map((name) => `  ${plain(name)}`))
+  return truncateLines([...unreadableRecords, ...blobs].map((name) => `  ${plain(name)}`))
 }
 
 export function excludedLines({ excluded }: Backup): string[] {
-  if (excluded === undefined)
+  if (excluded === undefined) {
     return ['Persistent caches and data directories are not included in backups.']
+  }
   if (excluded.length === 0) return []
-  return ['Not in this backup:', ...shortened(excluded.map((item) => `  ${plain(item)}`))]
+  return ['Not in this backup:', ...truncateLines(excluded.map((item) => `  ${plain(item)}`))]
 }
 
-function shortened(lines: readonly string[]): string[] {
-  const more = lines.length - LINES_MAX
-  return more > 0 ? [...lines.slice(0, LINES_MAX), `  and ${more} more`] : [...lines]
+function truncateLines(lines: readonly string[]): string[] {
+  const omittedCount = lines.length - LINES_MAX
+  return omittedCount > 0
+    ? [...lines.slice(0, LINES_MAX), `  and ${omittedCount} more`]
+    : [...lines]
 }

@@ -22,25 +22,31 @@ export type SetupFlags = { readonly config?: string; readonly key?: string }
 
 type Schedule = Immutable<BackupStatus['schedules'][number]>
 
-/** A node that cannot use the destination fails within this time. A large backup takes hours. */
+/**
+ * How long to watch the first backup. An unusable destination fails within this time, while a large
+ * backup can take hours.
+ */
 const WATCH_MS = 10_000
 const POLL_MS = 250
 
-/** `aether backup setup`: fails if the running node cannot back up to the destination. */
+/** Runs `aether backup setup`. Fails if the running node cannot back up to the destination. */
 export async function setup(destination: string, flags: SetupFlags, session: Session): Outcome {
   const { key: keyFile, ...nodeFlags } = flags
   const { env, cwd } = session.environment
-  const done = await setUpBackups({ destination, keyFile }, { flags: nodeFlags, env, cwd }).then(
+  const configured = await setUpBackups(
+    { destination, keyFile },
+    { flags: nodeFlags, env, cwd },
+  ).then(
     (value) => ok(value),
     (error: unknown) => err(localFailure(error)),
   )
-  if (!done.ok) return done
-  const { config, schedule, key, isOnDataDisk } = done.value
+  if (!configured.ok) return configured
+  const { config, schedule, key, isOnDataDisk } = configured.value
   const { directory, every: everyMs, keep } = schedule
   if (isOnDataDisk) {
     warn(session, `${directory} is on the same disk as the data, and would be lost with that disk`)
   }
-  const watched = await watchFirstBackup(session.server, done.value)
+  const watched = await watchFirstBackup(session.server, configured.value)
   const reported = watched.ok ? watched.value : undefined
   const data = {
     config,
@@ -63,14 +69,17 @@ export async function setup(destination: string, flags: SetupFlags, session: Ses
   return ok({ data, text: [written, describeStart(watched, config), reminder].join('\n') })
 }
 
-/** Resolves with the server's view of the schedule. The service has its own limits and variables. */
+/**
+ * Watches the first backup, and returns the schedule as the server reports it. Only the server can
+ * test the destination, because the service has its own restrictions and environment.
+ */
 async function watchFirstBackup(
   server: Server,
   { schedule: { directory }, hadBackups }: BackupSetup,
 ): Promise<Result<Schedule, Failure>> {
   let found = await findSchedule(server, directory)
   if (found.ok && (hadBackups || found.value.failure !== undefined)) {
-    // An earlier backup or failure says nothing about the new settings.
+    // An earlier backup or failure does not reflect the new settings, so start a new backup.
     const started = await callApi(server, startBackup, { body: { node: found.value.node } })
     found = started.ok ? await findSchedule(server, directory) : started
   }
@@ -79,11 +88,12 @@ async function watchFirstBackup(
     await sleep(POLL_MS)
     found = await findSchedule(server, directory)
   }
-  // While a requested backup runs, the failure is still that of the previous attempt.
-  return found.ok && found.value.isRequested ? ok({ ...found.value, failure: undefined }) : found
+  // While a requested backup is running, `failure` still refers to the previous attempt.
+  if (found.ok && found.value.isRequested) return ok({ ...found.value, failure: undefined })
+  return found
 }
 
-/** The request also makes the nodes read their `[backup]`. */
+/** Fetches the schedule for `directory`. The request also makes the nodes reload `[backup]`. */
 async function findSchedule(server: Server, directory: string): Promise<Result<Schedule, Failure>> {
   const status = await callApi(server, getBackupStatus)
   if (!status.ok) return status

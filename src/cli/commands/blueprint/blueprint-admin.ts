@@ -29,8 +29,8 @@ import { askBlueprint, untilHealthy } from './blueprint-watch.ts'
 import { shownReasonOf, shownStateOf } from './instance-state.ts'
 
 /**
- * `aether blueprint apply shop.toml`: checks the file, applies it, and waits until all instances
- * are healthy.
+ * Runs `aether blueprint apply`, which validates and applies the file, and then waits until all
+ * instances are healthy.
  */
 export async function apply(
   file: string,
@@ -50,15 +50,18 @@ export async function apply(
 type ApplyOptions = {
   readonly dryRun: boolean
   readonly wait: boolean
-  /** The share of the requests, in percent, that it gets beside the current version. */
+  /**
+   * Percentage of requests for the new revision, which then runs as a canary beside the current
+   * one.
+   */
   readonly canary?: number | undefined
 }
 
-/** An apply that takes longer mostly waits for an upstream. */
-const QUICK_MS = 3_000
-const CHECKING = 'Checking the jars and fetching missing dependencies …\n'
+/** Delay before a progress notice is shown. A slower apply is usually waiting for an upstream. */
+const NOTICE_DELAY_MS = 3_000
+const CHECKING_NOTICE = 'Checking the jars and fetching missing dependencies …\n'
 
-/** The same with the text of a blueprint. */
+/** Applies a blueprint that is given as text. See `apply`. */
 export async function applyText(
   text: Uint8Array,
   { dryRun, wait, canary }: ApplyOptions,
@@ -66,30 +69,38 @@ export async function applyText(
 ): Outcome {
   const query = { 'dry-run': dryRun || undefined, canary }
   const { stderr } = session.environment
-  const notice = setTimeout(() => stderr.isTTY && !session.json && stderr.write(CHECKING), QUICK_MS)
+  const notice = setTimeout(() => {
+    if (stderr.isTTY && !session.json) stderr.write(CHECKING_NOTICE)
+  }, NOTICE_DELAY_MS)
   const applied = await callApi(session.server, applyBlueprint, { query, body: text })
   clearTimeout(notice)
   if (!applied.ok) return applied
   const { name, revision, slices, notes = [], changes = [], superfluous } = applied.value
   printNotes(notes, session)
-  const what = plain(
+  const sliceSummary = plain(
     slices.map(({ artifact, instances }) => `${instances} × ${artifact}`).join(', '),
   )
   if (dryRun) {
-    const how =
+    const verdict =
       canary === undefined
         ? 'can be applied:'
         : `can run as a canary with ${canary}% of traffic. Promoting it would change:`
     const lines = [
-      `${name} ${how}`,
+      `${name} ${verdict}`,
       ...changes.map(changeText),
       ...classPathText(applied.value),
       ...settingsText(applied.value),
     ]
-    return ok({ data: applied.value, text: [...lines, ...superfluousText(superfluous)].join('\n') })
+    return ok({
+      data: applied.value,
+      text: [...lines, ...redundantRoutesText(superfluous)].join('\n'),
+    })
   }
   if (!wait) {
-    const lines = [`${name} revision ${revision}: ${what}`, ...superfluousText(superfluous)]
+    const lines = [
+      `${name} revision ${revision}: ${sliceSummary}`,
+      ...redundantRoutesText(superfluous),
+    ]
     return ok({ data: applied.value, text: lines.join('\n') })
   }
   const status = await untilHealthy(name, revision, session)
@@ -110,24 +121,24 @@ function classPathText({ classPaths = {} }: Applied): readonly string[] {
 }
 
 export async function list({ server }: Session): Outcome {
-  const answer = await callApi(server, listBlueprints)
-  if (!answer.ok) return answer
-  const { blueprints } = answer.value
+  const response = await callApi(server, listBlueprints)
+  if (!response.ok) return response
+  const { blueprints } = response.value
   const hasEnvironments = blueprints.some(({ environment }) => environment !== undefined)
   const rows = blueprints.map(
     ({ name, environment = 'default', revision, state, slices, canary }) => {
       const healthy = slices.reduce((sum, slice) => sum + slice.healthy, 0)
       const wanted = slices.reduce((sum, slice) => sum + slice.wanted, 0)
-      const tried = canary ? `, revision ${canary.revision} gets ${canary.percent}%` : ''
-      const row = [name, String(revision), `${state}${tried}`, `${healthy} of ${wanted}`]
+      const canaryNote = canary ? `, revision ${canary.revision} gets ${canary.percent}%` : ''
+      const row = [name, String(revision), `${state}${canaryNote}`, `${healthy} of ${wanted}`]
       return hasEnvironments ? [...row, environment] : row
     },
   )
-  const none =
+  const emptyMessage =
     'No blueprints yet. To create one: aether run app.jar, or aether blueprint apply <file>.'
   const columns = ['blueprint', 'revision', 'state', 'healthy']
   const text = plainTable(hasEnvironments ? [...columns, 'environment'] : columns, rows)
-  return ok({ data: answer.value, text: rows.length === 0 ? none : text })
+  return ok({ data: response.value, text: rows.length === 0 ? emptyMessage : text })
 }
 
 export async function status(name: string, session: Session): Outcome {
@@ -136,21 +147,21 @@ export async function status(name: string, session: Session): Outcome {
 }
 
 export async function history(name: string, { server }: Session): Outcome {
-  const answer = await callApi(server, getBlueprintHistory, { params: { name } })
-  if (!answer.ok) return answer
-  const rows = answer.value.versions.map(({ revision, appliedMs, by, slices, hasFailed }) => [
+  const response = await callApi(server, getBlueprintHistory, { params: { name } })
+  if (!response.ok) return response
+  const rows = response.value.versions.map(({ revision, appliedMs, by, slices, hasFailed }) => [
     `${revision}${hasFailed ? ' (failed)' : ''}`,
     showTime(appliedMs),
     by,
     slices.map(({ artifact, instances }) => `${instances} × ${artifact}`).join(', '),
   ])
   const text = plainTable(['revision', 'applied (UTC)', 'by', 'slices'], rows)
-  return ok({ data: answer.value, text })
+  return ok({ data: response.value, text })
 }
 
 export async function restart(name: string, slice: string | undefined, session: Session): Outcome {
   const args = { params: { name }, body: { slice } }
-  return untilRunning(await callApi(session.server, restartBlueprint, args), session)
+  return awaitRollout(await callApi(session.server, restartBlueprint, args), session)
 }
 
 export async function scale(
@@ -165,11 +176,11 @@ export async function scale(
     const note = `the next apply resets the instance count to the value in the blueprint file. To keep the new count, set instances = ${instances} in the file`
     session.environment.stderr.write(`note: ${note}\n`)
   }
-  return untilRunning(scaled, session)
+  return awaitRollout(scaled, session)
 }
 
 export async function promote(name: string, session: Session): Outcome {
-  return untilRunning(await callApi(session.server, promoteCanary, { params: { name } }), session)
+  return awaitRollout(await callApi(session.server, promoteCanary, { params: { name } }), session)
 }
 
 export async function rollback(
@@ -187,7 +198,7 @@ export async function rollback(
   return ok({ data: { ...reached.value, notes }, text: describe(reached.value) })
 }
 
-async function untilRunning(applied: Result<Revision, Failure>, session: Session): Outcome {
+async function awaitRollout(applied: Result<Revision, Failure>, session: Session): Outcome {
   if (!applied.ok) return applied
   const reached = await untilHealthy(applied.value.name, applied.value.revision, session)
   return reached.ok ? ok({ data: reached.value, text: describe(reached.value) }) : reached
@@ -211,17 +222,20 @@ function settingsText({ settings }: Applied): readonly string[] {
 }
 
 function changeText({ slice, kind, instances, from, to }: SliceChange): string {
-  const times = showCount(instances, 'instance')
-  const versions = kind === 'replaced' && from !== to ? `${from} → ${to}` : (to ?? from ?? '')
-  return plain(`  ${kind.padEnd(9)} ${slice}: ${versions}${kind === 'removed' ? '' : `, ${times}`}`)
+  const isVersionChange = kind === 'replaced' && from !== to
+  const versions = isVersionChange ? `${from} → ${to}` : (to ?? from ?? '')
+  const count = kind === 'removed' ? '' : `, ${showCount(instances, 'instance')}`
+  return plain(`  ${kind.padEnd(9)} ${slice}: ${versions}${count}`)
 }
 
-/** The state in the first line, then the instances, then the URLs. */
+/** Formats a blueprint's status: a summary line, then the instances, then the URLs. */
 function describe(status: BlueprintStatus): string {
   const { name, revision, state, slices, instances, urls, failure, canary } = status
+  const revisionOf = ({ isCanary }: BlueprintStatus['instances'][number]) =>
+    canary && isCanary ? canary.revision : revision
   const rows = instances.map((instance) => [
     instance.id,
-    ...(canary ? comparisonOf(instance, instance.isCanary ? canary.revision : revision) : []),
+    ...(canary ? canaryCells(instance, revisionOf(instance)) : []),
     instance.node,
     shownStateOf(instance),
     String(instance.restarts),
@@ -236,23 +250,23 @@ function describe(status: BlueprintStatus): string {
     lines.push(`${share}: ${countsOf(canary.slices)}`)
   }
   if (failure !== undefined) {
-    const { revision: tried, slice, reason, log } = failure
-    lines.push(plain(`revision ${tried} failed: ${slice}: ${reason}`), ...log.map(quoted))
+    const { revision: failedRevision, slice, reason, log } = failure
+    lines.push(plain(`revision ${failedRevision} failed: ${slice}: ${reason}`), ...log.map(quoted))
   }
-  const compared = canary ? ['revision', 'requests', 'failed'] : []
-  const columns = ['instance', ...compared, 'node', 'state', 'restarts', 'memory', 'reason']
+  const canaryColumns = canary ? ['revision', 'requests', 'failed'] : []
+  const columns = ['instance', ...canaryColumns, 'node', 'state', 'restarts', 'memory', 'reason']
   if (rows.length > 0) lines.push('', plainTable(columns, rows))
   lines.push(...crashText(status))
   for (const { id, ports = {} } of instances) {
-    const named = Object.entries(ports).map(([port, number]) => `${port} ${number}`)
-    if (named.length > 0) lines.push(plain(`ports of ${id}: ${named.join(', ')}`))
+    const portLabels = Object.entries(ports).map(([port, number]) => `${port} ${number}`)
+    if (portLabels.length > 0) lines.push(plain(`ports of ${id}: ${portLabels.join(', ')}`))
   }
   for (const { id, log = [] } of instances) {
     if (log.length > 0) lines.push('', `${id}:`, ...log.map(quoted))
   }
   lines.push(...detachedText(status), ...scalingText(status))
   if (urls.length > 0) lines.push('', ...urls.map(plain))
-  lines.push(...superfluousText(status.superfluous))
+  lines.push(...redundantRoutesText(status.superfluous))
   if (canary !== undefined) {
     lines.push(
       '',
@@ -274,7 +288,7 @@ function detachedText({ detachedDirectories = [] }: BlueprintStatus): readonly s
   return places.length === 0 ? [] : ['', plain(`detached data directories: ${places.join(', ')}`)]
 }
 
-/** The latest decisions of the autoscaler; `--json` has more of them. */
+/** Formats the autoscaler's latest decisions. `--json` lists more of them. */
 function scalingText({ scalingDecisions = [] }: BlueprintStatus): readonly string[] {
   const rows = scalingDecisions
     .slice(-DECISIONS_SHOWN)
@@ -286,16 +300,16 @@ function scalingText({ scalingDecisions = [] }: BlueprintStatus): readonly strin
 
 const DECISIONS_SHOWN = 5
 
-/** The figures that compare the canary with the stable version. */
-function comparisonOf(
+/** Returns the table cells that compare canary instances with stable instances. */
+function canaryCells(
   { requests = 0, failures = 0 }: BlueprintStatus['instances'][number],
   revision: number,
 ): readonly string[] {
   return [revision, requests, failures].map(String)
 }
 
-/** Lines that can be removed from the file. */
-function superfluousText(routes: readonly string[] = []): readonly string[] {
+/** Lists the redundant `[routing]` entries, which can be removed from the file. */
+function redundantRoutesText(routes: readonly string[] = []): readonly string[] {
   if (routes.length === 0) return []
   const lines = routes.map((route) => plain(`  "${route}"`))
   return [

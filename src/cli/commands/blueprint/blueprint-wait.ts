@@ -4,98 +4,118 @@ import { shellWord } from '../../../base/shell-word.ts'
 import { type Failure, refused } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
 
-/** Decides from one status after the other when the wait for a revision is over. It always ends. */
+/**
+ * Decides from successive statuses when to stop waiting for a rollout. The wait is always finite.
+ */
 export class RolloutWait {
   readonly #revision: number
-  /** The states that instances have been in. A crash loop only repeats them. */
+  /** Instance states seen so far. Only a new state counts as progress, so a crash loop does not. */
   readonly #seen = new Set<string>()
-  #progressMs: number | undefined
+  #lastProgressMs: number | undefined
   #wasCanary = false
 
   constructor(revision: number) {
     this.#revision = revision
   }
 
-  /** Undefined: go on waiting. */
+  /** Returns the result of the rollout, or undefined if the caller should keep waiting. */
   outcomeOf(status: BlueprintStatus, nowMs: number): Result<BlueprintStatus, Failure> | undefined {
     const { name, state, failure, waitingFor, canary, revision: current } = status
     const revision = this.#revision
     const isStalled = this.#isStalled(status, nowMs)
     const hasFailed = failure !== undefined && failure.revision >= revision
-    if (hasFailed && (state !== 'changing' || isStalled)) return err(failed(status))
-    const [broken] = status.failedServices ?? []
-    if (broken !== undefined) {
-      const next = `See its logs: aether logs ${shellWord(broken)}`
-      return err(refused(`${broken} failed to start, and ${name} depends on it`, next))
+    if (hasFailed && (state !== 'changing' || isStalled)) return err(rolloutFailure(status))
+    const [failedService] = status.failedServices ?? []
+    if (failedService !== undefined) {
+      const next = `See its logs: aether logs ${shellWord(failedService)}`
+      return err(refused(`${failedService} failed to start, and ${name} depends on it`, next))
     }
     const isCanary = canary?.revision === revision
-    const isThere = isCanary ? isUp(canary) : state === 'healthy' && current >= revision
-    if (isThere && waitingFor.length === 0) return ok(status)
+    const isRolledOut = isCanary
+      ? isCanaryHealthy(canary)
+      : state === 'healthy' && current >= revision
+    if (isRolledOut && waitingFor.length === 0) return ok(status)
     if (this.#wasCanary && !isCanary && current < revision) {
       return err(refused(`the canary of ${name} was stopped during the rollout`))
     }
     this.#wasCanary = isCanary
-    if (state === 'deleting')
+    if (state === 'deleting') {
       return err(refused(`${name} was deleted while this command was waiting`))
-    return isStalled ? err(stalled(status, revision)) : undefined
+    }
+    return isStalled ? err(stallFailure(status, revision)) : undefined
   }
 
   #isStalled(status: BlueprintStatus, nowMs: number): boolean {
-    const known = this.#seen.size
+    const seenBefore = this.#seen.size
     for (const { id, state, restarts } of status.instances) {
-      this.#seen.add(`${id} ${state} ${Math.min(restarts, RESTARTS_AWAITED)}`)
+      this.#seen.add(`${id} ${state} ${Math.min(restarts, RESTARTS_MAX)}`)
     }
-    if (this.#progressMs === undefined || this.#seen.size > known) this.#progressMs = nowMs
-    return nowMs - this.#progressMs >= patienceMsOf(status)
+    if (this.#lastProgressMs === undefined || this.#seen.size > seenBefore) {
+      this.#lastProgressMs = nowMs
+    }
+    return nowMs - this.#lastProgressMs >= stallTimeoutMs(status)
   }
 }
 
-/** How long the next step may take. */
-function patienceMsOf(status: BlueprintStatus): number {
-  const { instances, minHealthyMs = 0, startTimeoutMs = USUAL_START_TIMEOUT_MS } = status
-  const others = instances.filter(({ state }) => state !== 'failed' && state !== 'lost')
-  const isStuck = others.length < instances.length && others.every((it) => it.state === 'healthy')
-  const stopMs = isStuck ? 0 : (status.stopTimeoutMs ?? 0)
-  return minHealthyMs + stopMs + (isStuck ? TAKEOVER_MS : startTimeoutMs + PREPARATION_MS)
+/** Returns how long the rollout may go without progress before it counts as stalled. */
+function stallTimeoutMs(status: BlueprintStatus): number {
+  const { instances, minHealthyMs = 0, startTimeoutMs = DEFAULT_START_TIMEOUT_MS } = status
+  const surviving = instances.filter(({ state }) => state !== 'failed' && state !== 'lost')
+  const isStuck =
+    surviving.length < instances.length && surviving.every((it) => it.state === 'healthy')
+  if (isStuck) return minHealthyMs + TAKEOVER_MS
+  const stopMs = status.stopTimeoutMs ?? 0
+  return minHealthyMs + stopMs + startTimeoutMs + PREPARATION_MS
 }
 
-/** After that many restarts a new version is rolled back. */
-const RESTARTS_AWAITED = 2
-/** The start time-out of older nodes, which do not report theirs. */
-const USUAL_START_TIMEOUT_MS = 2 * 60_000
-/** Fetching and unpacking a large jar, or draining an old instance. */
+/** Number of restarts after which a new version is rolled back. */
+const RESTARTS_MAX = 2
+/** Start timeout assumed for older nodes, which do not report theirs. */
+const DEFAULT_START_TIMEOUT_MS = 2 * 60_000
+/** Time allowed for fetching and unpacking a large jar, or for draining an old instance. */
 const PREPARATION_MS = 2 * 60_000
-/** By then the instances of a lost node were moved, and a version that failed was rolled back. */
+/** Time allowed for moving a lost node's instances, or for rolling back a failed version. */
 const TAKEOVER_MS = 20_000
 
-function isUp({ slices, hasStarted = true }: NonNullable<BlueprintStatus['canary']>): boolean {
+function isCanaryHealthy({
+  slices,
+  hasStarted = true,
+}: NonNullable<BlueprintStatus['canary']>): boolean {
   return hasStarted && slices.every(({ healthy, wanted }) => healthy >= wanted)
 }
 
-function failed({ name, failure, revision, state }: BlueprintStatus): Failure {
-  const { instance, slice = '', reason = '', log = [], revision: tried = 0 } = failure ?? {}
-  const what = plain(`${instance ?? slice}: ${reason}`)
-  const back = state === 'healthy' ? 'keeps running' : 'is not healthy after the rollback'
+function rolloutFailure({ name, failure, revision, state }: BlueprintStatus): Failure {
+  const {
+    instance,
+    slice = '',
+    reason = '',
+    log = [],
+    revision: failedRevision = 0,
+  } = failure ?? {}
+  const cause = plain(`${instance ?? slice}: ${reason}`)
+  const previousState = state === 'healthy' ? 'keeps running' : 'is not healthy after the rollback'
   const next =
     state === 'failed'
       ? `See aether logs ${shellWord(name)}.`
-      : `The previous version (now revision ${revision}) ${back}.`
-  const lacksClass = log.some((line) => /NoClassDefFoundError|ClassNotFoundException/.test(line))
+      : `The previous version (now revision ${revision}) ${previousState}.`
+  const isClassMissing = log.some((line) =>
+    /NoClassDefFoundError|ClassNotFoundException/.test(line),
+  )
   return {
     ...refused(
-      `${name} revision ${tried} did not become healthy: ${what}`,
-      lacksClass ? `${THIN_JAR} ${next}` : next,
+      `${name} revision ${failedRevision} did not become healthy: ${cause}`,
+      isClassMissing ? `${THIN_JAR_ADVICE} ${next}` : next,
     ),
     lines: log.map(quoted),
   }
 }
 
-const THIN_JAR =
+const THIN_JAR_ADVICE =
   'The jar is missing a class. To load the dependencies in the POM, add --classpath pom to aether run. In a blueprint, set classpath = "pom" for the slice. For a Gradle build, include gradle.lockfile in the jar, and write gradle.lockfile instead of pom.'
 
-function stalled({ name, instances, waitingFor }: BlueprintStatus, revision: number): Failure {
-  const troubled = instances.filter(({ state }) => state !== 'healthy')
-  const lines = troubled.flatMap(({ id, node, state, reason, log = [] }) => {
+function stallFailure({ name, instances, waitingFor }: BlueprintStatus, revision: number): Failure {
+  const unhealthy = instances.filter(({ state }) => state !== 'healthy')
+  const lines = unhealthy.flatMap(({ id, node, state, reason, log = [] }) => {
     const why = state === 'lost' ? 'its node cannot be reached' : (reason ?? state)
     return [plain(`  ${id} on ${node}: ${why}`), ...log.map(quoted)]
   })
@@ -108,7 +128,7 @@ function stalled({ name, instances, waitingFor }: BlueprintStatus, revision: num
   }
 }
 
-/** A line of a program's log, below what is said of it. */
+/** Formats a log line for display below the message that it belongs to. */
 export function quoted(line: string): string {
   return `  | ${plain(line)}`
 }

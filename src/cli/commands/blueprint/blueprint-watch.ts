@@ -17,9 +17,9 @@ export function askBlueprint(
 }
 
 /**
- * Waits until `revision` of the blueprint is healthy, be it as a canary, and reports the progress
- * of each instance on stderr. Refused with the reason and the last log lines when it fails or
- * stalls, and as soon as it is not awaited any more.
+ * Waits until `revision` of the blueprint is healthy, possibly as a canary, and reports each
+ * instance's progress on stderr. If the rollout fails or stalls, the error contains the reason and
+ * the last log lines. Also fails as soon as `isAwaited` returns false.
  */
 export async function untilHealthy(
   name: string,
@@ -27,76 +27,80 @@ export async function untilHealthy(
   session: Session,
   isAwaited = () => true,
 ): Promise<Result<BlueprintStatus, Failure>> {
-  const told = new Map<string, string>()
-  let silentMs: number | undefined
+  const printed = new Map<string, string>()
+  let unavailableSinceMs: number | undefined
   const rollout = new RolloutWait(revision)
   for (;;) {
     if (!isAwaited()) return err(refused(`stopped waiting for revision ${revision}`))
     const status = await askBlueprint(name, session)
     if (!status.ok) {
-      if (!isAway(status.error)) return status
-      silentMs ??= performance.now()
-      if (performance.now() - silentMs >= PATIENCE_MS)
-        return err(goesOn(name, revision, status.error))
+      if (!isUnavailable(status.error)) return status
+      unavailableSinceMs ??= performance.now()
+      if (performance.now() - unavailableSinceMs >= UNAVAILABLE_MS_MAX) {
+        return err(withRolloutAdvice(name, revision, status.error))
+      }
       await sleep(POLL_MS)
       continue
     }
-    silentMs = undefined
-    tell(progressLines(status.value), told, session)
+    unavailableSinceMs = undefined
+    printChanges(progressLines(status.value), printed, session)
     const outcome = rollout.outcomeOf(status.value, performance.now())
     if (outcome !== undefined) return outcome
     await sleep(POLL_MS)
   }
 }
 
-/** The state of each instance and service, by its name. */
+/** Returns a status line for each instance and required service, keyed by its name. */
 function progressLines(status: BlueprintStatus): readonly [string, string][] {
   const { instances, requires, waitingFor, minHealthyMs = 0 } = status
   const lines = instances.map((instance): [string, string] => {
     const { id, node, state, healthyMs = minHealthyMs } = instance
-    const isYoung = state === 'healthy' && healthyMs < minHealthyMs
-    const note = isYoung
+    const isNewlyHealthy = state === 'healthy' && healthyMs < minHealthyMs
+    const note = isNewlyHealthy
       ? `has to stay healthy for ${minHealthyMs / 1_000} s`
       : shownReasonOf(instance)
-    return [
-      id,
-      `${id} on ${node}: ${shownStateOf(instance)}${note === undefined ? '' : `, ${note}`}`,
-    ]
+    const suffix = note === undefined ? '' : `, ${note}`
+    return [id, `${id} on ${node}: ${shownStateOf(instance)}${suffix}`]
   })
   for (const { service } of requires) {
-    lines.push([service, `${service}: ${waitingFor.includes(service) ? 'ACTIVATING' : 'ACTIVE'}`])
+    const state = waitingFor.includes(service) ? 'ACTIVATING' : 'ACTIVE'
+    lines.push([service, `${service}: ${state}`])
   }
   return lines
 }
 
 const POLL_MS = 300
 
-/** A node that restarts is back by then. */
-const PATIENCE_MS = 15_000
+/** How long the server may be unreachable. This is enough for a node to restart. */
+const UNAVAILABLE_MS_MAX = 15_000
 
-function isAway({ kind, statusCode = 0 }: Failure): boolean {
+function isUnavailable({ kind, statusCode = 0 }: Failure): boolean {
   return kind === 'no-connection' || statusCode >= 500
 }
 
-/** The node that was asked is gone; what it was asked for is not. */
-function goesOn(name: string, revision: number, failure: Failure): Failure {
+/**
+ * Adds advice to a failure: the queried node is unavailable, but the rollout continues without it.
+ */
+function withRolloutAdvice(name: string, revision: number, failure: Failure): Failure {
   const next = `Revision ${revision} of ${name} is applied, and the other nodes continue the rollout. Check on another node: aether blueprint status ${shellWord(name)} --server <url>`
   return { ...failure, next }
 }
 
-/** Prints a line for each change; nothing with `--json`. */
-function tell(
+/**
+ * Prints the lines that changed since the last call, and updates `printed`. Silent with `--json`.
+ */
+function printChanges(
   lines: readonly [string, string][],
-  told: Map<string, string>,
+  printed: Map<string, string>,
   { environment, json }: Session,
 ): void {
   for (const [key, line] of lines) {
-    if (told.get(key) !== line && !json) environment.stderr.write(`  ${plain(line)}\n`)
-    told.set(key, line)
+    if (printed.get(key) !== line && !json) environment.stderr.write(`  ${plain(line)}\n`)
+    printed.set(key, line)
   }
-  for (const key of told.keys()) {
+  for (const key of printed.keys()) {
     if (lines.some(([known]) => known === key)) continue
     if (!json) environment.stderr.write(`  ${plain(key)}: stopped\n`)
-    told.delete(key)
+    printed.delete(key)
   }
 }

@@ -10,10 +10,7 @@ import type { LogFlags } from './logs.ts'
 
 type Run = (work: (session: Session) => Outcome) => Promise<void>
 
-/**
- * Adds the commands for applications: `aether run`, `aether blueprint …`, `aether logs`, `aether
- * call`, `aether secret …`, `aether infra …`, `aether audit`.
- */
+/** Adds the application commands: `run`, `blueprint`, `logs`, `call`, `secret` and `infra`. */
 export function definePlatform(program: Command, run: Run): void {
   defineRun(program, run)
   defineBlueprint(program, run)
@@ -71,9 +68,9 @@ function defineRun(program: Command, run: Run): void {
       'environment variables; the value secret:<name> refers to a secret',
     )
     .action((jar: string, args: string[], flags: RunFlags, command: Command) => {
-      // A second jar, as from target/*.jar, is no argument for the first.
-      const typed: readonly string[] = Reflect.get(program, 'rawArgs')
-      if (args.length > 0 && !typed.includes('--')) {
+      // Require `--`, so that a second jar matched by target/*.jar is not passed as an argument.
+      const rawArgs: readonly string[] = Reflect.get(program, 'rawArgs')
+      if (args.length > 0 && !rawArgs.includes('--')) {
         command.error(
           `run accepts only one jar. To pass arguments to the jar, use: -- ${args.join(' ')}`,
         )

@@ -8,35 +8,34 @@ import { badUsage } from '../../../client/failure.ts'
 import type { Outcome, Session } from '../../session/session.ts'
 
 /**
- * `aether call place-order placeOrder '{"item":"book"}'`: calls a method of a slice or service, and
- * prints its result as JSON.
+ * Runs `aether call`, which calls a method of a slice or service, and prints the result as JSON.
  */
 export async function call(
   service: string,
   method: string,
-  given: string | undefined,
+  inputArgument: string | undefined,
   { server, environment }: Session,
 ): Outcome {
-  const input = given === '-' ? await text(environment.stdin) : given
+  const input = inputArgument === '-' ? await text(environment.stdin) : inputArgument
   if (input !== undefined && parseJson(input) === undefined) {
     const example = `Example: aether call ${shellWord(service)} ${shellWord(method)} '{"item":"book"}'`
-    return err(badUsage(`the input is not JSON: ${input.slice(0, SHOWN_MAX)}`, example))
+    return err(badUsage(`the input is not JSON: ${input.slice(0, INPUT_PREVIEW_LENGTH)}`, example))
   }
   const target = targetOf(callMethod, { params: { method: `${service}/${method}` } })
-  const answer = await server.ask('POST', target, Buffer.from(input ?? ''))
-  if (!answer.ok) {
-    const { error } = answer
-    // The address of the request says nothing to people who have typed names.
+  const response = await server.ask('POST', target, Buffer.from(input ?? ''))
+  if (!response.ok) {
+    const { error } = response
+    // Drop the request URL from the message. The user typed only a service and a method name.
     const message = error.message.replace(/ \(\d+ for POST [^ ]+\)$/, '')
     return err(
       error.kind === 'refused' ? { ...error, message: `${service}.${method}: ${message}` } : error,
     )
   }
-  return ok({ data: undefined, text: printed(answer.value) })
+  return ok({ data: undefined, text: formatResult(response.value) })
 }
 
-function printed(value: unknown): string {
+function formatResult(value: unknown): string {
   return value === undefined ? '' : JSON.stringify(value, null, 2)
 }
 
-const SHOWN_MAX = 100
+const INPUT_PREVIEW_LENGTH = 100

@@ -8,7 +8,7 @@ import type { Outcome, Session } from '../../session/session.ts'
 const HOW_TO_DELETE =
   '"Detached" means that no instance uses the directory. To delete a detached directory: aether blueprint delete-data <directory>'
 
-/** `aether blueprint data [shop]` */
+/** Runs `aether blueprint data`, which lists the data directories of one or all blueprints. */
 export async function listData(blueprint: string | undefined, { server }: Session): Outcome {
   const listed = await callApi(server, listDataDirectories)
   if (!listed.ok) return listed
@@ -32,7 +32,7 @@ export async function listData(blueprint: string | undefined, { server }: Sessio
   return ok({ data, text: hasDetached ? `${table}\n\n${HOW_TO_DELETE}` : table })
 }
 
-/** `aether blueprint delete-data shop.store.2` */
+/** Runs `aether blueprint delete-data`. */
 export async function deleteData(id: string, { server }: Session): Outcome {
   const deleted = await callApi(server, deleteDataDirectory, { params: { id } })
   if (!deleted.ok) return deleted

@@ -1,6 +1,9 @@
 import type { Instance } from '../../../api-types/blueprints.ts'
 
-/** An instance may well run on a node that does not answer. An older node reports no lifecycle. */
+/**
+ * Returns the instance state to display. A lost instance is `UNKNOWN`, because it may still be
+ * running on its unresponsive node. Older nodes report no lifecycle.
+ */
 export function shownStateOf({ state, lifecycle }: Instance): string {
   return state === 'lost' ? 'UNKNOWN' : (lifecycle ?? state)
 }

@@ -12,11 +12,11 @@ import { showTime } from '../lifecycle/format.ts'
 export type LogFlags = {
   readonly follow?: boolean
   readonly lines?: number
-  /** In milliseconds since 1970. */
+  /** Start time in Unix milliseconds. */
   readonly since?: number
 }
 
-/** `aether logs shop --follow`: prints the output of all instances on all nodes. */
+/** Runs `aether logs`, which prints the output of a blueprint's instances on all nodes. */
 export async function logs(
   blueprint: string,
   slice: string | undefined,
@@ -28,11 +28,12 @@ export async function logs(
   const download = await server.open(urlOf(server, getBlueprintLog, { params, query }))
   if (!download.ok) return download
   if (download.value === undefined) {
-    const refusal = await server.ask(
+    // Repeat the request to get the server's explanation for the 404.
+    const response = await server.ask(
       'GET',
       targetOf(getBlueprintLog, { params, query: { lines, slice } }),
     )
-    return refusal.ok ? err(refused(`${server.url} has no logs for ${blueprint}`)) : refusal
+    return response.ok ? err(refused(`${server.url} has no logs for ${blueprint}`)) : response
   }
   const { stdout } = environment
   let count = 0
@@ -52,23 +53,23 @@ export async function logs(
     return err({ kind: 'no-connection', message: `${server.url} is stopping`, next })
   }
   const when = since === undefined ? 'yet' : `since ${showTime(since)} UTC`
-  const nothing = count === 0 && !json ? `${blueprint} has no output ${when}.` : ''
-  // The lines were printed as they came.
-  return ok({ data: undefined, text: nothing })
+  const emptyMessage = count === 0 && !json ? `${blueprint} has no output ${when}.` : ''
+  // The log lines were already printed as they arrived.
+  return ok({ data: undefined, text: emptyMessage })
 }
 
-/** The lines of a log, as JSON. */
+/** Splits a log stream into lines, each of which is a JSON document. */
 export async function* linesOf(stream: Readable): AsyncGenerator<string> {
   let rest = ''
   for await (const chunk of stream.setEncoding('utf8') as AsyncIterable<string>) {
     const lines = (rest + chunk).split('\n')
     rest = lines.pop() ?? ''
-    // An empty one only keeps the connection open.
+    // Empty lines are keep-alives.
     yield* lines.filter((line) => line !== '')
   }
 }
 
-/** Formats a line without colours and control characters. */
+/** Formats a log line, stripping colours and control characters. */
 function format({ instance, timeMs, stream, text }: LogLine): string {
   const time = new Date(timeMs).toISOString().slice(11, 23)
   const mark = stream === 'aether' ? ' --' : ''

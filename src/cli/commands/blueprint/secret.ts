@@ -11,15 +11,14 @@ import { plainTable } from '../../output/table.ts'
 import type { Outcome, Session } from '../../session/session.ts'
 
 /**
- * `aether secret set shop-db`: asks for the value on a terminal, and reads standard input
- * otherwise.
+ * Runs `aether secret set`, which prompts for the value on a terminal, and otherwise reads stdin.
  */
 export async function setSecret(name: string, { server, environment }: Session): Outcome {
   const { stdin } = environment
   const value =
     stdin.isTTY === true
       ? Buffer.from(await readSecret(name, environment))
-      : secretIn(await buffer(stdin))
+      : trimSingleLine(await buffer(stdin))
   if (value.length === 0) {
     return err(
       badUsage(
@@ -38,13 +37,18 @@ export async function setSecret(name: string, { server, environment }: Session):
   return ok({ data: set.value, text: `${name} is stored. ${next}` })
 }
 
-/** Names the revisions that still use an earlier value; empty if there is none. */
+/**
+ * Lists the revisions that still use an earlier value. Returns an empty string if there are none.
+ */
 function oldValueUsers({ oldValues = [] }: api.Secret): string {
   return oldValues.map(({ blueprint, revision }) => `${blueprint} revision ${revision}`).join(', ')
 }
 
-/** A single line loses the line break that `echo` and editors add. A file stays as it is. */
-function secretIn(input: Buffer): Buffer {
+/**
+ * Strips the trailing newline that `echo` and editors add to a single line of text. Multi-line and
+ * binary input is returned unchanged.
+ */
+function trimSingleLine(input: Buffer): Buffer {
   const isText = isUtf8(input) && !input.includes(0)
   const line = new TextDecoder().decode(input).replace(/\r?\n$/, '')
   return isText && !line.includes('\n') ? Buffer.from(line) : input
@@ -58,9 +62,9 @@ export async function listSecrets({ server }: Session): Outcome {
     new Date(secret.changedMs).toISOString().slice(0, 10),
     oldValueUsers(secret),
   ])
-  const none = 'No secrets yet. To add one: aether secret set <name>.'
+  const emptyMessage = 'No secrets yet. To add one: aether secret set <name>.'
   const columns = ['secret', 'changed', 'old value used by']
-  const text = rows.length === 0 ? none : plainTable(columns, rows)
+  const text = rows.length === 0 ? emptyMessage : plainTable(columns, rows)
   return ok({ data: listed.value, text })
 }
 
@@ -70,8 +74,8 @@ export async function deleteSecret(name: string, { server }: Session): Outcome {
 }
 
 /**
- * Typed text is not shown. One line break at the end, as `echo` and editors leave it, is not part
- * of the value.
+ * Reads a secret from stdin. On a terminal, the input is hidden. Otherwise one trailing newline, as
+ * added by `echo` and editors, is removed.
  */
 export async function readSecret(
   name: string,

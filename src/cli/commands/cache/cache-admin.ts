@@ -10,7 +10,7 @@ import type { Outcome, Session } from '../../session/session.ts'
 
 const CACHING = 'caching'
 
-/** `aether cache list` */
+/** Runs `aether cache list`. Exits with 1 if the caches of some nodes could not be listed. */
 export async function cacheList(session: Session): Outcome {
   const listed = await callAdmin(session, CACHING, listCaches, {})
   if (!listed.ok) return listed
@@ -29,34 +29,36 @@ export async function cacheList(session: Session): Outcome {
     lines.push(
       `The caches on ${nodes} did not respond, and are not listed. See: aether cluster status`,
     )
-  } else if (rows.length === 0) lines.push('No caches are in use yet.')
+  } else if (rows.length === 0) {
+    lines.push('No caches are in use yet.')
+  }
   const exitCode = silent.length > 0 ? 1 : 0
   return ok({ data: listed.value, text: [...lines, memory].join('\n'), exitCode })
 }
 
-/** `aether cache stats prices` */
+/** Runs `aether cache stats`. */
 export async function cacheStats(name: string, session: Session): Outcome {
   const found = await callAdmin(session, CACHING, getCache, { name })
   if (!found.ok) return found
   const { settings, sizeBytes, ...counts } = found.value
   const lines = [
-    ...Object.entries(counts).map(([fact, value]) => [fact, `${value}`]),
+    ...Object.entries(counts).map(([label, value]) => [label, `${value}`]),
     ['memory', showBytes(sizeBytes)],
     ['hit ratio', hitRatio(found.value)],
     ...Object.entries(settings).map(([setting, value]) => [setting, `${value}`]),
   ]
-  const text = lines.map(([fact = '', value = '']) => `${fact.padEnd(14)}${plain(value)}`)
+  const text = lines.map(([label = '', value = '']) => `${label.padEnd(14)}${plain(value)}`)
   return ok({ data: found.value, text: text.join('\n') })
 }
 
-/** `aether cache clear prices` */
+/** Runs `aether cache clear`. */
 export async function cacheClear(name: string, session: Session): Outcome {
   const cleared = await callAdmin(session, CACHING, clearCache, { name })
   if (!cleared.ok) return cleared
-  const { cleared: count, name: whole } = cleared.value
+  const { cleared: count, name: fullName } = cleared.value
   return ok({
     data: cleared.value,
-    text: `Removed ${showCount(count, 'entry', 'entries')} from ${whole}.`,
+    text: `Removed ${showCount(count, 'entry', 'entries')} from ${fullName}.`,
   })
 }
 

@@ -10,7 +10,7 @@ import { warn } from '../../output/warn.ts'
 import type { Outcome, Session } from '../../session/session.ts'
 import { showTime } from '../lifecycle/format.ts'
 
-/** Reads page after page, until it has `countMax` claims or more. */
+/** Reads pages of claims until there are at least `countMax` claims, or no more pages. */
 export function readClaims(server: Server, target?: string, countMax = Infinity) {
   return collectClaims(
     (after) => callRepository(server, api.listClaims, { target, after }),
@@ -18,7 +18,7 @@ export function readClaims(server: Server, target?: string, countMax = Infinity)
   )
 }
 
-/** `aether claim list com.acme` */
+/** Runs `aether claim list`. */
 export async function list(target: string | undefined, session: Session): Outcome {
   const read = await readClaims(session.server, target)
   if (!read.ok) return read
@@ -36,34 +36,34 @@ export async function list(target: string | undefined, session: Session): Outcom
     it.sharedWith.join(', '),
     it.hides.join(', '),
   ])
-  const head = ['target', 'deployed to', 'since (UTC)', 'by', 'shared with', 'hides']
-  const text = rows.length === 0 ? 'Nothing is claimed.' : plainTable(head, rows)
+  const headings = ['target', 'deployed to', 'since (UTC)', 'by', 'shared with', 'hides']
+  const text = rows.length === 0 ? 'Nothing is claimed.' : plainTable(headings, rows)
   return ok({ data: read.value, text })
 }
 
-/** `aether claim share org.lib:lib --with central` */
+/** Runs `aether claim share`, which lets an upstream supply a claimed artifact or groupId. */
 export async function share(target: string, upstream: string, { server }: Session): Outcome {
   const shared = await callRepository(server, api.shareClaim, { target, upstream })
   if (!shared.ok) return shared
-  const what = target.includes(':')
+  const scope = target.includes(':')
     ? target
     : `all artifacts of ${target}, including artifacts deployed to this server`
   const lines = [
-    `${upstream} may now supply versions of ${what}. Run Maven with -U, because it caches failed lookups.`,
+    `${upstream} may now supply versions of ${scope}. Run Maven with -U, because it caches failed lookups.`,
     `To undo it: aether claim unshare ${shellWord(target)} --with ${shellWord(upstream)}`,
   ]
   return ok({ data: shared.value, text: lines.map(plain).join('\n') })
 }
 
-/** `aether claim unshare org.lib:lib --with central` */
+/** Runs `aether claim unshare`. */
 export async function unshare(target: string, upstream: string, { server }: Session): Outcome {
-  const done = await callRepository(server, api.unshareClaim, { target, upstream })
-  if (!done.ok) return done
+  const unshared = await callRepository(server, api.unshareClaim, { target, upstream })
+  if (!unshared.ok) return unshared
   const text = `Aether no longer fetches versions of ${target} from ${upstream}. Builds can still download versions that are already cached, unless you block those versions.`
-  return ok({ data: done.value, text: plain(text) })
+  return ok({ data: unshared.value, text: plain(text) })
 }
 
-/** `aether claim remove org.lib:lib` */
+/** Runs `aether claim remove`. */
 export async function remove(target: string, { server }: Session): Outcome {
   const removed = await callRepository(server, api.removeClaim, { target })
   if (!removed.ok) return removed
@@ -87,7 +87,7 @@ export async function remove(target: string, { server }: Session): Outcome {
   return ok({ data: removed.value, text: lines.map(plain).join('\n') })
 }
 
-/** `aether claim copies` */
+/** Runs `aether claim copies`, which lists the cached files that `private_groups` blocks. */
 export async function copies(session: Session): Outcome {
   const listed = await callRepository(session.server, api.listStoppedCopies, {})
   if (!listed.ok) return listed

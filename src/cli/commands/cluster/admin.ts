@@ -19,33 +19,33 @@ import { describeUnreadable } from '../verify/unreadable.ts'
 import { hasUnreadable } from './copies.ts'
 import { formatStatus } from './status.ts'
 
-/** The status stays on one screen. */
+/** Limit on listed unreadable files, so that the status fits on one screen. */
 const UNREADABLE_LINES = 20
 
 export type StatusFlags = { readonly check?: boolean }
 
 export type RemoveFlags = { readonly force?: boolean }
 
-/** `aether cluster status`: the members, as the asked node sees them. */
+/** Runs `aether cluster status`, which shows the cluster as seen by the queried node. */
 export async function clusterStatus({ check }: StatusFlags, session: Session): Outcome {
   const status = await askStatus(session)
   if (!status.ok) return status
   const text = formatStatus(status.value)
   const exitCode = check && weakness(status.value) !== undefined ? 1 : 0
-  // Only administrators get the names; others see the numbers.
-  const named = hasUnreadable(status.value)
+  // Only administrators may list the unreadable files. Other users see just the counts.
+  const unreadableList = hasUnreadable(status.value)
     ? await callApi(session.server, getUnreadable)
     : undefined
-  if (!named?.ok) return ok({ data: status.value, text, exitCode })
-  const lines = describeUnreadable(named.value, UNREADABLE_LINES)
+  if (!unreadableList?.ok) return ok({ data: status.value, text, exitCode })
+  const lines = describeUnreadable(unreadableList.value, UNREADABLE_LINES)
   return ok({
-    data: { ...status.value, unreadable: named.value },
-    text: [text, ...(lines.length > 0 ? ['', ...lines] : [])].join('\n'),
+    data: { ...status.value, unreadable: unreadableList.value },
+    text: lines.length > 0 ? [text, '', ...lines].join('\n') : text,
     exitCode,
   })
 }
 
-/** `aether cluster add n4`: adds a node that waits to join. */
+/** Runs `aether cluster add`, which admits a node that is waiting to join. */
 export async function clusterAdd(id: string, session: Session): Outcome {
   const invalid = checkNodeId(id)
   if (invalid !== undefined) return err(invalid)
@@ -55,9 +55,7 @@ export async function clusterAdd(id: string, session: Session): Outcome {
   return ok({ data: status.value, text: `${text}\n\n${formatStatus(status.value)}` })
 }
 
-/**
- * `aether cluster remove n4`: permanent. The node can return only with a new data directory.
- */
+/** Runs `aether cluster remove`. The node can rejoin only with a new data directory. */
 export async function clusterRemove(id: string, { force }: RemoveFlags, session: Session): Outcome {
   const invalid = checkNodeId(id)
   if (invalid !== undefined) return err(invalid)
@@ -68,10 +66,13 @@ export async function clusterRemove(id: string, { force }: RemoveFlags, session:
   return ok({ data: status.value, text: `${text}\n\n${formatStatus(status.value)}` })
 }
 
-/** Names the application data on a node. If the server cannot list it, the removal says why. */
+/**
+ * Warns about the application data on a node. If it cannot be listed, the removal reports the
+ * error.
+ */
 async function warnOfDataDirectories(node: string, session: Session): Promise<void> {
   const status = await askStatus(session)
-  // Without a quorum, each attempt to read the list would wait for one.
+  // Without a quorum, every attempt to list the directories would block while waiting for one.
   if (!status.ok || !status.value.hasQuorum) return
   const listed = await callApi(session.server, listDataDirectories)
   if (!listed.ok) return
@@ -80,12 +81,12 @@ async function warnOfDataDirectories(node: string, session: Session): Promise<vo
   if (warning !== undefined) warn(session, warning)
 }
 
-/** `aether cluster replicas 5`: sets the number of copies; the cluster makes or deletes them. */
-export async function clusterReplicas(given: string, session: Session): Outcome {
-  const count = Number(given)
+/** Runs `aether cluster replicas`. The cluster then adds or deletes replicas to match the count. */
+export async function clusterReplicas(countArgument: string, session: Session): Outcome {
+  const count = Number(countArgument)
   if (count !== 3 && count !== 5) {
     const next = 'Three copies survive the loss of one node, and five copies the loss of two nodes.'
-    return err(badUsage(`the replica count must be 3 or 5, not "${given}"`, next))
+    return err(badUsage(`the replica count must be 3 or 5, not "${countArgument}"`, next))
   }
   const status = await callApi(session.server, setReplicas, { body: { count } })
   if (!status.ok) return status
@@ -94,7 +95,9 @@ export async function clusterReplicas(given: string, session: Session): Outcome 
   return ok({ data: status.value, text: `${text}\n\n${formatStatus(status.value)}` })
 }
 
-/** `aether cluster accept-loss`: lost partitions go on with what is left. */
+/**
+ * Runs `aether cluster accept-loss`, which brings lost partitions online with their remaining data.
+ */
 export async function clusterAcceptLoss(session: Session): Outcome {
   const status = await callApi(session.server, acceptLoss)
   if (!status.ok) return status
@@ -103,12 +106,12 @@ export async function clusterAcceptLoss(session: Session): Outcome {
   return ok({ data: status.value, text: `${text}\n\n${formatStatus(status.value)}` })
 }
 
-/** The status as the server has it now. */
+/** Fetches the current cluster status from the server. */
 export function askStatus({ server }: Session): Promise<Result<ClusterStatus, Failure>> {
   return callApi(server, getCluster)
 }
 
-/** Undefined when `id` can be the name of a node. */
+/** Returns a usage error if `id` is not a valid node name. */
 export function checkNodeId(id: string): Failure | undefined {
   if (/^[a-z0-9][a-z0-9-]{0,62}$/.test(id)) return undefined
   return badUsage(

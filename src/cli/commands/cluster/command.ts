@@ -12,8 +12,8 @@ import type { RollingRestartFlags } from './restart.ts'
 import type { ClusterStartFlags } from './start.ts'
 
 /**
- * Adds `aether cluster …`. `run` runs commands that ask a server, `startTrial` the one that runs
- * nodes.
+ * Adds `aether cluster …`. `run` executes a command against a server, and `startTrial` runs a local
+ * trial cluster.
  */
 export function defineCluster(
   program: Command,
@@ -148,7 +148,9 @@ function defineJoining(
   }
 }
 
-/** The most voters; a trial has no use for more. */
+/**
+ * Limit on trial nodes. It equals the maximum number of voters; more would add nothing to a trial.
+ */
 const NODES_MAX = 5
 
 function admin(): Promise<typeof import('./admin.ts')> {

@@ -11,28 +11,32 @@ import { formatStatus } from './status.ts'
 
 export type DrainFlags = { readonly cancel?: boolean }
 
-/** A node that has left the cluster answers for three more seconds. */
+/**
+ * Status poll interval. A node keeps responding for only three seconds after it leaves the cluster.
+ */
 const POLL_INTERVAL_MS = 500
 
-/** The asked node may restart during a drain of hours. */
-const SILENCE_MAX_MS = 60_000
+/** How long the server may be unreachable. It may restart during a drain that takes hours. */
+const UNAVAILABLE_MS_MAX = 60_000
 
 /**
- * `aether cluster drain n2`: waits until the cluster has moved everything off the node and removed
- * it. The drain goes on when the command is stopped.
+ * Runs `aether cluster drain`, which waits until the cluster has moved everything off the node and
+ * removed it. Interrupting the command does not cancel the drain.
  */
 export async function clusterDrain(id: string, flags: DrainFlags, session: Session): Outcome {
   const invalid = checkNodeId(id)
   if (invalid !== undefined) return err(invalid)
   if (flags.cancel) return cancel(id, session)
-  const begun = await callApi(session.server, drainMember, { params: { id } })
-  if (!begun.ok) return begun
-  const ended = await untilRemoved(id, begun.value, session)
-  if (!ended.ok) return ended
-  // The others may still need its vote to learn of the removal; it stops when they have.
-  if (ended.value.self === id) while ((await askStatus(session)).ok) await sleep(POLL_INTERVAL_MS)
+  const started = await callApi(session.server, drainMember, { params: { id } })
+  if (!started.ok) return started
+  const removed = await untilRemoved(id, started.value, session)
+  if (!removed.ok) return removed
+  // Wait until the drained node stops. The other members may need its vote to learn of the removal.
+  if (removed.value.self === id) {
+    while ((await askStatus(session)).ok) await sleep(POLL_INTERVAL_MS)
+  }
   const text = `${id} was drained and has left the cluster. You can now shut it down.`
-  return ok({ data: ended.value, text })
+  return ok({ data: removed.value, text })
 }
 
 async function cancel(id: string, session: Session): Outcome {
@@ -44,12 +48,12 @@ async function cancel(id: string, session: Session): Outcome {
 
 async function untilRemoved(
   id: string,
-  first: ClusterStatus,
+  initialStatus: ClusterStatus,
   session: Session,
 ): Promise<Result<ClusterStatus, Failure>> {
   using progress = new TaskProgress(session)
-  let status = first
-  let heardMs = performance.now()
+  let status = initialStatus
+  let lastResponseMs = performance.now()
   for (;;) {
     const member = status.members.find((each) => each.id === id)
     if (member === undefined) return ok(status)
@@ -58,14 +62,14 @@ async function untilRemoved(
     }
     progress.show({ message: describeDrain(status, member) })
     await sleep(POLL_INTERVAL_MS)
-    const answer = await askStatus(session)
-    if (answer.ok) {
-      status = answer.value
-      heardMs = performance.now()
-    } else if (performance.now() - heardMs > SILENCE_MAX_MS) {
+    const response = await askStatus(session)
+    if (response.ok) {
+      status = response.value
+      lastResponseMs = performance.now()
+    } else if (performance.now() - lastResponseMs > UNAVAILABLE_MS_MAX) {
       const next =
         'The drain continues. Check its progress from another node: aether cluster status.'
-      return err({ ...answer.error, next })
+      return err({ ...response.error, next })
     }
   }
 }

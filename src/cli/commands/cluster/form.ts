@@ -11,7 +11,10 @@ export type FormFlags = {
   readonly without: readonly string[]
 }
 
-/** `aether cluster form`: lets the founders that wait begin a new cluster without the named ones. */
+/**
+ * Runs `aether cluster form`, which lets the waiting initial members form a cluster without the
+ * nodes given in `--without`.
+ */
 export async function clusterForm({ without, ...flags }: FormFlags, session: Session): Outcome {
   try {
     const { env, cwd } = session.environment

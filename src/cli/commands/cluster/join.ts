@@ -23,70 +23,73 @@ export type SetUpFlags = SetUpOptions['flags'] & {
   readonly id?: string
 }
 
-/** `aether cluster init`: writes the settings and keys of the first node. */
+/** Runs `aether cluster init`, which writes the first node's settings and keys. */
 export function clusterInit(flags: SetUpFlags, session: Session): Outcome {
   return setUp(flags, session, async (options) => {
-    const done = await initCluster(options)
+    const result = await initCluster(options)
     const lines = [
-      `This node is ${done.id} at ${done.address}${done.hasData ? ', and keeps its data' : ''}.`,
-      ...(done.hadCluster ? [NEW_CLUSTER] : []),
-      ...describeFiles(done),
+      `This node is ${result.id} at ${result.address}${result.hasData ? ', and keeps its data' : ''}.`,
+      ...(result.hadCluster ? [NEW_CLUSTER_NOTE] : []),
+      ...describeFiles(result),
       'Keep a copy of the keys on another machine.',
       '',
-      `${done.hasData ? 'Start or restart the node' : 'Start the node'} as usual: ${startOf(done, session)}`,
+      `${result.hasData ? 'Start or restart the node' : 'Start the node'} as usual: ${startCommand(result, session)}`,
       'Then create an invitation for each additional node: aether cluster invite',
     ]
-    return { data: done, text: lines.join('\n') }
+    return { data: result, text: lines.join('\n') }
   })
 }
 
-/** `aether cluster invite`: prints the command for one further node, and nothing else to stdout. */
+/** Runs `aether cluster invite`. Only the join command, valid for one node, goes to stdout. */
 export async function clusterInvite({ server, environment, json }: Session): Outcome {
-  const made = await callApi(server, createInvitation)
-  if (!made.ok) return made
-  const command = `aether cluster join ${shellWord(made.value.invitation)}`
-  if (!json) environment.stderr.write(`${INVITED}\n`)
-  return ok({ data: { ...made.value, command }, text: plain(command) })
+  const created = await callApi(server, createInvitation)
+  if (!created.ok) return created
+  const command = `aether cluster join ${shellWord(created.value.invitation)}`
+  if (!json) environment.stderr.write(`${INVITATION_NOTE}\n`)
+  return ok({ data: { ...created.value, command }, text: plain(command) })
 }
 
-/** `aether cluster join <invitation>`: checks this machine, and writes its settings and keys. */
+/** Runs `aether cluster join`, which checks this machine, and then writes its settings and keys. */
 export function clusterJoin(invitation: string, flags: SetUpFlags, session: Session): Outcome {
   return setUp(flags, session, async (options) => {
-    const done = await joinCluster({
+    const result = await joinCluster({
       ...options,
       invitation,
       stopUnusedNode: await stopperOfUnusedNode(options),
       version: VERSION,
       servicePorts: (config) => peerPortsOf(config, BUNDLED_SLICES),
     })
-    const { id, address, inviter, previousData, copiedSettings, missingSettings } = done
-    const missing = `${inviter} also has these settings, which are not copied to this node: ${missingSettings.join(', ')}.`
+    const { id, address, inviter, previousData, copiedSettings, missingSettings } = result
     const lines = [
       `This node is ${id} at ${address}. Connections to and from ${inviter} work, and the clocks are in sync.`,
-      ...(done.isReplacement
-        ? [
-            `This node replaces the member ${id}. The old data directory of ${id} can no longer be used in the cluster.`,
-          ]
-        : []),
-      ...(previousData === undefined
-        ? []
-        : [`The unused node was stopped. Its tokens and repositories are now in ${previousData}.`]),
-      ...describeFiles(done),
-      ...(copiedSettings.length > 0
-        ? [`Copied from ${inviter}: ${copiedSettings.join(', ')}`]
-        : []),
-      ...(missingSettings.length > 0 ? [plain(missing)] : []),
-      '',
-      `Start this node as usual to join the cluster: ${startOf(done, session)}`,
     ]
-    return { data: done, text: lines.join('\n') }
+    if (result.isReplacement) {
+      lines.push(
+        `This node replaces the member ${id}. The old data directory of ${id} can no longer be used in the cluster.`,
+      )
+    }
+    if (previousData !== undefined) {
+      lines.push(
+        `The unused node was stopped. Its tokens and repositories are now in ${previousData}.`,
+      )
+    }
+    lines.push(...describeFiles(result))
+    if (copiedSettings.length > 0) {
+      lines.push(`Copied from ${inviter}: ${copiedSettings.join(', ')}`)
+    }
+    if (missingSettings.length > 0) {
+      const note = `${inviter} also has these settings, which are not copied to this node: ${missingSettings.join(', ')}.`
+      lines.push(plain(note))
+    }
+    lines.push('', `Start this node as usual to join the cluster: ${startCommand(result, session)}`)
+    return { data: result, text: lines.join('\n') }
   })
 }
 
-const NEW_CLUSTER =
+const NEW_CLUSTER_NOTE =
   'The node will create a new, empty cluster with a new secret. Nodes of the previous cluster must join again.'
 
-const INVITED =
+const INVITATION_NOTE =
   'Run this command on the new machine. The invitation is single-use and expires in an hour. ' +
   'Keep it secret, because it gives access to the cluster keys:'
 
@@ -109,21 +112,21 @@ async function setUp(
 }
 
 function describeFiles({ config, data, keyFiles, isOpened }: SetUp): string[] {
-  const opened =
+  const networkNote =
     'The node accepts connections from other machines too, so every request needs a token.'
   return [
     `Settings: ${config}`,
     `Data: ${data}`,
     `Keys: ${keyFiles.join(', ')}`,
-    ...(isOpened ? [opened] : []),
+    ...(isOpened ? [networkNote] : []),
   ]
 }
 
-function startOf(
+function startCommand(
   { config, isUnit, hasData }: SetUp & { readonly hasData?: boolean },
   { environment }: Session,
 ): string {
-  // A node that has data may be running, and would ignore a start.
+  // A node with data may already be running, in which case `start` would do nothing.
   if (isUnit) return `systemctl ${hasData ? 'restart' : 'start'} aether`
   if (config === join(environment.cwd, CONFIG_FILE)) return 'aether start'
   return `aether start --config ${shellWord(config)}`

@@ -1,7 +1,10 @@
 import { AetherError } from '../../../base/fault.ts'
 import { badUsage, type Failure, fileFailure, refused } from '../../../client/failure.ts'
 
-/** Why a command on the settings and the data directory of a node has failed. Throws bugs again. */
+/**
+ * Converts an error from working on a node's settings or data directory into a `Failure`. Rethrows
+ * unexpected errors, which are bugs.
+ */
 export function localFailure(error: unknown): Failure {
   if (error instanceof AetherError) {
     const failure = error.code === 'settings-refused' ? badUsage : refused

@@ -4,40 +4,47 @@ import type { Tolerance } from '../../../api-types/cluster-strength.ts'
 type Member = ClusterStatus['members'][number]
 
 /**
- * The copies, services and links that were missing before a rolling restart. It does not wait for
- * those: an upgrade may be what brings them back.
+ * Tracks the copies, services and links that were already missing before a rolling restart. The
+ * restart does not wait for them, because they may come back only after the upgrade.
  */
 export class MissingBefore {
-  /** The most chunks that each member has lacked before its restart. */
-  readonly #chunks = new Map<string, number>()
-  /** The process that each member ran at first. */
-  readonly #boots = new Map<string, string>()
-  #first: ClusterStatus | undefined
+  /** For each member, the highest count of missing chunks seen before its restart. */
+  readonly #missingChunksBefore = new Map<string, number>()
+  /** For each member, the first boot id that was seen. */
+  readonly #initialBoots = new Map<string, string>()
+  #firstStatus: ClusterStatus | undefined
 
-  /** Call it with every status that is read. */
+  /**
+   * Returns the problems that the restart may ignore. Must be called with every status that is
+   * read.
+   */
   toleranceFor(status: ClusterStatus): Tolerance {
-    this.#first ??= status
+    this.#firstStatus ??= status
     for (const member of status.members) {
       const { id, vitals } = member
       if (vitals === undefined) continue
-      if (!this.#boots.has(id)) this.#boots.set(id, vitals.boot)
+      if (!this.#initialBoots.has(id)) this.#initialBoots.set(id, vitals.boot)
       if (this.#hasRestarted(member)) continue
-      this.#chunks.set(id, Math.max(this.#chunks.get(id) ?? 0, vitals.missingChunks))
+      this.#missingChunksBefore.set(
+        id,
+        Math.max(this.#missingChunksBefore.get(id) ?? 0, vitals.missingChunks),
+      )
     }
-    // The last restart of an upgrade lets the nodes find copies that they had always lacked.
+    // After an upgrade's last restart, nodes can detect copies that had been missing all along.
     const isUpgraded =
-      this.#first.members.some(isFromBeforeCounts) &&
+      this.#firstStatus.members.some(predatesCopyCounts) &&
       status.copies?.isCounted === true &&
       status.members.every((member) => this.#hasRestarted(member))
-    // No restart brings back the replicas of a removed member.
-    const { removed = [], underReplicated = 0 } = this.#first.partitions ?? {}
-    // A count that neither explains is of copies on their way, and ends by itself.
-    const isLacking = status.members.some(({ vitals }) => (vitals?.missingChunks ?? 0) > 0)
-    // A server up to 0.3.0 names no outages, and one of 0.4.0 no links, so any may be an old one.
-    const { serviceOutages, links } = this.#first
+    // A restart cannot bring back the replicas of a removed member.
+    const { removed = [], underReplicated = 0 } = this.#firstStatus.partitions ?? {}
+    // If no member reports missing chunks, the missing copies are in transit, and worth waiting
+    // for.
+    const hasMissingChunks = status.members.some(({ vitals }) => (vitals?.missingChunks ?? 0) > 0)
+    // Servers up to 0.3.0 report no outages, and up to 0.4.0 no links. Any failure may then be old.
+    const { serviceOutages, links } = this.#firstStatus
     const failing = links?.filter(({ state }) => state === 'failing')
     return {
-      lackingChunks: isUpgraded || removed.length > 0 || isLacking,
+      lackingChunks: isUpgraded || removed.length > 0 || hasMissingChunks,
       outage: ({ service, node }) =>
         serviceOutages?.some((it) => it.service === service && it.node === node) ?? true,
       link: ({ service, from, to }) =>
@@ -47,27 +54,30 @@ export class MissingBefore {
     }
   }
 
-  /** Whether the first status has told which services served. */
+  /** Reports whether the first status included service outages. */
   get knowsServices(): boolean {
-    return this.#first?.serviceOutages !== undefined
+    return this.#firstStatus?.serviceOutages !== undefined
   }
 
   #hasRestarted({ id, vitals }: Member): boolean {
-    return vitals?.boot !== this.#boots.get(id)
+    return vitals?.boot !== this.#initialBoots.get(id)
   }
 
   /**
-   * The member has tried to fetch what it lacks, and lacks no more than before, or than anybody
-   * has.
+   * Reports whether the member has missing chunks that need not be waited for: it has finished
+   * catching up, and apart from chunks that no node has, it is missing no more than before.
    */
   #hasCaughtUp({ id, vitals }: Member): boolean {
     const { missingChunks = 0, storage } = vitals ?? {}
     if (missingChunks === 0 || storage?.isCatchingUp) return false
-    return missingChunks - (storage?.lostChunks ?? 0) <= (this.#chunks.get(id) ?? 0)
+    return missingChunks - (storage?.lostChunks ?? 0) <= (this.#missingChunksBefore.get(id) ?? 0)
   }
 }
 
-/** The member runs 0.2.0 or earlier. `isCounted` cannot tell: it is false in a new cluster too. */
-function isFromBeforeCounts({ vitals }: Member): boolean {
+/**
+ * Reports whether the member runs 0.2.0 or earlier. `isCounted` cannot be used for this, because it
+ * is also false in a new cluster.
+ */
+function predatesCopyCounts({ vitals }: Member): boolean {
   return vitals !== undefined && vitals.storage === undefined
 }

@@ -1,4 +1,4 @@
-/** Moves and drains in words. */
+/** Formats the progress of partition moves and drains. */
 import type { ClusterStatus } from '../../../api-types/cluster.ts'
 import { roughDuration } from '../../../base/duration.ts'
 import { showBytes } from '../../../base/quantity.ts'
@@ -6,40 +6,39 @@ import { showBytes } from '../../../base/quantity.ts'
 type Member = ClusterStatus['members'][number]
 type Moves = NonNullable<NonNullable<ClusterStatus['partitions']>['moves']>
 
-/** The lines of the status about moves; none when nothing moves. */
+/** Returns the status lines about moves and drains, or no lines if none is in progress. */
 export function describeMoves(status: ClusterStatus): readonly string[] {
   const { partitions, members } = status
-  if (partitions?.awaitsUpgrade)
+  if (partitions?.awaitsUpgrade) {
     return ['moves: no data is rebalanced until all members are upgraded to the same release']
+  }
   const drains = members.filter(({ isDraining }) => isDraining)
-  const drainLines = drains.map((member) => describeRemains(member))
+  const drainLines = drains.map((member) => describeRemaining(member))
   const moves = partitions?.moves
   if (moves === undefined) return drainLines
   const changes = moves.nodes.map(({ node, incoming, outgoing }) => {
     const parts = [incoming > 0 && `receives ${incoming}`, outgoing > 0 && `hands over ${outgoing}`]
     return `${node} ${parts.filter(Boolean).join(' and ')}`
   })
-  const summary = `moves: ${moves.partitions} partitions, ${describePace(status, moves)}`
+  const summary = `moves: ${moves.partitions} partitions, ${describeTransfer(status, moves)}`
   return [summary, ...(changes.length > 0 ? [`  ${changes.join(', ')}`] : []), ...drainLines]
 }
 
-/** One line about the drain of `member`. */
+/** Returns a one-line progress report for the drain of `member`. */
 export function describeDrain(status: ClusterStatus, member: Member): string {
   const moves = status.partitions?.moves
-  const remains = describeRemains(member)
-  return moves === undefined ? remains : `${remains}; ${describePace(status, moves)}`
+  const remains = describeRemaining(member)
+  return moves === undefined ? remains : `${remains}; ${describeTransfer(status, moves)}`
 }
 
-function describeRemains({ id, replicas, remaining = [] }: Member): string {
-  const things = [...(replicas > 0 ? [`${replicas} partitions`] : []), ...remaining]
+function describeRemaining({ id, replicas, remaining = [] }: Member): string {
+  const items = [...(replicas > 0 ? [`${replicas} partitions`] : []), ...remaining]
   const state =
-    things.length > 0
-      ? `it still has ${things.join(', ')}`
-      : 'the node is about to leave the cluster'
+    items.length > 0 ? `it still has ${items.join(', ')}` : 'the node is about to leave the cluster'
   return `draining ${id}: ${state}`
 }
 
-function describePace({ members, partitions }: ClusterStatus, moves: Moves): string {
+function describeTransfer({ members, partitions }: ClusterStatus, moves: Moves): string {
   const { bytesLeft, bytesPerSecond, secondsLeft } = moves
   if (partitions?.lost !== undefined && bytesPerSecond === 0) {
     return `${showBytes(bytesLeft)} to copy, waiting until you accept the loss: aether cluster accept-loss`

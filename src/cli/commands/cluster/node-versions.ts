@@ -1,4 +1,4 @@
-/** Finds the hosts on which a new version was not installed. */
+/** Finds the nodes that were not upgraded to the newest version in the cluster. */
 
 import type { ClusterStatus } from '../../../api-types/cluster.ts'
 import { sortVersions } from '../../../maven/index.ts'
@@ -7,7 +7,7 @@ import type { Session } from '../../session/session.ts'
 
 type OutdatedNode = { readonly node: string; readonly version: string | undefined }
 
-/** Warns of each member that runs an older version than another. Returns them for `--json`. */
+/** Warns about each member that runs an older version than the rest. Returns them for `--json`. */
 export function warnOfOutdated(
   { members }: ClusterStatus,
   session: Session,

@@ -13,9 +13,12 @@ export type RecoverFlags = {
   readonly othersAreOff?: boolean
 }
 
-/** `aether cluster recover`: says what may be missing, and changes nothing unless confirmed. */
-export async function clusterRecover(given: RecoverFlags, session: Session): Outcome {
-  const { othersAreOff: areOthersOff = false, ...flags } = given
+/**
+ * Runs `aether cluster recover`. It reports possible data loss, and changes nothing unless
+ * confirmed.
+ */
+export async function clusterRecover(recoverFlags: RecoverFlags, session: Session): Outcome {
+  const { othersAreOff: areOthersOff = false, ...flags } = recoverFlags
   const { env, cwd, stdout } = session.environment
   let plan: RecoveryPlan | undefined
   const onPlan = (found: RecoveryPlan) => {

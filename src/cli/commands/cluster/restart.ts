@@ -29,24 +29,24 @@ import { MissingBefore } from './missing-before.ts'
 import { warnOfOutdated } from './node-versions.ts'
 
 export type RollingRestartFlags = {
-  /** How long to wait for anything, in seconds. */
+  /** Timeout for each wait, in seconds. */
   readonly timeout?: number
 }
 
 /**
- * `aether cluster rolling-restart`: restarts one node after the other, each when all have caught
- * up. If the command is stopped, at most one node goes on restarting. Services take the version
- * that was deployed last.
+ * Runs `aether cluster rolling-restart`, which restarts one node at a time, each after all nodes
+ * have caught up. If the command is interrupted, at most one node is left restarting. Services are
+ * upgraded to their most recently deployed version.
  */
 export async function clusterRollingRestart(flags: RollingRestartFlags, session: Session): Outcome {
-  const first = await askStatus(session)
-  if (!first.ok) return first
+  const initialStatus = await askStatus(session)
+  if (!initialStatus.ok) return initialStatus
   const run = new RollingRestart(session, flags)
-  const checked = await run.checkAll(first.value)
+  const checked = await run.checkAll(initialStatus.value)
   if (!checked.ok) return checked
   const changes = await run.takeDeployed()
   if (!changes.ok) return changes
-  const restarted = await run.all(first.value, changes.value)
+  const restarted = await run.all(initialStatus.value, changes.value)
   if (!restarted.ok) return restarted
   const nodes = restarted.value
   const text =
@@ -54,7 +54,7 @@ export async function clusterRollingRestart(flags: RollingRestartFlags, session:
       ? `${showCount(nodes.length, 'node')} restarted; all are healthy, and every partition has all its replicas`
       : `${showCount(nodes.length, 'node')} restarted; see aether cluster status for the remaining problems`
   const services = changes.value.length === 0 ? {} : { services: changes.value }
-  const outdated = warnOfOutdated(run.lastStatus ?? first.value, session)
+  const outdated = warnOfOutdated(run.lastStatus ?? initialStatus.value, session)
   const versions = nodes.flatMap(({ node, version }) =>
     version ? plain(`${node} runs ${version}`) : [],
   )
@@ -64,38 +64,38 @@ export async function clusterRollingRestart(flags: RollingRestartFlags, session:
   })
 }
 
-type Restarted = {
+type RestartedNode = {
   readonly node: string
   readonly seconds: number
   readonly version: string | undefined
 }
 
-/** Restarts nodes and reports on it. */
+/** Restarts nodes one at a time, and prints the progress. */
 export class RollingRestart {
   readonly #session: Session
   readonly #timeoutMs: number
-  /** The last printed reason to wait, if nothing was printed since. */
-  #waitsFor = ''
+  /** The reason for waiting that was printed last. Empty if another line was printed since. */
+  #lastWaitReason = ''
   readonly #missingBefore = new MissingBefore()
   readonly #warned = new Set<string>()
-  /** Why the cluster was not at full strength when the last wait for it ended. */
+  /** Why the cluster was below full strength at the end of the last `untilCaughtUp`. */
   lastWeakness: string | undefined
-  /** The status at that time. */
+  /** The cluster status at the end of the last `untilCaughtUp`. */
   lastStatus: ClusterStatus | undefined
   readonly #checked = new Set<string>()
 
-  constructor(session: Session, { timeout = TIMEOUT_SECONDS }: RollingRestartFlags = {}) {
+  constructor(session: Session, { timeout = DEFAULT_TIMEOUT_SECONDS }: RollingRestartFlags = {}) {
     this.#session = session
     this.#timeoutMs = timeout * 1_000
   }
 
   /**
-   * Has services take what was deployed to the repository `infra`. Those inside the nodes do so
-   * with the restarts that follow.
+   * Upgrades services to the versions deployed to the repository `infra`. Services that run inside
+   * the nodes are upgraded by the restarts that follow.
    */
   async takeDeployed(): Promise<Result<readonly VersionChange[], Failure>> {
     const services = await askServices(this.#session)
-    // A node of an earlier release has none that can change.
+    // Nodes of earlier releases have no upgradable services.
     if (!services.ok) return ok([])
     const changes: VersionChange[] = []
     for (const service of services.value) {
@@ -108,30 +108,33 @@ export class RollingRestart {
     return ok(changes)
   }
 
-  /** Restarts all nodes. Stops at the first one that does not take one of the `changes`. */
+  /** Restarts all nodes. Stops at the first node on which one of the `changes` fails. */
   async all(
     status: ClusterStatus,
     changes: readonly VersionChange[],
-  ): Promise<Result<readonly Restarted[], Failure>> {
-    const restarted: Restarted[] = []
+  ): Promise<Result<readonly RestartedNode[], Failure>> {
+    const restarted: RestartedNode[] = []
     const nodes = status.members.map(({ id }) => id)
-    if (nodes.length === 0) return err(refused(`${weakness(status)}`, NEXT))
-    if (nodes.length === 1)
+    if (nodes.length === 0) return err(refused(`${weakness(status)}`, RETRY_ADVICE))
+    if (nodes.length === 1) {
       this.say('there is only one node, so the server is unavailable during the restart')
+    }
     for (const node of nodes) {
       const done = await this.restart(node)
-      if (!done.ok) return err(withDone(done.error, restarted))
+      if (!done.ok) return err(withRestartedNodes(done.error, restarted))
       restarted.push(done.value)
       for (const change of changes.filter(({ isInside }) => isInside)) {
-        const taken = await findChange(change, this.#session)
-        if (!taken.ok) return err(withDone(taken.error, restarted))
+        const applied = await findChange(change, this.#session)
+        if (!applied.ok) return err(withRestartedNodes(applied.error, restarted))
       }
     }
-    const whole = await this.untilCaughtUp()
-    return whole.ok ? ok(restarted) : err(withDone(whole.error, restarted))
+    const recovered = await this.untilCaughtUp()
+    return recovered.ok ? ok(restarted) : err(withRestartedNodes(recovered.error, restarted))
   }
 
-  /** Checks once that each ready member would come back. No node restarts until all are ready. */
+  /**
+   * Checks, once per ready member, that it could start again. No node restarts until all are ready.
+   */
   async checkAll({ members }: ClusterStatus): Promise<Result<void, Failure>> {
     const unchecked: string[] = []
     for (const { id, isConnected, vitals } of members) {
@@ -139,8 +142,9 @@ export class RollingRestart {
       const checked = await this.#check(id)
       if (!checked.ok && !isRouteMissing(checked.error)) return checked
       this.#checked.add(id)
-      if (!checked.ok || checked.value.isChecked === false) unchecked.push(id)
-      else if (checked.value.version && checked.value.version !== vitals.version) {
+      if (!checked.ok || checked.value.isChecked === false) {
+        unchecked.push(id)
+      } else if (checked.value.version && checked.value.version !== vitals.version) {
         this.say(`${id}: ${vitals.version} → ${checked.value.version}`)
       }
     }
@@ -157,60 +161,72 @@ export class RollingRestart {
     const deadlineMs = performance.now() + this.#timeoutMs
     for (;;) {
       const checked = await callApi(this.#session.server, checkMemberRestart, { params: { id } })
-      if (checked.ok || !mayPass(checked.error) || performance.now() > deadlineMs) return checked
-      this.#sayWaiting(checked.error.message)
+      if (checked.ok || !isTransient(checked.error) || performance.now() > deadlineMs) {
+        return checked
+      }
+      this.#printWaiting(checked.error.message)
       await sleep(POLL_MS)
     }
   }
 
-  /** Prints a line. */
+  /** Prints a progress line. With `--json`, it goes to stderr. */
   say(text: string): void {
     const { json, environment } = this.#session
     const line = text.replace(/\p{Cc}/gu, ' ')
-    ;(json ? environment.stderr : environment.stdout).write(`${line}\n`)
-    this.#waitsFor = ''
+    const output = json ? environment.stderr : environment.stdout
+    output.write(`${line}\n`)
+    this.#lastWaitReason = ''
   }
 
-  async restart(node: string): Promise<Result<Restarted, Failure>> {
+  async restart(node: string): Promise<Result<RestartedNode, Failure>> {
     const before = await this.untilCaughtUp()
     if (!before.ok) return before
     const checked = await this.checkAll(before.value)
     if (!checked.ok) return checked
     const boot = bootOf(before.value, node)
-    if (boot === undefined) return err(refused(`${node} is no longer a member`, NEXT))
-    const asked = await this.#ask(node, boot)
-    if (!asked.ok) return asked
+    if (boot === undefined) return err(refused(`${node} is no longer a member`, RETRY_ADVICE))
+    const requestTime = await this.#requestRestart(node, boot)
+    if (!requestTime.ok) return requestTime
     this.say(`${node} is restarting`)
-    const back = await this.#until((status, tolerance) => {
+    const back = await this.#pollUntil((status, tolerance) => {
       if (bootOf(status, node) === boot) return `${node} has not restarted yet`
       return memberUnreadiness(status, node, tolerance)
     })
-    if (!back.ok) return err(refused(`${node} did not come back: ${back.error}`, BACK_NEXT(node)))
-    const seconds = Math.round((performance.now() - asked.value) / 100) / 10
+    if (!back.ok) {
+      return err(refused(`${node} did not come back: ${back.error}`, failedRestartAdvice(node)))
+    }
+    const elapsedMs = performance.now() - requestTime.value
+    const seconds = Math.round(elapsedMs / 100) / 10
     this.say(`${node} is back after ${seconds} s`)
     return ok({ node, seconds, version: vitalsOf(back.value, node)?.version })
   }
 
-  /** Waits until something else, such as Kubernetes, has brought all members to this version. */
+  /** Waits until an external tool, such as Kubernetes, has upgraded all members to `version`. */
   async untilAllRun(version: string): Promise<Result<ClusterStatus, Failure>> {
-    const all = await this.#until((status) => {
+    const upgraded = await this.#pollUntil((status) => {
       const other = status.members.find(({ vitals }) => vitals?.version !== version)
       const reason =
         other === undefined ? unavailability(status) : `${other.id} does not run ${version} yet`
-      if (reason !== undefined) this.#sayWaiting(reason)
+      if (reason !== undefined) this.#printWaiting(reason)
       return reason
     })
-    return all.ok ? all : err(refused(`no service was upgraded: ${all.error}`, NEXT))
+    return upgraded.ok
+      ? upgraded
+      : err(refused(`no service was upgraded: ${upgraded.error}`, RETRY_ADVICE))
   }
 
-  /** Waits until any node may be away for a moment, and warns of copies that stay missing. */
+  /**
+   * Waits until the cluster can tolerate a restart of any node, and warns about remaining problems.
+   */
   async untilCaughtUp(): Promise<Result<ClusterStatus, Failure>> {
-    const ready = await this.#until((status, tolerance) => {
+    const ready = await this.#pollUntil((status, tolerance) => {
       const reason = unreadiness(status, tolerance)
-      if (reason !== undefined) this.#sayWaiting(reason)
+      if (reason !== undefined) this.#printWaiting(reason)
       return reason
     })
-    if (!ready.ok) return err(refused(`the cluster is not at full strength: ${ready.error}`, NEXT))
+    if (!ready.ok) {
+      return err(refused(`the cluster is not at full strength: ${ready.error}`, RETRY_ADVICE))
+    }
     this.lastStatus = ready.value
     this.lastWeakness = weakness(ready.value)
     if (this.lastWeakness !== undefined) this.#warn(this.lastWeakness, ready.value)
@@ -225,16 +241,19 @@ export class RollingRestart {
     this.say(`warning: ${reason}; continuing, because this problem ${existed} before the restart`)
   }
 
-  #sayWaiting(reason: string): void {
-    // A countdown is printed once.
+  #printWaiting(reason: string): void {
+    // Ignore numbers, so that a countdown is printed only once.
     const kind = withoutNumbers(reason)
-    if (kind === this.#waitsFor) return
+    if (kind === this.#lastWaitReason) return
     this.say(`${reason.replace(/\.$/, '')}; waiting`)
-    this.#waitsFor = kind
+    this.#lastWaitReason = kind
   }
 
-  /** Waits until `reasonToWait` gives none; the error is its last. The server may be away. */
-  async #until(
+  /**
+   * Polls the status until `reasonToWait` returns undefined, also while the server is unreachable.
+   * On timeout, the error contains the last reason.
+   */
+  async #pollUntil(
     reasonToWait: (status: ClusterStatus, tolerance: Tolerance) => string | undefined,
   ): Promise<Result<ClusterStatus, string>> {
     const deadlineMs = performance.now() + this.#timeoutMs
@@ -252,21 +271,22 @@ export class RollingRestart {
   }
 
   /**
-   * Returns when the node was last asked. Before it is asked again all nodes have to be healthy:
-   * another one may have restarted meanwhile, or this one, if only the answer was lost.
+   * Requests a node's restart, and returns the time of the last request. Before a retry, all nodes
+   * must be healthy: another node may have restarted meanwhile, or this node, if only the response
+   * was lost.
    */
-  async #ask(node: string, boot: string): Promise<Result<number, Failure>> {
+  async #requestRestart(node: string, boot: string): Promise<Result<number, Failure>> {
     const deadlineMs = performance.now() + this.#timeoutMs
     for (;;) {
-      const askedMs = performance.now()
-      const asked = await callApi(this.#session.server, restartMember, { body: { node, boot } })
-      if (asked.ok) return ok(askedMs)
-      if (!mayPass(asked.error) || askedMs > deadlineMs) return asked
-      this.#sayWaiting(asked.error.message)
+      const requestedMs = performance.now()
+      const response = await callApi(this.#session.server, restartMember, { body: { node, boot } })
+      if (response.ok) return ok(requestedMs)
+      if (!isTransient(response.error) || requestedMs > deadlineMs) return response
+      this.#printWaiting(response.error.message)
       await sleep(POLL_MS)
-      const strong = await this.untilCaughtUp()
-      if (!strong.ok) return strong
-      if (bootOf(strong.value, node) !== boot) return ok(askedMs)
+      const caughtUp = await this.untilCaughtUp()
+      if (!caughtUp.ok) return caughtUp
+      if (bootOf(caughtUp.value, node) !== boot) return ok(requestedMs)
     }
   }
 }
@@ -280,12 +300,18 @@ function withoutNumbers(reason: string): string {
   return reason.replace(/\b\d+\b/g, '')
 }
 
-/** A conflict may pass too: another node restarts, or this one is down. */
-function mayPass({ kind, statusCode = 0 }: Failure): boolean {
+/**
+ * Reports whether a retry may succeed. A 409 means that another node is restarting, or this one is
+ * down.
+ */
+function isTransient({ kind, statusCode = 0 }: Failure): boolean {
   return kind === 'no-connection' || statusCode === 409 || statusCode >= 500
 }
 
-/** Servers up to 0.5.0 have no route for the check. Those up to 0.2.0 take it for a member's. */
+/**
+ * Reports whether the server is too old for the restart check. Servers up to 0.5.0 have no such
+ * route, and servers up to 0.2.0 mistake it for a member route.
+ */
 function isRouteMissing({ statusCode }: Failure): boolean {
   return statusCode === 404 || statusCode === 405
 }
@@ -298,17 +324,18 @@ function vitalsOf({ members }: ClusterStatus, node: string) {
   return members.find(({ id }) => id === node)?.vitals
 }
 
-function withDone(failure: Failure, restarted: readonly Restarted[]): Failure {
+function withRestartedNodes(failure: Failure, restarted: readonly RestartedNode[]): Failure {
   const done = restarted.map(({ node }) => node).join(', ') || 'none'
   return { ...failure, message: `${failure.message}; already restarted: ${done}` }
 }
 
-/** A node replays its log and fetches what it has missed, which can take minutes. */
-const TIMEOUT_SECONDS = 300
+/** Default timeout. A restarted node can take minutes to replay its log and catch up. */
+const DEFAULT_TIMEOUT_SECONDS = 300
 
 const POLL_MS = 250
 
-const NEXT = 'Check aether cluster status for problems, then run this command again.'
+const RETRY_ADVICE = 'Check aether cluster status for problems, then run this command again.'
 
-const BACK_NEXT = (node: string) =>
-  `See the log of ${node} for the cause. Wait until ${node} is up in aether cluster status. Then repeat the restart command.`
+function failedRestartAdvice(node: string): string {
+  return `See the log of ${node} for the cause. Wait until ${node} is up in aether cluster status. Then repeat the restart command.`
+}

@@ -2,7 +2,7 @@ import type { ClusterStatus } from '../../../api-types/cluster.ts'
 import { describeOutage } from '../../../api-types/cluster-strength.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 
-/** A line for each service that does not serve on a member which is up. */
+/** Returns a status line for each service outage on a member that is up. */
 export function describeServices({ members, serviceOutages = [] }: ClusterStatus): string[] {
   const up = members.filter(({ state }) => state !== 'down').map(({ id }) => id)
   return serviceOutages

@@ -18,20 +18,20 @@ export type ClusterStartFlags = {
 }
 
 /**
- * `aether cluster start`: runs all nodes of a trial until a signal, or until all have ended by
- * themselves. Returns the exit code. A node that ends is reported and not started again, so that
- * failures can be tried out.
+ * Runs `aether cluster start`, which runs a trial cluster until a signal arrives or all nodes have
+ * exited. Returns the exit code. A node that exits is reported but not restarted, so that users can
+ * experiment with failures.
  */
 export async function clusterStart(
   flags: ClusterStartFlags,
   json: boolean,
   environment: CliEnvironment,
 ): Promise<Result<number, Failure>> {
-  const { data = 'data', ...wanted } = flags
-  const trial = openTrial(data, wanted)
+  const { data = 'data', ...requested } = flags
+  const trial = openTrial(data, requested)
   if (!trial.ok) return trial
-  const refusal = await refusePorts(trial.value)
-  if (refusal !== undefined) return err(refusal)
+  const portFailure = await checkPorts(trial.value)
+  if (portFailure !== undefined) return err(portFailure)
   return ok(await new TrialRun(trial.value, json, environment).untilStopped())
 }
 
@@ -45,8 +45,9 @@ class TrialRun {
     this.#environment = environment
     this.#json = json
     const { env, stderr } = environment
-    this.#processes = nodes.map((node, at) => {
-      const label = labelOf(node, at, stderr.isTTY === true && !env['NO_COLOR'])
+    this.#processes = nodes.map((node, index) => {
+      const isColoured = stderr.isTTY === true && !env['NO_COLOR']
+      const label = labelOf(node, index, isColoured)
       return new TrialProcess(node, env, (line) => stderr.write(`${label} ${readableLine(line)}\n`))
     })
   }
@@ -54,29 +55,29 @@ class TrialRun {
   async untilStopped(): Promise<number> {
     const stop = () => {
       this.#isStopping = true
-      for (const process of this.#processes) process.stop()
+      for (const child of this.#processes) child.stop()
     }
-    // On every signal and not only on the first, so that the second Ctrl-C ends it at once.
+    // Handle every signal, not only the first, so that a second Ctrl-C stops the nodes immediately.
     for (const signal of SIGNALS) process.on(signal, stop)
-    void this.#welcome()
-    const obeyed = await Promise.all(this.#processes.map((process) => this.#watch(process)))
+    void this.#printWelcome()
+    const cleanExits = await Promise.all(this.#processes.map((child) => this.#watch(child)))
     for (const signal of SIGNALS) process.off(signal, stop)
-    return this.#isStopping && !obeyed.includes(false) ? 0 : 1
+    return this.#isStopping && !cleanExits.includes(false) ? 0 : 1
   }
 
-  /** Resolves with whether it ended as requested. */
+  /** Waits for a node to exit. Returns false if it exited with an error during the shutdown. */
   async #watch({ node, ended }: TrialProcess): Promise<boolean> {
-    const end = await ended
-    if (this.#isStopping) return end.code === 0
+    const exit = await ended
+    if (this.#isStopping) return exit.code === 0
     this.#environment.stderr.write(
-      `aether: ${node.id} exited with ${describe(end)}; the other nodes keep running\n` +
-        `  Start it again: ${ownCommand()} start --config ${shellWord(shortest(node.config))}\n`,
+      `aether: ${node.id} exited with ${describeExit(exit)}; the other nodes keep running\n` +
+        `  Start it again: ${ownCommand()} start --config ${shellWord(displayPath(node.config))}\n`,
     )
     return true
   }
 
-  /** Called once each node either serves or has ended. */
-  async #welcome(): Promise<void> {
+  /** Prints the welcome message once every node is either serving or has exited. */
+  async #printWelcome(): Promise<void> {
     const settled = this.#processes.map(async ({ node, announced, ended }) => {
       const first = await Promise.race([announced, ended])
       return 'url' in first ? [{ id: node.id, ...first }] : []
@@ -85,15 +86,15 @@ class TrialRun {
     if (this.#isStopping || serving.length === 0) return
     const nodes = serving.map(({ id, url }) => ({ id, url }))
     const token = serving.find((node) => node.token !== undefined)?.token
-    if (token !== undefined) this.#keep(token, nodes)
+    if (token !== undefined) this.#saveToken(token, nodes)
     const text = this.#json
       ? JSON.stringify({ nodes, token }, null, 2)
-      : welcome(nodes, token, this.#processes.length)
+      : welcomeMessage(nodes, token, this.#processes.length)
     this.#environment.stdout.write(`${text}\n`)
   }
 
-  /** Without a folder for it, the token has to be copied from the terminal. */
-  #keep(token: string, nodes: readonly { readonly url: string }[]): void {
+  /** Saves the token for later commands. If that fails, the user must copy it from the terminal. */
+  #saveToken(token: string, nodes: readonly { readonly url: string }[]): void {
     const { env, stderr } = this.#environment
     try {
       for (const { url } of nodes) keepToken(url, token, env)
@@ -105,24 +106,24 @@ class TrialRun {
 
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
 
-/** Cyan, yellow, magenta, green, blue: readable on dark and on light. */
+/** ANSI cyan, yellow, magenta, green and blue, which are readable on dark and light backgrounds. */
 const COLOURS = [36, 33, 35, 32, 34]
 
-function labelOf({ id }: TrialNode, at: number, isColoured: boolean): string {
-  return isColoured ? `\x1b[${COLOURS[at % COLOURS.length]}m${id} |\x1b[0m` : `${id} |`
+function labelOf({ id }: TrialNode, index: number, isColoured: boolean): string {
+  return isColoured ? `\x1b[${COLOURS[index % COLOURS.length]}m${id} |\x1b[0m` : `${id} |`
 }
 
-/** Relative to the working directory, if it is below. */
-function shortest(path: string): string {
+/** Returns `path` relative to the working directory if it is inside, and unchanged otherwise. */
+function displayPath(path: string): string {
   const fromHere = relative('', path)
   return fromHere.startsWith('..') ? path : fromHere
 }
 
-function describe({ code, signal }: End): string {
+function describeExit({ code, signal }: End): string {
   return signal === null ? `exit code ${code}` : signal
 }
 
-function welcome(
+function welcomeMessage(
   nodes: readonly { readonly id: string; readonly url: string }[],
   token: string | undefined,
   planned: number,
@@ -149,22 +150,22 @@ function welcome(
   ].join('\n')
 }
 
-/** Checks all ports before anything is started. */
-async function refusePorts({ nodes, plan }: Trial): Promise<Failure | undefined> {
+/** Checks that all ports are free before any node is started. */
+async function checkPorts({ nodes, plan }: Trial): Promise<Failure | undefined> {
   const ports = nodes.flatMap(({ httpPort, clusterPort }) => [httpPort, clusterPort])
   for (const port of ports) {
-    const reason = await portRefusal(port)
+    const reason = await probePort(port)
     if (reason === undefined) continue
-    const all = `${ports.sort((a, b) => a - b).join(', ')}`
+    const portList = ports.sort((a, b) => a - b).join(', ')
     return refused(
-      `the port ${port} ${reason}; ${plan.nodes} nodes need the ports ${all}`,
+      `the port ${port} ${reason}; ${plan.nodes} nodes need the ports ${portList}`,
       'Check whether this cluster is already running: aether cluster status. If another program uses the port, stop that program. To start another cluster, use --port and --data.',
     )
   }
   return undefined
 }
 
-function portRefusal(port: number): Promise<string | undefined> {
+function probePort(port: number): Promise<string | undefined> {
   return new Promise((resolve) => {
     const probe = createServer()
     probe.once('error', ({ code }: NodeJS.ErrnoException) =>

@@ -17,14 +17,14 @@ import { describeCopies } from './copies.ts'
 import { describeMoves } from './moves.ts'
 import { describeServices } from './services.ts'
 
-/** The status for people: a summary, a table, and the next command. */
+/** Formats the cluster status for a terminal: a summary, a member table, and suggested commands. */
 export function formatStatus(status: ClusterStatus): string {
   const { cluster, self, epoch, slot, members, waiting, partitions } = status
   const lines = [
     `cluster ${cluster} as seen by ${self}: membership version ${epoch}, control log position ${slot}`,
   ]
-  lines.push(quorumOf(status), partitionsOf(status))
-  if (members.length > 0) lines.push(strengthOf(status), ...describeCopies(status))
+  lines.push(describeQuorum(status), describePartitions(status))
+  if (members.length > 0) lines.push(describeStrength(status), ...describeCopies(status))
   lines.push(...describeCauses(status), ...members.flatMap(describeSlowDisk))
   lines.push(...describeConflicts(status).map((conflict) => `history: CONFLICT, ${conflict}`))
   lines.push(...describeSettingDifferences(status).map((difference) => `settings: ${difference}`))
@@ -47,7 +47,7 @@ export function formatStatus(status: ClusterStatus): string {
   if (rows.length > 0) lines.push(...table([HEADINGS, ...rows]))
   lines.push(...adviseOnConflicts(status))
   lines.push(...adviseOnAbsent(status), ...waiting.flatMap((node) => adviseOnWaiting(node, status)))
-  // No server can steer the terminal.
+  // Strip control characters, so that a server cannot inject terminal escape sequences.
   return lines.map((line) => line.replace(/\p{Cc}/gu, ' ').trimEnd()).join('\n')
 }
 
@@ -69,9 +69,12 @@ const HEADINGS = [
 type Member = ClusterStatus['members'][number]
 type WaitingNode = ClusterStatus['waiting'][number]
 
-/** Without a quorum nobody counts as down, since that takes the word of a majority. */
+/**
+ * Returns advice about members that appear to be stopped. Without a quorum, no member has the state
+ * `down`, because only a majority can declare that.
+ */
 function adviseOnAbsent({ members, waiting, hasQuorum }: ClusterStatus): string[] {
-  // Nodes that have stopped after a rollback stop again, and cannot be drained.
+  // Nodes that stopped after a rollback would stop again if started, and cannot be drained.
   if (!hasQuorum && members.some(({ conflict }) => conflict !== undefined)) return []
   const absent = members
     .filter((member) => mayBeOff(member) && (member.state === 'down' || !hasQuorum))
@@ -89,7 +92,7 @@ function adviseOnAbsent({ members, waiting, hasQuorum }: ClusterStatus): string[
   ]
 }
 
-const AFTER_SNAPSHOTS =
+const SNAPSHOT_ADVICE =
   'After restoring all machines from snapshots, keep the node that did not stop. See "Restore all machines from snapshots" in the manual.'
 
 function adviseOnConflicts({ members, hasQuorum }: ClusterStatus): string[] {
@@ -101,7 +104,7 @@ function adviseOnConflicts({ members, hasQuorum }: ClusterStatus): string[] {
     hasQuorum
       ? `Then remove ${member.id}, and move its data directory aside so that it can rejoin: aether cluster remove ${shellWord(member.id)}`
       : 'If none of the nodes reports a quorum, stop all nodes, and run this on the node that you want to keep: aether cluster recover',
-    ...(hasQuorum ? [] : [AFTER_SNAPSHOTS]),
+    ...(hasQuorum ? [] : [SNAPSHOT_ADVICE]),
   ]
 }
 
@@ -143,16 +146,19 @@ function gigabytes(sizeBytes: number): string {
   return size < 10 ? size.toFixed(1) : size.toFixed(0)
 }
 
-/** By the clock of the node and that of the reader, which may differ. */
+/**
+ * Formats a member's uptime. It compares the node's clock with the local clock, so skew affects it.
+ */
 function uptimeOf({ state, isConnected, vitals }: Member): string {
   if (state === 'down') return '-'
   if (vitals === undefined || !isConnected) return '?'
   return roughDuration(Date.now() - vitals.startedMs)
 }
 
-const RECOVER = 'As a last resort, if too many nodes are permanently lost: aether cluster recover'
+const RECOVER_ADVICE =
+  'As a last resort, if too many nodes are permanently lost: aether cluster recover'
 
-function quorumOf({ self, members, hasQuorum }: ClusterStatus): string {
+function describeQuorum({ self, members, hasQuorum }: ClusterStatus): string {
   if (members.length === 0) return `${self} does not have the member list yet`
   const voters = members.filter(({ role }) => role === 'voter')
   const connected = voters.filter(({ isConnected }) => isConnected)
@@ -162,11 +168,11 @@ function quorumOf({ self, members, hasQuorum }: ClusterStatus): string {
     return `NO QUORUM on ${self}: its disk has stalled. Try another node.`
   }
   const missing = voters.filter(mayBeOff).map(({ id }) => id)
-  const next = missing.length === 0 ? '' : ` Start ${missing.join(' or ')}. ${RECOVER}`
+  const next = missing.length === 0 ? '' : ` Start ${missing.join(' or ')}. ${RECOVER_ADVICE}`
   return `NO QUORUM: ${reached} reachable, so the cluster cannot agree on changes.${next}`
 }
 
-function partitionsOf({ partitions, members, hasQuorum }: ClusterStatus): string {
+function describePartitions({ partitions, members, hasQuorum }: ClusterStatus): string {
   if (partitions === undefined) return 'partitions: not assigned to members yet'
   const { tableVersion, total, underReplicated, removed = [] } = partitions
   const version = `table version ${tableVersion}`
@@ -174,27 +180,27 @@ function partitionsOf({ partitions, members, hasQuorum }: ClusterStatus): string
   const unavailable = describeUnavailable(partitions)
   if (unavailable) return `partitions: ${unavailable.count}, ${version}; ${unavailable.next}`
   if (underReplicated === 0) return `partitions: ${total}, none under-replicated, ${version}`
-  const many = `partitions: ${underReplicated} of ${total} UNDER-REPLICATED`
+  const prefix = `partitions: ${underReplicated} of ${total} UNDER-REPLICATED`
   if (removed.length > 0) {
     const canMove = partitions.replicas !== undefined && !partitions.awaitsUpgrade
     const id = canMove ? '' : ` with the id ${removed[0]}`
     const next = partitions.moves === undefined ? `add a node${id}` : 'they are being rebuilt'
-    return `${many} since ${removed.join(' and ')} was removed: ${next}, ${version}`
+    return `${prefix} since ${removed.join(' and ')} was removed: ${next}, ${version}`
   }
   const down = members.filter(({ state }) => state === 'down').map(({ id }) => id)
-  if (down.length > 0) return `${many} while ${down.join(' and ')} is down, ${version}`
+  if (down.length > 0) return `${prefix} while ${down.join(' and ')} is down, ${version}`
   const behind = members.filter(({ replicasBehind }) => replicasBehind > 0).map(({ id }) => id)
-  if (behind.length === 0) return `${many}, ${version}`
-  return `${many} until ${behind.join(' and ')} has caught up, ${version}`
+  if (behind.length === 0) return `${prefix}, ${version}`
+  return `${prefix} until ${behind.join(' and ')} has caught up, ${version}`
 }
 
 function describeUnavailable(partitions: NonNullable<ClusterStatus['partitions']>) {
   const { total, lost, stranded, withoutMajority } = partitions
   const accept = 'aether cluster accept-loss'
-  const remains =
+  const strandedText =
     'WITHOUT A MAJORITY (too few replicas remain after a node was removed; the data still exists on a member)'
   if (lost !== undefined) {
-    const others = stranded === undefined ? '' : `, and ${stranded} ${remains}`
+    const others = stranded === undefined ? '' : `, and ${stranded} ${strandedText}`
     return {
       count: `${lost} of ${total} LOST${others}`,
       next: `to continue without the data of the lost partitions: ${accept}`,
@@ -202,15 +208,18 @@ function describeUnavailable(partitions: NonNullable<ClusterStatus['partitions']
   }
   if (stranded !== undefined) {
     const next = `to continue with that copy, which may be missing the latest writes: ${accept}`
-    return { count: `${stranded} of ${total} ${remains}`, next }
+    return { count: `${stranded} of ${total} ${strandedText}`, next }
   }
   if (withoutMajority === undefined) return undefined
   const next = 'requests for these partitions get 503 until the nodes that store them are back'
   return { count: `${withoutMajority} of ${total} WITHOUT A MAJORITY`, next }
 }
 
-/** Whether every record and every chunk has all its copies. */
-function strengthOf(status: ClusterStatus): string {
+/**
+ * Returns the status line that says whether all members are healthy and all data is fully
+ * replicated.
+ */
+function describeStrength(status: ClusterStatus): string {
   const reason = weakness(status)
   return reason === undefined
     ? 'strength: full, every member is healthy and has all its data'

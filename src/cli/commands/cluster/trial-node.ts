@@ -4,19 +4,19 @@ import { EXIT_RESTART } from '../../../base/exit-code.ts'
 import { successor } from '../../successor.ts'
 import type { TrialNode } from './trial.ts'
 
-/** The JSON that a node prints when it serves. */
+/** The JSON that a node prints once it is serving requests. */
 type Announcement = { readonly url: string; readonly token?: string }
 
-/** How the process ended: with a code, or by a signal. */
+/** How a process exited: with an exit code, or by a signal. */
 export type End = { readonly code: number | null; readonly signal: NodeJS.Signals | null }
 
 /**
- * One node of a trial in a process of its own, started by the usual launcher, and again after a
- * requested restart. It always ends with this process.
+ * Runs one trial node as a child process, using the normal launcher, and relaunches it after a
+ * requested restart. The child always exits together with this process.
  */
 export class TrialProcess {
   readonly node: TrialNode
-  /** Resolves when the node serves; never when it ends before. */
+  /** Resolves once the node is serving requests. Stays pending if the node exits first. */
   readonly announced: Promise<Announcement>
   readonly ended: Promise<End>
   readonly #env: NodeJS.ProcessEnv
@@ -25,7 +25,7 @@ export class TrialProcess {
   #child: ChildProcess
   #isStopping = false
 
-  /** `onLine` gets what the node logs. */
+  /** `onLine` receives each line that the node logs. */
   constructor(
     node: TrialNode,
     env: Readonly<Record<string, string | undefined>>,
@@ -36,10 +36,10 @@ export class TrialProcess {
     this.#onLine = onLine
     this.announced = this.#announced.promise
     this.#child = this.#launch()
-    this.ended = this.#untilEnded()
+    this.ended = this.#supervise()
   }
 
-  /** Asks the node to stop; after a second call it does not wait for requests in flight. */
+  /** Stops the node gracefully. A second call stops it without waiting for requests in flight. */
   stop(): void {
     this.#isStopping = true
     this.#child.kill('SIGTERM')
@@ -61,28 +61,28 @@ export class TrialProcess {
     return child
   }
 
-  async #untilEnded(): Promise<End> {
+  async #supervise(): Promise<End> {
     for (;;) {
-      const end = await endOf(this.#child)
-      if (end.code !== EXIT_RESTART || this.#isStopping) return end
+      const exit = await waitForExit(this.#child)
+      if (exit.code !== EXIT_RESTART || this.#isStopping) return exit
       this.#child = this.#launch()
     }
   }
 }
 
-/** Resolves after the last line of the child's output. */
-function endOf(child: ChildProcess): Promise<End> {
+/** Resolves when the child has exited and all of its output has been read. */
+function waitForExit(child: ChildProcess): Promise<End> {
   return new Promise((resolve) => {
     child.once('close', (code, signal) => resolve({ code, signal }))
   })
 }
 
 /**
- * These would give all nodes the same data directory or port; the other settings may well be meant
- * for all.
+ * Variables that are hidden from the nodes, since they would give every node the same data
+ * directory or port. Other variables are passed on, as they may be intended for all nodes.
  */
-const OWN_SETTINGS = new Set(['AETHER_CONFIG', 'AETHER_DATA', 'AETHER_PORT'])
+const PER_NODE_VARIABLES = new Set(['AETHER_CONFIG', 'AETHER_DATA', 'AETHER_PORT'])
 
 function environmentOf(env: Readonly<Record<string, string | undefined>>): NodeJS.ProcessEnv {
-  return Object.fromEntries(Object.entries(env).filter(([name]) => !OWN_SETTINGS.has(name)))
+  return Object.fromEntries(Object.entries(env).filter(([name]) => !PER_NODE_VARIABLES.has(name)))
 }

@@ -8,17 +8,17 @@ import { err, ok, type Result } from '../../../base/result.ts'
 import { badUsage, type Failure, fileFailure, refused } from '../../../client/failure.ts'
 
 /**
- * A trial cluster: all nodes on this machine, with settings, secret and data in one directory.
+ * A trial cluster. All nodes run on this machine, and keep their files in one directory:
  *
- *     cluster.json     how many nodes, on which ports and where: the directory is a trial's
+ *     cluster.json     node count, first port and location; marks the directory as a trial
  *     cluster.secret   the secret that the nodes share
- *     n1.toml, n1/     the settings of a node, which its user may edit, and its data
+ *     n1.toml, n1/     a node's settings, which the user may edit, and its data
  */
 export type Trial = { readonly nodes: readonly TrialNode[]; readonly plan: Plan }
 
 export type TrialNode = {
   readonly id: string
-  /** The path of its settings. */
+  /** Path of the node's settings file. */
   readonly config: string
   readonly httpPort: number
   readonly clusterPort: number
@@ -27,13 +27,13 @@ export type TrialNode = {
 export type Plan = {
   readonly nodes: number
   readonly port: number
-  /** The directory at the last start; absent in older trials. */
+  /** The trial's directory at the last start. Absent in older trials. */
   readonly directory?: string | undefined
 }
 
-/** Opens the trial in `directory` or creates it; missing parts are created again. */
-export function openTrial(directory: string, wanted: Partial<Plan>): Result<Trial, Failure> {
-  if (lastPortOf({ ...DEFAULTS, ...wanted }) > PORT_MAX) {
+/** Opens or creates the trial in `directory`. Missing files are recreated. */
+export function openTrial(directory: string, requested: Partial<Plan>): Result<Trial, Failure> {
+  if (lastPortOf({ ...DEFAULTS, ...requested }) > PORT_MAX) {
     return err(
       badUsage(
         `the cluster would need ports above the maximum of ${PORT_MAX}`,
@@ -42,16 +42,16 @@ export function openTrial(directory: string, wanted: Partial<Plan>): Result<Tria
     )
   }
   try {
-    const plan = existsSync(join(directory, PLAN))
-      ? readPlan(directory, wanted)
-      : makePlan(directory, { ...DEFAULTS, ...wanted })
+    const plan = existsSync(join(directory, PLAN_FILE))
+      ? readPlan(directory, requested)
+      : createPlan(directory, { ...DEFAULTS, ...requested })
     if (!plan.ok) return plan
     const nodes = nodesOf(resolve(directory), plan.value)
-    writeMissing(join(directory, SECRET), `${randomBytes(SECRET_BYTES).toString('hex')}\n`)
-    for (const node of nodes) writeMissing(node.config, settingsOf(node, nodes))
-    followMove(resolve(directory), plan.value, nodes)
-    const stray = nodes.map(refuseStray).find((failure) => failure !== undefined)
-    if (stray !== undefined) return err(stray)
+    writeIfMissing(join(directory, SECRET_FILE), `${randomBytes(SECRET_BYTES).toString('hex')}\n`)
+    for (const node of nodes) writeIfMissing(node.config, settingsOf(node, nodes))
+    updateDataPaths(resolve(directory), plan.value, nodes)
+    const misplacedData = nodes.map(checkDataDirectory).find((failure) => failure !== undefined)
+    if (misplacedData !== undefined) return err(misplacedData)
     return ok({ nodes, plan: plan.value })
   } catch (error) {
     return err(fileFailure(directory, error))
@@ -62,18 +62,18 @@ const DEFAULTS: Plan = { nodes: 3, port: 8080 }
 
 const PORT_MAX = 65_535
 
-/** Where the ports of node to node begin, above those of HTTP: 8090 beside 8080. */
+/** Offset of the node-to-node ports from the HTTP ports: 8090 for 8080. */
 const CLUSTER_PORT_OFFSET = 10
 
-const PLAN = 'cluster.json'
+const PLAN_FILE = 'cluster.json'
 const PLAN_FORMAT = 1
-const SECRET = 'cluster.secret'
+const SECRET_FILE = 'cluster.secret'
 
-/** Twice what a node asks for at least. */
+/** Length of the cluster secret: twice the minimum that a node requires. */
 const SECRET_BYTES = 32
 
-function readPlan(directory: string, wanted: Partial<Plan>): Result<Plan, Failure> {
-  const path = join(directory, PLAN)
+function readPlan(directory: string, requested: Partial<Plan>): Result<Plan, Failure> {
+  const path = join(directory, PLAN_FILE)
   const plan = parsePlan(readFileSync(path, 'utf8'))
   if (plan === undefined) {
     return err(
@@ -84,7 +84,7 @@ function readPlan(directory: string, wanted: Partial<Plan>): Result<Plan, Failur
     )
   }
   const { nodes, port } = plan
-  const isSame = (wanted.nodes ?? nodes) === nodes && (wanted.port ?? port) === port
+  const isSame = (requested.nodes ?? nodes) === nodes && (requested.port ?? port) === port
   if (isSame) return ok(plan)
   return err(
     badUsage(
@@ -99,22 +99,23 @@ function parsePlan(text: string): Plan | undefined {
   return format === PLAN_FORMAT ? (plan as Plan) : undefined
 }
 
-function makePlan(directory: string, plan: Plan): Result<Plan, Failure> {
+function createPlan(directory: string, plan: Plan): Result<Plan, Failure> {
   makeDirectory(directory)
   const found = readdirSync(directory)
   if (found.length > 0) {
-    const what = found.includes('engine') ? "a standalone node's data" : 'other files'
+    const contents = found.includes('engine') ? "a standalone node's data" : 'other files'
     return err(
       refused(
-        `${directory} holds ${what}, not a cluster`,
+        `${directory} holds ${contents}, not a cluster`,
         'Choose a new directory for the cluster: aether cluster start --data <directory>.',
       ),
     )
   }
-  // Nodes that root starts run each application as a user of its own, which has to reach its files.
+  // Nodes started by root run each application as a separate user, who must be able to traverse
+  // this.
   chmodSync(directory, 0o711)
   const placed = { ...plan, directory: resolve(directory) }
-  writeDurablySync(join(directory, PLAN), planText(placed))
+  writeDurablySync(join(directory, PLAN_FILE), planText(placed))
   return ok(placed)
 }
 
@@ -123,30 +124,36 @@ function planText(plan: Plan): string {
 }
 
 /**
- * The settings contain the full path of the data, which is outdated after the directory was moved
- * or copied. Corrects what the trial wrote, and leaves what its user wrote.
+ * Updates the absolute data paths in the settings after the directory was moved or copied. Only
+ * generated lines are changed, never the user's edits.
  */
-function followMove(directory: string, plan: Plan, nodes: readonly TrialNode[]): void {
+function updateDataPaths(directory: string, plan: Plan, nodes: readonly TrialNode[]): void {
   const { directory: former = directory } = plan
   if (plan.directory === directory) return
   for (const { id, config } of nodes) {
-    const [before, now] = [dataLine(join(former, id)), dataLine(dataOf(config))]
+    const oldLine = dataLine(join(former, id))
+    const newLine = dataLine(dataDirectoryOf(config))
     const lines = readFileSync(config, 'utf8').split('\n')
-    const text = lines.map((line) => (line === before ? now : line)).join('\n')
+    const text = lines.map((line) => (line === oldLine ? newLine : line)).join('\n')
     writeDurablySync(config, text, { mode: statSync(config).mode })
   }
-  // Last, so that the next start continues after an interruption.
-  writeDurablySync(join(directory, PLAN), planText({ ...plan, directory }))
+  // Write the plan last, so that the next start repeats an interrupted update.
+  writeDurablySync(join(directory, PLAN_FILE), planText({ ...plan, directory }))
 }
 
-/** A node must not start empty elsewhere when its data is here. */
-function refuseStray({ id, config }: TrialNode): Failure | undefined {
-  const named = /^data *= *"([^"\\]+)"/m.exec(readFileSync(config, 'utf8'))?.[1]
-  const own = dataOf(config)
-  if (named === undefined || existsSync(named) || !existsSync(own)) return undefined
+/**
+ * Rejects a node whose configured data directory is missing while the trial still holds its data.
+ * The node would otherwise start empty.
+ */
+function checkDataDirectory({ id, config }: TrialNode): Failure | undefined {
+  const configuredData = /^data *= *"([^"\\]+)"/m.exec(readFileSync(config, 'utf8'))?.[1]
+  const trialData = dataDirectoryOf(config)
+  if (configuredData === undefined || existsSync(configuredData) || !existsSync(trialData)) {
+    return undefined
+  }
   return refused(
-    `${id} is configured to use the data directory ${named}, which does not exist. Another data directory was found at ${own}`,
-    `If ${own} holds the node's data, set ${dataLine(own)} in ${config}. Otherwise, move ${own} elsewhere.`,
+    `${id} is configured to use the data directory ${configuredData}, which does not exist. Another data directory was found at ${trialData}`,
+    `If ${trialData} holds the node's data, set ${dataLine(trialData)} in ${config}. Otherwise, move ${trialData} elsewhere.`,
   )
 }
 
@@ -155,9 +162,9 @@ function lastPortOf({ nodes, port }: Plan): number {
 }
 
 function nodesOf(directory: string, { nodes, port }: Plan): readonly TrialNode[] {
-  return Array.from({ length: nodes }, (_, at) => {
-    const id = `n${at + 1}`
-    const httpPort = port + at
+  return Array.from({ length: nodes }, (_, index) => {
+    const id = `n${index + 1}`
+    const httpPort = port + index
     const clusterPort = httpPort + CLUSTER_PORT_OFFSET
     return { id, config: join(directory, `${id}.toml`), httpPort, clusterPort }
   })
@@ -166,29 +173,29 @@ function nodesOf(directory: string, { nodes, port }: Plan): readonly TrialNode[]
 function settingsOf({ id, config, httpPort }: TrialNode, nodes: readonly TrialNode[]): string {
   const peers = nodes.map((node) => `${node.id} = "127.0.0.1:${node.clusterPort}"`)
   return `# One of ${nodes.length} nodes on this machine, generated by aether cluster start.
-${dataLine(dataOf(config))}
+${dataLine(dataDirectoryOf(config))}
 port = ${httpPort}
 request_log = false
 
 [cluster]
 id = "${id}"
-secret_file = "${SECRET}"
+secret_file = "${SECRET_FILE}"
 
 [cluster.peers]
 ${peers.join('\n')}
 `
 }
 
-/** Beside the settings. */
-function dataOf(config: string): string {
+/** Returns a node's data directory, which is next to its settings file. */
+function dataDirectoryOf(config: string): string {
   return config.replace(/\.toml$/, '')
 }
 
 function dataLine(path: string): string {
-  // A path as JSON is a TOML string too.
+  // A JSON string is also a valid TOML string.
   return `data = ${JSON.stringify(path)}`
 }
 
-function writeMissing(path: string, text: string): void {
+function writeIfMissing(path: string, text: string): void {
   if (!existsSync(path)) writeDurablySync(path, text, { mode: 0o600 })
 }

@@ -1,6 +1,6 @@
 /**
- * The package starts a node as soon as it is installed. `cluster join` replaces that node as long as
- * nobody has stored anything on it.
+ * The Linux package starts a node as soon as it is installed. `cluster join` replaces that node if
+ * nothing has been stored on it yet.
  */
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
@@ -22,9 +22,9 @@ import { SettingsFile } from '../../../node/joining/settings-file.ts'
 const SERVICES_REPOSITORY = 'infra'
 
 /**
- * Resolves with a function that stops the node of the systemd unit, if that is a standalone node
- * without artifacts, applications or users. A stopped node is started briefly to find that out.
- * Rejects with an AetherError if the node cannot be queried.
+ * Returns a function that stops the systemd unit's node, if that is a standalone node without
+ * artifacts, applications or users. A stopped node is started briefly for this check. Rejects with
+ * an AetherError if the node cannot be queried.
  */
 export async function stopperOfUnusedNode(
   node: SetUpOptions,
@@ -39,7 +39,7 @@ export async function stopperOfUnusedNode(
   )
   try {
     await systemctl('start')
-    // The unit of an earlier release offers no access.
+    // Units of earlier releases do not provide a local access token.
     const access = readLocalAccess()
     if (access === undefined) return undefined
     const isUnused = await checkUnused(new Server(access.url, access.token, () => {}))
