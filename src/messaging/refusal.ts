@@ -5,5 +5,5 @@ export function refuse(kind: RefusalKind, detail: string): Outcome<never> {
   return err({ kind, detail })
 }
 
-/** The answer of a process that was the owner a moment ago. */
+/** Error returned by a process that has just lost ownership of a blueprint. */
 export const NOT_OWNER = refuse('unavailable', 'The topics are moving to another node: try again.')

@@ -20,25 +20,31 @@ import type { Ownership } from './ownership.ts'
 import type { PeerCall, Peers, Reply } from './peers.http.ts'
 import { NOT_OWNER, refuse } from './refusal.ts'
 
-/** Longer than a takeover, and shorter than the time-outs of clients. */
+/** Maximum wait for an owner: longer than a takeover, and shorter than client timeouts. */
 const OWNER_WAIT_MS = 8_000
 
-/** An owner that refuses may be opening its broker, which no view announces. */
+/**
+ * Retry delays. An owner that rejects a request may still be opening its broker, and no feed update
+ * signals when it is ready.
+ */
 const BACK_OFF = { firstMs: 50, maxMs: 250 }
 
-/** For the owner before to answer the writes that it has begun. */
+/** Grace period in which the previous owner can respond to writes in progress. */
 const HANDOVER_MS = 500
 
-/** By then the cluster has given this process's rows to others. */
-const NODE_AWAY_MS = 500
+/** Time without a node connection after which the cluster has reassigned this process's rows. */
+const NODE_DISCONNECTED_MS = 500
 
-/** The status with which a peer says that it has no open broker for the blueprint. */
+/** HTTP status that a peer returns when it has no open broker for the blueprint. */
 export const MISDIRECTED = 421
 
-/** One owner's time, which ends for all that waits for it when another takes over. */
+/**
+ * Period in which one process owns a blueprint. `ended` aborts the pending requests when another
+ * process takes over.
+ */
 type Tenure = { readonly owner: string; readonly ended: AbortController }
 
-/** Takes requests and connections to the process that owns their blueprint. */
+/** Routes requests and connections to the process that owns their blueprint. */
 export class Router {
   readonly #brokers: Brokers
   readonly #peers: Peers
@@ -46,7 +52,7 @@ export class Router {
   readonly #tenures = new Map<string, Tenure>()
   readonly #changes = new ChangeSignal(systemClock)
   #ownership: Ownership | undefined
-  #isNodeAway = false
+  #isNodeDisconnected = false
 
   constructor(brokers: Brokers, peers: Peers, feed: Feed) {
     this.#brokers = brokers
@@ -54,12 +60,13 @@ export class Router {
     this.#feed = feed
   }
 
-  /** Undefined gives up all blueprints. */
+  /** Applies a new ownership assignment. Passing undefined releases all blueprints. */
   use(ownership: Ownership | undefined): void {
     this.#ownership = ownership
     this.#changes.notify()
-    const own = [...(ownership?.settings ?? [])].filter(([name]) => this.#ownerOf(name) === 'here')
-    this.#brokers.assign({ settings: new Map(own), shares: ownership?.shares ?? [] })
+    const all = [...(ownership?.settings ?? [])]
+    const owned = all.filter(([name]) => this.#ownerOf(name) === 'here')
+    this.#brokers.assign({ settings: new Map(owned), shares: ownership?.shares ?? [] })
     for (const [blueprint, { owner, ended }] of this.#tenures) {
       if (owner === ownerName(this.#ownerOf(blueprint))) continue
       this.#tenures.delete(blueprint)
@@ -67,46 +74,52 @@ export class Router {
     }
   }
 
-  /** Call it several times a second: the feed does not say when the node is lost. */
+  /**
+   * Updates ownership if the node connection was lost or restored. Call it several times a second,
+   * because the feed does not report a lost node.
+   */
   checkNode(): void {
-    const isAway = this.#feed.disconnectedMs > NODE_AWAY_MS
-    if (isAway === this.#isNodeAway) return
-    this.#isNodeAway = isAway
+    const isDisconnected = this.#feed.disconnectedMs > NODE_DISCONNECTED_MS
+    if (isDisconnected === this.#isNodeDisconnected) return
+    this.#isNodeDisconnected = isDisconnected
     this.use(this.#ownership)
   }
 
-  /** Runs an operation of the HTTP interface wherever its owner is. */
-  async call(call: PeerCall, gone: AbortSignal): Promise<Reply> {
+  /** Runs an HTTP API operation on the blueprint's owner, locally or by forwarding it. */
+  async call(call: PeerCall, clientGone: AbortSignal): Promise<Reply> {
     const replied = await this.#withOwner(call.blueprint, async (owner, ended) => {
-      if (gone.aborted) return ok(replyOf(NOT_OWNER))
+      if (clientGone.aborted) return ok(replyOf(NOT_OWNER))
       const replied =
         owner === 'here'
-          ? ok(await this.callHere(call, gone))
-          : await this.#peers.post(owner, call, AbortSignal.any([gone, ended]))
+          ? ok(await this.callHere(call, clientGone))
+          : await this.#peers.post(owner, call, AbortSignal.any([clientGone, ended]))
       return replied.ok && replied.value.status === MISDIRECTED ? NOT_OWNER : replied
     })
     return replied.ok ? replied.value : replyOf(replied)
   }
 
-  /** For a request that a peer has forwarded, which is never forwarded again. */
-  async callHere({ blueprint, path, body }: PeerCall, gone: AbortSignal): Promise<Reply> {
+  /**
+   * Runs an operation in this process. Never forwards it, so it also serves requests from peers.
+   */
+  async callHere({ blueprint, path, body }: PeerCall, clientGone: AbortSignal): Promise<Reply> {
     const misdirected = { ...replyOf(NOT_OWNER), status: MISDIRECTED }
     if (this.#ownerOf(blueprint) !== 'here') return misdirected
     if (path === PURGE_PATH) return replyOf(done(await this.#brokers.purge(blueprint)))
     const ended = this.#tenureOf(blueprint)
-    const broker = await until(ended, this.#brokers.get(blueprint), NOT_OWNER)
+    const broker = await raceAbort(ended, this.#brokers.get(blueprint), NOT_OWNER)
     if (!broker.ok) return misdirected
     const input = parseBody(body)
     if (!input.ok) return replyOf(input)
-    const running = runOperation(broker.value, path, input.value, callerOf(gone, broker.value))
-    return replyOf(await until<Answer>(ended, running, MOVED))
+    const caller = callerOf(clientGone, broker.value)
+    const running = runOperation(broker.value, path, input.value, caller)
+    return replyOf(await raceAbort<Answer>(ended, running, MOVED))
   }
 
-  /** As `Gateway.route`. A tunnel is destroyed when its other end is no longer the owner. */
+  /** Implements `Gateway.route`. A tunnel is destroyed when its remote end loses ownership. */
   route(blueprint: string, note: string): Promise<Outcome<Route>> {
     return this.#withOwner<Route>(blueprint, async (owner, ended) => {
       if (owner === 'here') {
-        const broker = await until(ended, this.#brokers.get(blueprint), NOT_OWNER)
+        const broker = await raceAbort(ended, this.#brokers.get(blueprint), NOT_OWNER)
         return broker.ok ? ok({ kind: 'local', broker: broker.value }) : broker
       }
       const tunnel = await this.#peers.tunnel(owner, blueprint, note, ended)
@@ -118,23 +131,23 @@ export class Router {
     })
   }
 
-  /** Repeats `attempt` while it finds no owner. */
+  /** Runs `attempt` against the current owner, and retries while the owner is unavailable. */
   async #withOwner<T>(
     blueprint: string,
     attempt: (owner: 'here' | Peer, ended: AbortSignal) => Promise<Outcome<T>>,
   ): Promise<Outcome<T>> {
-    const untilMs = performance.now() + OWNER_WAIT_MS
+    const deadlineMs = performance.now() + OWNER_WAIT_MS
     for (let failures = 1; ; failures++) {
       const owner = this.#ownerOf(blueprint)
       const outcome = owner ? await attempt(owner, this.#tenureOf(blueprint)) : NOT_OWNER
       if (outcome.ok || outcome.error.kind !== 'unavailable') return outcome
-      if (this.#ownership === undefined || performance.now() > untilMs) return outcome
+      if (this.#ownership === undefined || performance.now() > deadlineMs) return outcome
       await this.#changes.next(backOffMs(BACK_OFF, failures))
     }
   }
 
   #ownerOf(blueprint: string): 'here' | Peer | undefined {
-    return this.#ownership?.ownerOf(blueprint, this.#isNodeAway)
+    return this.#ownership?.ownerOf(blueprint, this.#isNodeDisconnected)
   }
 
   #tenureOf(blueprint: string): AbortSignal {
@@ -151,22 +164,25 @@ function ownerName(owner: 'here' | Peer | undefined): string {
   return typeof owner === 'object' ? owner.boot : `${owner}`
 }
 
-/** A write waits for a node that is away, but its client should ask the next owner. */
-async function until<T>(ended: AbortSignal, work: Promise<T>, otherwise: T): Promise<T> {
+/**
+ * Resolves with the result of `work`, or with `fallback` once `ended` aborts. A write blocks while
+ * the node is disconnected, but its client should retry with the next owner.
+ */
+async function raceAbort<T>(ended: AbortSignal, work: Promise<T>, fallback: T): Promise<T> {
   const { promise, resolve, reject } = Promise.withResolvers<T>()
-  using _listening = addAbortListener(ended, () => resolve(otherwise))
+  using _listening = addAbortListener(ended, () => resolve(fallback))
   work.then(resolve, reject)
   return await promise
 }
 
-/** A long poll ends when its client is gone, and when its broker is. */
-function callerOf(gone: AbortSignal, broker: BlueprintBroker): Caller {
+/** Creates a `Caller` that ends a long poll when the client disconnects or the broker closes. */
+function callerOf(clientGone: AbortSignal, broker: BlueprintBroker): Caller {
   return {
     get isGone() {
-      return gone.aborted || broker.isClosed
+      return clientGone.aborted || broker.isClosed
     },
     onGone(listener) {
-      const listening = addAbortListener(gone, listener)
+      const listening = addAbortListener(clientGone, listener)
       const unsubscribe = broker.onClose(listener)
       return () => {
         listening[Symbol.dispose]()

@@ -1,8 +1,11 @@
-/** Which blueprint shares what with which: `share = "orders:billing, orders:audit"`. */
+/**
+ * Permission for the blueprint `user` to use the topic `name` of the blueprint `owner`. The owner
+ * declares it with a setting such as `share = "orders:billing, orders:audit"`.
+ */
 
 export type Share = { readonly owner: string; readonly name: string; readonly user: string }
 
-/** The shares among these blueprints, and the entries of their settings that are malformed. */
+/** Parses the `share` settings of these blueprints into valid shares and malformed entries. */
 export function sharesOf(settings: ReadonlyMap<string, { readonly share?: string | undefined }>) {
   const shares: Share[] = []
   const malformed: { readonly blueprint: string; readonly entry: string }[] = []
@@ -17,8 +20,8 @@ export function sharesOf(settings: ReadonlyMap<string, { readonly share?: string
 }
 
 /**
- * The name by which a blueprint's topics are placed. It is the same for all blueprints that shares
- * connect, so a shared topic is always in the process of those that use it.
+ * Returns the key that decides where a blueprint's topics are placed. Blueprints connected by
+ * shares get the same key, so a shared topic is always in the same process as its users' topics.
  */
 export function placementKeyOf(blueprint: string, shares: readonly Share[]): string {
   const connected = new Set([blueprint])

@@ -12,30 +12,33 @@ import { NOT_OWNER } from './refusal.ts'
 import { describeConfig, settingsOf, type TopicConfig, type TopicSettings } from './topic-config.ts'
 import { HOURLY_MS } from './warnings.ts'
 
-/** Logs that are opened at a time, so that their writes share syncs. */
-const OPENING_MAX = 32
+/** Number of logs opened concurrently, so that their writes share disk syncs. */
+const OPEN_CONCURRENCY = 32
 
-/** A queue that has filled the quota must still get rid of messages that fail, by copying them. */
+/**
+ * Quota multiplier for dead letters. A queue that has filled the quota must still be able to move
+ * failed messages out, which copies them.
+ */
 const DEAD_LETTER_QUOTA_FACTOR = 2
 
 /**
- * A stream has its own name. Kafka allows no colon in one, so the other logs are called
- * `queue:<name>`, `topic:<name>`, and `dead:…` for dead letters.
+ * Stored definition of a topic. A stream uses its own name. Kafka forbids colons in topic names, so
+ * other logs are named `queue:<name>`, `topic:<name>`, and `dead:…` for dead letters.
  */
 export type TopicRecord = {
   readonly name: string
   readonly id: string
   readonly partitions: number
   readonly config: TopicConfig
-  /** The topic's logs are still to be deleted. */
+  /** Set on a deleted topic whose logs have not been removed yet. */
   readonly isDeleted?: true
 }
 
-/** What a topic needs of its blueprint. */
+/** Interface through which a topic uses its blueprint. */
 export type TopicOwner = Omit<LogOwner, 'batchBytesMax' | 'admit'> & {
   readonly blueprint: string
   readonly settings: BlueprintSettings
-  /** Counts the bytes, and refuses beyond that many times the quota. */
+  /** Adds the bytes to the usage, or fails if that would exceed `quotaFactor` times the quota. */
   admit(sizeBytes: number, quotaFactor: number): Outcome<void>
 }
 
@@ -44,11 +47,12 @@ export class StoredTopic implements LogOwner {
   readonly logs: Log[] = []
   readonly #stores: Stores
   readonly #owner: TopicOwner
-  /** Messages that the retention has deleted since the last entry in the audit log. */
+  /** Number of messages deleted by retention since the last audit log entry. */
   #expiredCount = 0
   #auditedMs = Number.NEGATIVE_INFINITY
   #record: TopicRecord
-  #settings: { readonly of: BlueprintSettings; readonly value: TopicSettings } | undefined
+  /** Cached topic settings, with the blueprint settings from which they were derived. */
+  #settings: { readonly source: BlueprintSettings; readonly value: TopicSettings } | undefined
 
   constructor(stores: Stores, owner: TopicOwner, record: TopicRecord) {
     this.#stores = stores
@@ -61,13 +65,14 @@ export class StoredTopic implements LogOwner {
   }
 
   get settings(): TopicSettings {
-    const of = this.#owner.settings
-    if (this.#settings?.of !== of)
-      this.#settings = { of, value: settingsOf(this.record.config, of) }
+    const source = this.#owner.settings
+    if (this.#settings?.source !== source) {
+      this.#settings = { source, value: settingsOf(this.record.config, source) }
+    }
     return this.#settings.value
   }
 
-  /** A dead letter is its message and some headers. */
+  /** Batch size limit. Dead letters are exempt, since they add headers to the original message. */
   get batchBytesMax(): number {
     return this.#holdsDeadLetters ? Number.POSITIVE_INFINITY : this.settings.batchBytesMax
   }
@@ -112,20 +117,23 @@ export class StoredTopic implements LogOwner {
     }
   }
 
-  /** Takes a record that is stored, and opens the logs that it adds. */
+  /** Applies a record that is already stored, and opens the logs of any new partitions. */
   async use(record: TopicRecord): Promise<Outcome<void>> {
     this.#record = record
     this.#settings = undefined
     const names = logNamesOf(record).slice(this.logs.length)
     const opened: Outcome<Log>[] = []
-    await concurrently(names.entries(), OPENING_MAX, async ([at, name]) => {
+    await concurrently(names.entries(), OPEN_CONCURRENCY, async ([at, name]) => {
       opened[at] = this.isClosed ? NOT_OWNER : await Log.open(this.#stores, this, name)
       if (!opened[at].ok) this.close(opened[at].error.detail)
     })
     const logs = opened.flatMap((log) => (log.ok ? log.value : []))
-    if (!this.isClosed) this.logs.push(...logs)
-    else for (const log of logs) void log.close()
-    return this.isClosed ? NOT_OWNER : ok(undefined)
+    if (this.isClosed) {
+      for (const log of logs) void log.close()
+      return NOT_OWNER
+    }
+    this.logs.push(...logs)
+    return ok(undefined)
   }
 
   async closeLogs(): Promise<void> {
@@ -142,12 +150,13 @@ export class StoredTopic implements LogOwner {
       await log.deleteBefore(offset)
       this.#expiredCount += log.startOffset - before
     }
-    // A busy topic loses messages all the time, and must not flood the audit log.
+    // Audit at most hourly: a busy topic expires messages constantly, and would flood the log.
     if (this.#stores.timers.nowMs() - this.#auditedMs >= HOURLY_MS) this.#auditExpired()
   }
 
   async compact(): Promise<void> {
-    for (const log of this.settings.isCompacted ? this.logs : []) {
+    if (!this.settings.isCompacted) return
+    for (const log of this.logs) {
       const compacted = await compact(this.#stores, log, this.settings)
       if (compacted.ok || compacted.error.kind !== 'corrupt') continue
       const fields = { topic: this.record.name, ...compacted.error }
@@ -163,16 +172,19 @@ export class StoredTopic implements LogOwner {
     this.#auditedMs = this.#stores.timers.nowMs()
   }
 
-  /** Kafka has no such default, so its users count on `retention.ms` alone. */
+  /**
+   * Warns if the default size limit is what deletes messages. Kafka has no such default, so its
+   * users expect only `retention.ms` to apply.
+   */
   #warnOfDefaultSize(): void {
     const { blueprint, settings } = this.#owner
     if ((this.record.config['retention.bytes'] ?? settings.retentionBytes) !== undefined) return
-    const what =
+    const problem =
       'deleting the oldest messages, because a partition has reached the default limit of 1 GB'
-    const next =
+    const remedy =
       'to keep more, set retention.bytes on the topic, or retention_bytes in the blueprint'
     const fields = { blueprint, topic: this.record.name }
-    this.#stores.warnings.warn(fields, `${what}: ${next}`, HOURLY_MS)
+    this.#stores.warnings.warn(fields, `${problem}: ${remedy}`, HOURLY_MS)
   }
 
   get #holdsDeadLetters(): boolean {
@@ -180,7 +192,7 @@ export class StoredTopic implements LogOwner {
   }
 }
 
-/** The partition keys of a topic's logs. */
+/** Returns the map partition keys of a topic's logs. */
 export function logNamesOf({ id, partitions }: TopicRecord): string[] {
   return Array.from({ length: partitions }, (_, index) => `log/${id}/${index}`)
 }

@@ -1,4 +1,4 @@
-/** The configuration of a topic, under Kafka's names. */
+/** Topic configuration, using Kafka's setting names. */
 import { ok } from '../base/result.ts'
 import { suggestion } from '../slice/index.ts'
 import {
@@ -14,24 +14,27 @@ import type { Retention } from './log/retention.ts'
 import { refuse } from './refusal.ts'
 import { HONOURED, RULES, WITHOUT_EFFECT } from './topic-rules.ts'
 
-/** The entries that were set. */
+/** Settings that were explicitly set on a topic. */
 export type TopicConfig = Readonly<Record<string, string>>
 
-/** Infinity where there is no limit. */
+/** Effective settings of a topic. A limit that does not apply is Infinity. */
 export type TopicSettings = Retention &
   CompactionSettings & {
     readonly isCompacted: boolean
     readonly batchBytesMax: number
     readonly unpackedRecordBytesMax: number
-    /** How far a record's timestamp may be before and after the time of its arrival. */
+    /** Maximum time by which a record's timestamp may precede or follow its arrival. */
     readonly timestampBeforeMs: number
     readonly timestampAfterMs: number
   }
 
-/** The retained size of a partition, so that a forgotten topic does not take the whole quota. */
+/** Default size limit per partition, so that a forgotten topic cannot use up the whole quota. */
 const RETENTION_BYTES_DEFAULT = 1_024 ** 3
 
-/** Resetting a setting that does not exist succeeds: MirrorMaker resets all that its source has. */
+/**
+ * Validates and applies `changes`, where null resets a setting. Resetting an unknown setting
+ * succeeds, because MirrorMaker resets every setting that its source cluster has.
+ */
 export function changeConfig(config: TopicConfig, changes: ConfigChanges): Outcome<TopicConfig> {
   const changed = new Map(Object.entries(config))
   for (const [name, value] of Object.entries(changes)) {
@@ -48,15 +51,18 @@ export function changeConfig(config: TopicConfig, changes: ConfigChanges): Outco
   return ok(Object.fromEntries(changed))
 }
 
-/** What `changeConfig` accepts of these changes, but does not do as Kafka would. */
+/** Returns warnings for changes that `changeConfig` accepts, but does not apply as Kafka would. */
 export function warningsAbout(changes: ConfigChanges): string[] {
   const warnings: string[] = []
   if (Number(changes['max.message.bytes']) > BATCH_BYTES_MAX) {
     const limit = `max.message.bytes is set to ${BATCH_BYTES_MAX}, the most that Aether supports`
     warnings.push(`${limit}, and not to ${changes['max.message.bytes']}.`)
   }
-  const idle = Object.keys(WITHOUT_EFFECT).filter((name) => typeof changes[name] === 'string')
-  if (idle.length > 0) warnings.push(`These settings have no effect in Aether: ${idle.join(', ')}.`)
+  const ineffective = Object.keys(WITHOUT_EFFECT).filter(
+    (name) => typeof changes[name] === 'string',
+  )
+  if (ineffective.length > 0)
+    warnings.push(`These settings have no effect in Aether: ${ineffective.join(', ')}.`)
   return warnings
 }
 
@@ -69,9 +75,9 @@ export function describeConfig(config: TopicConfig, blueprint: BlueprintSettings
 export function settingsOf(config: TopicConfig, blueprint: BlueprintSettings): TopicSettings {
   const all = withDefaults(config, blueprint)
   const policy = all['cleanup.policy'] ?? ''
-  const limit = (name: string, otherwise = Infinity) => {
+  const limit = (name: string, fallback = Infinity) => {
     const value = Number(all[name])
-    return value >= 0 ? value : otherwise
+    return value >= 0 ? value : fallback
   }
   const retention = (name: string) => (policy.includes('delete') ? limit(name) : Infinity)
   const differenceMs = limit('message.timestamp.difference.max.ms')
@@ -91,7 +97,7 @@ export function settingsOf(config: TopicConfig, blueprint: BlueprintSettings): T
   }
 }
 
-/** The value to store. */
+/** Validates a setting, and returns the value to store. */
 function checkValue(name: string, value: string): Outcome<string> {
   const rule = RULES.get(name)
   if (rule === undefined) {
@@ -101,17 +107,21 @@ function checkValue(name: string, value: string): Outcome<string> {
     return refuse('invalid-config', `Unknown topic setting '${name}'${hint}`)
   }
   if (!rule.isValid(value)) return refuse('invalid-config', `${name} must be ${rule.expected}.`)
-  // Spring only logs a refusal, and the first message then creates the topic with the defaults.
+  // Clamp the value instead of rejecting it. Spring would only log the error, and the first message
+  // would then create the topic with default settings.
   const isTooLarge = name === 'max.message.bytes' && Number(value) > BATCH_BYTES_MAX
   return ok(isTooLarge ? `${BATCH_BYTES_MAX}` : value)
 }
 
-/** As in Kafka, only a size that somebody has set limits a topic that is kept for ever. */
+/**
+ * Fills in the defaults. As in Kafka, a topic with unlimited retention time has no size limit
+ * unless one is set explicitly.
+ */
 function withDefaults(config: TopicConfig, blueprint: BlueprintSettings): TopicConfig {
   const retentionMs = Number(config['retention.ms'] ?? blueprint.retention)
-  // Applications also say "for ever" with Java's Long.MAX_VALUE.
-  const isKeptForEver = retentionMs < 0 || retentionMs >= Number.MAX_SAFE_INTEGER
-  const { retentionBytes = isKeptForEver ? -1 : RETENTION_BYTES_DEFAULT } = blueprint
+  // Applications also use Java's Long.MAX_VALUE to mean "forever".
+  const isKeptForever = retentionMs < 0 || retentionMs >= Number.MAX_SAFE_INTEGER
+  const { retentionBytes = isKeptForever ? -1 : RETENTION_BYTES_DEFAULT } = blueprint
   return {
     'cleanup.policy': 'delete',
     'retention.ms': `${blueprint.retention}`,

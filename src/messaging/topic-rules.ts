@@ -1,8 +1,8 @@
-/** The settings that Kafka's topics have, and the values that each takes. */
+/** Kafka's topic settings, and the valid values of each. */
 
 export type Rule = {
   readonly type: 'boolean' | 'string' | 'int' | 'long' | 'double' | 'list'
-  /** Completes "must be". */
+  /** Description of the valid values, which follows "must be" in error messages. */
   readonly expected: string
   isValid(value: string): boolean
 }
@@ -10,7 +10,10 @@ export type Rule = {
 const INT_MAX = 2n ** 31n - 1n
 const LONG_MAX = 2n ** 63n - 1n
 
-/** Longer than any word that Kafka takes; a list of replicas has a few for each partition. */
+/**
+ * Length limit of text values. It exceeds any Kafka keyword, and leaves room for replica lists,
+ * which have a few entries per partition.
+ */
 const TEXT_LENGTH_MAX = 4_096
 
 const BOOLEAN: Rule = {
@@ -25,7 +28,7 @@ const TEXT: Rule = {
   isValid: (value) => value.length <= TEXT_LENGTH_MAX,
 }
 
-/** The settings that do here what Kafka's documentation says. */
+/** Settings that behave as Kafka documents them. */
 export const HONOURED: Readonly<Record<string, Rule>> = {
   'cleanup.policy': {
     type: 'list',
@@ -56,8 +59,8 @@ export const HONOURED: Readonly<Record<string, Rule>> = {
 }
 
 /**
- * These tune Kafka's files, replication and tiered storage, and change no message. Applications and
- * MirrorMaker set them, so they are kept and shown, with a warning.
+ * Settings that tune Kafka's files, replication and tiered storage, and do not affect messages.
+ * Applications and MirrorMaker set them, so they are stored and shown, with a warning.
  */
 export const WITHOUT_EFFECT: Readonly<Record<string, Rule>> = {
   'compression.type': oneOf('producer', 'uncompressed', 'gzip', 'snappy', 'lz4', 'zstd'),

@@ -1,15 +1,17 @@
-/** The header of a record batch in Kafka's format 2, in which all messages are stored. */
+/** Header of a record batch in Kafka's format 2, in which all messages are stored. */
 import { COMPRESSIONS, type Compression } from './compression.ts'
 
 export type BatchHeader = {
   readonly baseOffset: number
-  /** Compaction keeps it, so there may be fewer records than offsets. */
+  /**
+   * Last offset of the batch. Compaction preserves it, so there may be fewer records than offsets.
+   */
   readonly lastOffset: number
   readonly recordCount: number
-  /** The size of the whole batch. */
+  /** Size of the whole batch, including the header. */
   readonly sizeBytes: number
   readonly maxTimestampMs: number
-  /** -1 unless the producer is idempotent. */
+  /** Producer id, or -1 if the producer is not idempotent. */
   readonly producerId: number
   readonly producerEpoch: number
   readonly baseSequence: number
@@ -18,7 +20,10 @@ export type BatchHeader = {
 
 export const BATCH_HEADER_BYTES = 61
 
-/** Where each field begins. The length counts from `leaderEpoch`, the CRC from `attributes`. */
+/**
+ * Byte offset of each header field. The `length` field counts the bytes from `leaderEpoch` on, and
+ * the CRC covers the bytes from `attributes` on.
+ */
 export const FIELD_AT = {
   baseOffset: 0,
   length: 8,
@@ -35,12 +40,15 @@ export const FIELD_AT = {
   recordCount: 57,
 } as const
 
-/** The bits of the attributes. */
+/** Bit masks for the `attributes` field. */
 export const ATTRIBUTE = { compression: 7, appendTime: 8, transactional: 16, control: 32 } as const
 
 export const MAGIC = 2
 
-/** The header of the batch that begins at `at`, and has been validated or built here. */
+/**
+ * Parses the header of the batch that starts at `at`. The batch must have been validated, or built
+ * by this service.
+ */
 export function batchHeader(bytes: Uint8Array, at = 0): BatchHeader {
   const view = headerView(bytes, at)
   const baseOffset = getInt64(view, FIELD_AT.baseOffset)
@@ -57,7 +65,7 @@ export function batchHeader(bytes: Uint8Array, at = 0): BatchHeader {
   }
 }
 
-/** Views of the batches that follow each other in `bytes`. One that is cut off is left out. */
+/** Splits `bytes` into consecutive batches, without copying. Omits a truncated last batch. */
 export function splitBatches(bytes: Uint8Array): Uint8Array[] {
   const batches: Uint8Array[] = []
   for (let at = 0; at + BATCH_HEADER_BYTES <= bytes.length; ) {
@@ -69,7 +77,7 @@ export function splitBatches(bytes: Uint8Array): Uint8Array[] {
   return batches
 }
 
-/** Changes `batch` in place. The CRC does not cover the base offset. */
+/** Sets the base offset in place. The CRC does not cover this field, so it stays valid. */
 export function setBaseOffset(batch: Uint8Array, offset: number): void {
   setInt64(headerView(batch), FIELD_AT.baseOffset, offset)
 }

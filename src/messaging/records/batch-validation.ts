@@ -16,7 +16,9 @@ import { checksumOf } from './record-batch.ts'
 import { MalformedError, WireReader } from './wire-reader.ts'
 
 export type BatchRefusal = {
-  /** `corrupt` may be damage on the way, and is worth another attempt; the others are not. */
+  /**
+   * Reason for the rejection. Only `corrupt` is worth a retry, since it may mean damage in transit.
+   */
   readonly kind: 'corrupt' | 'invalid' | 'too-large' | 'timestamp' | 'transactional'
   readonly message: string
 }
@@ -24,12 +26,15 @@ export type BatchRefusal = {
 export type BatchRules = {
   readonly requireKeys?: boolean
   readonly bytesMax?: number | undefined
-  /** The largest size of each record of a compressed batch. */
+  /** Maximum uncompressed size of each record in a compressed batch. */
   readonly unpackedRecordBytesMax?: number
-  /** The range of the records' timestamps. */
+  /** Allowed range of record timestamps. */
   readonly earliestMs?: number
   readonly latestMs?: number
-  /** Shared by the batches of one request; is reduced by what this one unpacks to. */
+  /**
+   * Decompression budget that all batches of a request share. Validating a batch subtracts its
+   * uncompressed size.
+   */
   readonly budget?: { unpackedBytes: number }
 }
 
@@ -42,9 +47,9 @@ const TIMESTAMP_OUT_OF_RANGE: BatchRefusal = {
 }
 
 /**
- * Checks that `bytes` from a producer are exactly one batch, every record of which any consumer can
- * read. Corrects in place what a broker decides: the leader epoch, and the latest timestamp, which
- * some clients leave out.
+ * Checks that `bytes` from a producer contain exactly one batch, and that any consumer can read
+ * every record in it. Overwrites in place the fields that a broker controls: the leader epoch, and
+ * the maximum timestamp, which some clients leave unset.
  */
 export function validateBatch(
   bytes: Uint8Array,
@@ -57,16 +62,16 @@ export function validateBatch(
     budget = { unpackedBytes: Infinity },
   }: BatchRules = {},
 ): Result<BatchHeader, BatchRefusal> {
-  const refusal = refuseHeader(bytes, bytesMax)
+  const refusal = checkHeader(bytes, bytesMax)
   if (refusal !== undefined) return err(refusal)
   if (budget.unpackedBytes <= 0) {
     return err({ kind: 'too-large', message: 'the uncompressed request is too large' })
   }
   const { compression, recordCount } = batchHeader(bytes)
   const recordBytesMax = compression === 'none' ? Infinity : unpackedRecordBytesMax
-  let deltas: Deltas
+  let deltas: TimestampDeltas
   try {
-    // A batch that cannot be unpacked may have cost as much as the largest.
+    // Charge the maximum up front, since a failed decompression may have cost that much.
     budget.unpackedBytes -= UNPACKED_BYTES_MAX
     const records = decompress(compression, bytes.subarray(BATCH_HEADER_BYTES))
     budget.unpackedBytes += UNPACKED_BYTES_MAX - records.length
@@ -91,7 +96,7 @@ export function validateBatch(
   return ok(batchHeader(bytes))
 }
 
-function refuseHeader(bytes: Uint8Array, bytesMax: number): BatchRefusal | undefined {
+function checkHeader(bytes: Uint8Array, bytesMax: number): BatchRefusal | undefined {
   if (bytes.length > bytesMax) {
     const message = `the batch has ${bytes.length} bytes, but max.message.bytes is ${bytesMax}`
     return { kind: 'too-large', message }
@@ -125,15 +130,15 @@ function refuseHeader(bytes: Uint8Array, bytesMax: number): BatchRefusal | undef
   return undefined
 }
 
-/** The smallest and the largest timestamp delta of a batch. */
-type Deltas = { earliestMs: number; latestMs: number }
+/** Smallest and largest timestamp delta in a batch. */
+type TimestampDeltas = { earliestMs: number; latestMs: number }
 
-/** Walks through the records without building them. */
+/** Validates the records without decoding them into objects. Throws a `MalformedError`. */
 function checkRecords(
   reader: WireReader,
   recordCount: number,
   { requireKeys, recordBytesMax }: { requireKeys: boolean; recordBytesMax: number },
-): Deltas {
+): TimestampDeltas {
   const deltas = { earliestMs: Infinity, latestMs: -Infinity }
   for (let index = 0; index < recordCount; index++) {
     const sizeBytes = reader.varint()
@@ -163,7 +168,7 @@ function checkRecords(
   return deltas
 }
 
-/** Gives whether the field is there. */
+/** Skips a nullable field, and reports whether it was non-null. */
 function skipNullable(reader: WireReader): boolean {
   const size = reader.varint()
   if (size !== -1) reader.skip(size)

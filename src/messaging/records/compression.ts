@@ -3,14 +3,14 @@ import { lz4Compress, snappyCompress } from '@platformatic/wasm-utils/bundled'
 import { decodeLz4, decodeSnappy, OutputLimitError } from './lz-decoders.ts'
 import { MalformedError } from './wire-reader.ts'
 
-/** In the order of their numbers in a batch's attributes. */
+/** Compression codecs, indexed by their id in a batch's attributes. */
 export const COMPRESSIONS = ['none', 'gzip', 'snappy', 'lz4', 'zstd'] as const
 
 export type Compression = (typeof COMPRESSIONS)[number]
 
 /**
- * What the records of one batch may take uncompressed. Clients build at most 1 MiB by default; a
- * batch of that size could otherwise unpack to a gigabyte.
+ * Maximum uncompressed size of a batch's records. Clients build batches of at most 1 MiB by
+ * default, but without a limit such a batch could expand to a gigabyte.
  */
 export const UNPACKED_BYTES_MAX = 16 * 1024 * 1024
 
@@ -29,23 +29,26 @@ export function compress(compression: Compression, bytes: Uint8Array): Uint8Arra
   }
 }
 
-/** Throws a `MalformedError`, or an `OutputLimitError` beyond `UNPACKED_BYTES_MAX`. */
+/**
+ * Decompresses `bytes`. Throws a `MalformedError` for invalid input, and an `OutputLimitError` if
+ * the output exceeds `UNPACKED_BYTES_MAX`.
+ */
 export function decompress(compression: Compression, bytes: Uint8Array): Uint8Array {
   switch (compression) {
     case 'none':
       return bytes
     case 'gzip':
-      return withZlib(gunzipSync, bytes)
+      return decompressWithZlib(gunzipSync, bytes)
     case 'snappy':
       return decodeSnappy(bytes, UNPACKED_BYTES_MAX)
     case 'lz4':
       return decodeLz4(bytes, UNPACKED_BYTES_MAX)
     case 'zstd':
-      return withZlib(zstdDecompressSync, bytes)
+      return decompressWithZlib(zstdDecompressSync, bytes)
   }
 }
 
-function withZlib(
+function decompressWithZlib(
   decode: (bytes: Uint8Array, options: { maxOutputLength: number }) => Uint8Array,
   bytes: Uint8Array,
 ): Uint8Array {
@@ -57,7 +60,10 @@ function withZlib(
   }
 }
 
-/** The package's types ask for a `Buffer`, but it copies from any `Uint8Array`. */
+/**
+ * Casts `bytes` for the compression package, which declares a `Buffer` parameter but copies from
+ * any `Uint8Array`.
+ */
 function asBuffer(bytes: Uint8Array): Parameters<typeof lz4Compress>[0] {
   return bytes as Parameters<typeof lz4Compress>[0]
 }

@@ -1,22 +1,22 @@
 /**
- * Decoders of LZ4 frames and Snappy for bytes from outside. Those of `@platformatic/wasm-utils`
- * have no limit of output, and abort on damaged input without freeing their memory.
+ * LZ4 frame and Snappy decoders for untrusted input. The decoders in `@platformatic/wasm-utils`
+ * have no output limit, and abort on corrupt input without freeing their memory.
  */
 import { MalformedError, WireReader } from './wire-reader.ts'
 
-/** The decompressed bytes would be more than was allowed. */
+/** Error thrown when decompressed data would exceed the size limit. */
 export class OutputLimitError extends Error {}
 
-/** Decodes one frame. Its checksums are skipped: the CRC of the batch covers the same bytes. */
+/** Decodes one LZ4 frame. Ignores its checksums, since the batch CRC covers the same bytes. */
 export function decodeLz4(bytes: Uint8Array, bytesMax: number): Uint8Array {
   const input = new WireReader(bytes)
-  const output = new Output(bytes.length, bytesMax)
-  if (littleEndian(input, 4) !== LZ4_MAGIC) throw new MalformedError('not an LZ4 frame')
+  const output = new OutputBuffer(bytes.length, bytesMax)
+  if (readLittleEndian(input, 4) !== LZ4_MAGIC) throw new MalformedError('not an LZ4 frame')
   const flags = input.int8()
   if (flags & LZ4_FLAG.dictionary)
     throw new MalformedError('LZ4 frames with a dictionary are not supported')
   input.skip(flags & LZ4_FLAG.contentSize ? 10 : 2)
-  for (let size = littleEndian(input, 4); size !== 0; size = littleEndian(input, 4)) {
+  for (let size = readLittleEndian(input, 4); size !== 0; size = readLittleEndian(input, 4)) {
     if (size >= LZ4_UNCOMPRESSED) output.literal(input.bytes(size - LZ4_UNCOMPRESSED))
     else decodeLz4Block(new WireReader(input.bytes(size)), output)
     if (flags & LZ4_FLAG.blockChecksum) input.skip(4)
@@ -27,7 +27,7 @@ export function decodeLz4(bytes: Uint8Array, bytesMax: number): Uint8Array {
 /** Decodes raw Snappy, as librdkafka writes it, or the blocks of snappy-java. */
 export function decodeSnappy(bytes: Uint8Array, bytesMax: number): Uint8Array {
   const input = new WireReader(bytes)
-  const output = new Output(bytes.length, bytesMax)
+  const output = new OutputBuffer(bytes.length, bytesMax)
   if (SNAPPY_JAVA_MAGIC.every((byte, index) => bytes[index] === byte)) {
     input.skip(SNAPPY_JAVA_HEADER_BYTES)
     while (input.remaining > 0) {
@@ -47,45 +47,52 @@ const LZ4_MATCH_MIN = 4
 const SNAPPY_JAVA_MAGIC = [0x82, 0x53, 0x4e, 0x41, 0x50, 0x50, 0x59, 0]
 const SNAPPY_JAVA_HEADER_BYTES = 16
 
-function decodeLz4Block(input: WireReader, output: Output): void {
+/** Snappy element types. A copy stores its distance in 1, 2 or (type 3) 4 bytes after the tag. */
+const SNAPPY_ELEMENT = { literal: 0, copy1: 1, copy2: 2 }
+
+function decodeLz4Block(input: WireReader, output: OutputBuffer): void {
   while (true) {
-    const token = littleEndian(input, 1)
-    output.literal(input.bytes(lz4Length(input, token >> 4)))
+    const token = readLittleEndian(input, 1)
+    output.literal(input.bytes(readLz4Length(input, token >> 4)))
     if (input.remaining === 0) return
-    const distance = littleEndian(input, 2)
-    output.repeat(distance, lz4Length(input, token & 15) + LZ4_MATCH_MIN)
+    const distance = readLittleEndian(input, 2)
+    output.repeat(distance, readLz4Length(input, token & 15) + LZ4_MATCH_MIN)
   }
 }
 
-function lz4Length(input: WireReader, nibble: number): number {
+function readLz4Length(input: WireReader, nibble: number): number {
   let length = nibble
-  for (let more = nibble === 15; more; ) {
-    const byte = littleEndian(input, 1)
+  for (let hasMore = nibble === 15; hasMore; ) {
+    const byte = readLittleEndian(input, 1)
     length += byte
-    more = byte === 255
+    hasMore = byte === 255
   }
   return length
 }
 
-function decodeSnappyBlock(input: WireReader, output: Output): void {
+function decodeSnappyBlock(input: WireReader, output: OutputBuffer): void {
   const end = output.size + input.unsignedVarint()
   while (input.remaining > 0) {
-    const tag = littleEndian(input, 1)
+    const tag = readLittleEndian(input, 1)
     const kind = tag & 3
     const upper = tag >> 2
-    if (kind === 0) {
-      output.literal(input.bytes(1 + (upper < 60 ? upper : littleEndian(input, upper - 59))))
-    } else if (kind === 1) {
-      output.repeat((upper >> 3) * 256 + littleEndian(input, 1), 4 + (upper & 7))
+    if (kind === SNAPPY_ELEMENT.literal) {
+      // Values from 60 to 63 mean that the length follows in 1 to 4 bytes.
+      const length = 1 + (upper < 60 ? upper : readLittleEndian(input, upper - 59))
+      output.literal(input.bytes(length))
+    } else if (kind === SNAPPY_ELEMENT.copy1) {
+      const distance = (upper >> 3) * 256 + readLittleEndian(input, 1)
+      output.repeat(distance, 4 + (upper & 7))
     } else {
-      output.repeat(littleEndian(input, kind === 2 ? 2 : 4), 1 + upper)
+      const distance = readLittleEndian(input, kind === SNAPPY_ELEMENT.copy2 ? 2 : 4)
+      output.repeat(distance, 1 + upper)
     }
   }
   if (output.size !== end)
     throw new MalformedError('a Snappy block does not match its declared size')
 }
 
-function littleEndian(input: WireReader, size: number): number {
+function readLittleEndian(input: WireReader, size: number): number {
   let value = 0
   for (let index = 0, factor = 1; index < size; index++, factor *= 256) {
     value += (input.int8() & 0xff) * factor
@@ -93,7 +100,7 @@ function littleEndian(input: WireReader, size: number): number {
   return value
 }
 
-class Output {
+class OutputBuffer {
   size = 0
   #bytes: Uint8Array
   readonly #bytesMax: number
@@ -109,7 +116,10 @@ class Output {
     this.size += bytes.length
   }
 
-  /** Appends `length` bytes from `distance` back. They may overlap what is being appended. */
+  /**
+   * Appends `length` bytes, copied from `distance` bytes back. The source may overlap the appended
+   * range.
+   */
   repeat(distance: number, length: number): void {
     if (distance === 0 || distance > this.size) {
       throw new MalformedError('a back-reference points outside the decompressed data')

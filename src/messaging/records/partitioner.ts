@@ -1,4 +1,7 @@
-/** The partition that Kafka's Java client chooses for `key`: its MurmurHash2, without the sign. */
+/**
+ * Returns the partition that Kafka's Java client chooses for `key`: the key's MurmurHash2 with the
+ * sign bit cleared, modulo the partition count.
+ */
 export function partitionOfKey(key: Uint8Array, partitionCount: number): number {
   const view = new DataView(key.buffer, key.byteOffset, key.length)
   const wholeWordsEnd = key.length & ~3

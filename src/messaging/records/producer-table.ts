@@ -2,14 +2,20 @@ import type { BatchHeader } from './batch-header.ts'
 import { WireReader } from './wire-reader.ts'
 import { WireWriter } from './wire-writer.ts'
 
-/** An idempotent producer has at most five requests in flight, and may repeat any of them. */
-const BATCHES_REMEMBERED = 5
+/**
+ * Batches kept per producer. An idempotent producer has at most five requests in flight, and may
+ * retry any of them.
+ */
+const RECENT_BATCHES_MAX = 5
 
-/** Those that have written last to one partition. Encoded they fit into one value of the map. */
+/**
+ * Maximum number of producers tracked per partition; the least recently active is evicted. The
+ * encoded table must fit into one map value.
+ */
 const PRODUCERS_MAX = 2_000
 
-/** Sequences go from the largest int32 back to 0. */
-const SEQUENCES = 2 ** 31
+/** Modulus of sequence numbers, which wrap from the largest int32 to 0. */
+const SEQUENCE_MODULUS = 2 ** 31
 
 type Verdict =
   | { readonly kind: 'new' }
@@ -17,17 +23,21 @@ type Verdict =
   | { readonly kind: 'out-of-order' }
   | { readonly kind: 'stale-epoch' }
 
-type Producer = { readonly epoch: number; readonly batches: Remembered[] }
-type Remembered = { readonly sequence: number; readonly count: number; readonly baseOffset: number }
+type Producer = { readonly epoch: number; readonly batches: RecentBatch[] }
+type RecentBatch = {
+  readonly sequence: number
+  readonly count: number
+  readonly baseOffset: number
+}
 
-/** The last batches of the idempotent producers of one partition, to store a repetition once. */
+/** Recent batches of one partition's idempotent producers, used to deduplicate retries. */
 export class ProducerTable {
-  /** The one that has written last comes last. */
+  /** Producers by id, ordered from least to most recently active. */
   readonly #producers = new Map<number, Producer>()
 
   /**
-   * Whether the batch is the next of its producer. An unknown producer may begin anywhere, since it
-   * may have been forgotten; one that has raised its epoch begins at 0.
+   * Checks whether a batch is next in its producer's sequence. An unknown producer may start at any
+   * sequence number, since it may have been evicted. A producer with a new epoch must start at 0.
    */
   check(header: BatchHeader): Verdict {
     const producer = this.#producers.get(header.producerId)
@@ -41,18 +51,18 @@ export class ProducerTable {
       ({ sequence, count }) => sequence === header.baseSequence && count === offsetCount(header),
     )
     if (original !== undefined) return { kind: 'duplicate', baseOffset: original.baseOffset }
-    const next = (last.sequence + last.count) % SEQUENCES
+    const next = (last.sequence + last.count) % SEQUENCE_MODULUS
     return { kind: header.baseSequence === next ? 'new' : 'out-of-order' }
   }
 
-  /** Remembers a batch that has its base offset. Call it in the order of the log. */
+  /** Records a batch whose base offset has been assigned. Must be called in log order. */
   record(header: BatchHeader): void {
     const { producerId, producerEpoch: epoch, baseSequence: sequence, baseOffset } = header
     if (producerId < 0) return
     const known = this.#producers.get(producerId)
     const producer = known?.epoch === epoch ? known : { epoch, batches: [] }
     producer.batches.push({ sequence, count: offsetCount(header), baseOffset })
-    if (producer.batches.length > BATCHES_REMEMBERED) producer.batches.shift()
+    if (producer.batches.length > RECENT_BATCHES_MAX) producer.batches.shift()
     this.#producers.delete(producerId)
     this.#producers.set(producerId, producer)
     if (this.#producers.size > PRODUCERS_MAX) {
@@ -60,7 +70,7 @@ export class ProducerTable {
     }
   }
 
-  /** At most 182,000 bytes. */
+  /** Serializes the table into at most 182,000 bytes. */
   encode(): Uint8Array {
     const writer = new WireWriter()
     for (const [id, { epoch, batches }] of this.#producers) {

@@ -1,4 +1,4 @@
-/** Builds and unpacks record batches of Kafka's format 2. */
+/** Encodes and decodes record batches in Kafka's format 2. */
 import { crc32c } from '@platformatic/wasm-utils/bundled'
 import { assert } from '../../base/assert.ts'
 import { concat, utf8 } from '../../base/bytes.ts'
@@ -18,7 +18,7 @@ import { varintBytes, WireWriter } from './wire-writer.ts'
 
 export type NewRecord = {
   readonly key: Uint8Array | null
-  /** In a compacted topic, null deletes the key. */
+  /** Record value. In a compacted topic, null deletes the key. */
   readonly value: Uint8Array | null
   readonly headers: readonly { readonly key: string; readonly value: Uint8Array | null }[]
   readonly timestampMs: number
@@ -28,11 +28,11 @@ export type StoredRecord = NewRecord & { readonly offset: number }
 
 type BatchOptions = {
   readonly compression?: Compression
-  /** The state of an idempotent producer; `sequence` is that of the first record. */
+  /** State of an idempotent producer. `sequence` is the first record's sequence number. */
   readonly producer?: { readonly id: number; readonly epoch: number; readonly sequence: number }
 }
 
-/** A batch of at least one record, with the base offset 0. Its size is not checked. */
+/** Encodes one or more records as a batch with base offset 0. Does not check the batch size. */
 export function encodeBatch(records: readonly NewRecord[], options: BatchOptions = {}): Uint8Array {
   const { compression = 'none', producer } = options
   const baseTimestampMs = records[0]?.timestampMs
@@ -56,14 +56,14 @@ export function encodeBatch(records: readonly NewRecord[], options: BatchOptions
   return assemble(header, body.parts(), records.length, compression)
 }
 
-/** The records of a valid batch. Their keys and values may be views of it. */
+/** Decodes the records of a valid batch. Keys and values may share memory with `batch`. */
 export function decodeRecords(batch: Uint8Array): StoredRecord[] {
   return Array.from(recordsOf(batch), ({ record }) => record)
 }
 
 /**
- * A batch with the records to keep, perhaps none. Offsets, times and the producer stay as they are.
- * Gives `batch` itself when all are kept.
+ * Returns a batch with only the records that `keep` accepts, possibly none. Offsets, timestamps and
+ * producer fields are preserved. Returns `batch` itself if all records are kept.
  */
 export function filterBatch(
   batch: Uint8Array,
@@ -77,7 +77,7 @@ export function filterBatch(
   return assemble(header, kept, kept.length, kept.length === 0 ? 'none' : compression)
 }
 
-/** The CRC-32C that `batch` must have. */
+/** Computes the CRC-32C that belongs in the header of `batch`. */
 export function checksumOf(batch: Uint8Array): number {
   return crc32c(batch.subarray(FIELD_AT.attributes))
 }
@@ -106,7 +106,7 @@ function* recordsOf(batch: Uint8Array): Generator<{ record: StoredRecord; bytes:
   const reader = new WireReader(body)
   while (reader.remaining > 0) {
     const start = reader.position
-    // The record's length, and its attributes, which are unused.
+    // Skip the record's length and its unused attributes.
     reader.varint()
     reader.int8()
     const timestampMs = baseTimestampMs + reader.varint()

@@ -1,11 +1,11 @@
-/** Bytes from outside do not have the form that they claim. */
+/** Error thrown when untrusted input does not match the expected format. */
 export class MalformedError extends Error {}
 
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true })
 
 /**
- * Reads the primitive types of Kafka's protocol. Throws a `MalformedError` when bytes are missing.
- * Numbers of 64 bits are exact up to 2^53, which no offset or time reaches.
+ * Reads the primitive types of Kafka's protocol. Throws a `MalformedError` if the input is
+ * truncated. 64-bit integers are exact up to 2^53, which no offset or timestamp reaches.
  */
 export class WireReader {
   position: number
@@ -39,7 +39,7 @@ export class WireReader {
     return this.#view.getInt32(at) * 2 ** 32 + this.#view.getUint32(at + 4)
   }
 
-  /** Seven bits in each byte, the lowest first. */
+  /** Reads an unsigned varint: seven bits per byte, least significant group first. */
   unsignedVarint(): number {
     let value = 0
     for (let factor = 1; factor < 2 ** 70; factor *= 128) {
@@ -50,23 +50,23 @@ export class WireReader {
     throw new MalformedError('a varint has more than ten bytes')
   }
 
-  /** A varint or varlong in zigzag encoding. */
+  /** Reads a zigzag-encoded varint or varlong. */
   varint(): number {
     const zigzag = this.unsignedVarint()
     return zigzag % 2 === 0 ? zigzag / 2 : -(zigzag + 1) / 2
   }
 
-  /** A view, not a copy. */
+  /** Returns the next `size` bytes as a view, not a copy. */
   bytes(size: number): Uint8Array {
     return this.#bytes.subarray(this.skip(size), this.position)
   }
 
-  /** Invalid UTF-8 becomes U+FFFD, as in Kafka. */
+  /** Reads `size` bytes as UTF-8. Invalid sequences become U+FFFD, as in Kafka. */
   text(size: number): string {
     return decoder.decode(this.bytes(size))
   }
 
-  /** Gives where the skipped bytes begin. */
+  /** Advances by `size` bytes, and returns the previous position. */
   skip(size: number): number {
     if (size < 0 || size > this.remaining) {
       throw new MalformedError(

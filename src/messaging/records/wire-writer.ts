@@ -1,16 +1,16 @@
 import { concat } from '../../base/bytes.ts'
 
-/** From this size on, a write of its own is cheaper than a copy. */
+/** Size from which writing a buffer separately is cheaper than copying it. */
 const SHARED_BYTES_MIN = 4_096
 
 /** Writes the primitive types of Kafka's protocol. */
 export class WireWriter {
-  /** The size of all that has been written. */
+  /** Total number of bytes written. */
   sizeBytes = 0
   readonly #parts: Uint8Array[] = []
   #bytes = new Uint8Array(256)
   #view = new DataView(this.#bytes.buffer)
-  /** What lies between these two in `#bytes` is not in `#parts` yet. */
+  /** Range of `#bytes` that has not been added to `#parts` yet. */
   #start = 0
   #end = 0
 
@@ -42,12 +42,14 @@ export class WireWriter {
     return this.int8(rest)
   }
 
-  /** A varint or varlong in zigzag encoding. */
+  /** Writes a zigzag-encoded varint or varlong. */
   varint(value: number): this {
     return this.unsignedVarint(zigzag(value))
   }
 
-  /** A large `value` is not copied, so it must not change afterwards. */
+  /**
+   * Writes raw bytes. A large `value` is not copied, so the caller must not modify it afterwards.
+   */
   bytes(value: Uint8Array): this {
     if (value.length < SHARED_BYTES_MIN) {
       const at = this.#reserve(value.length)
@@ -60,13 +62,13 @@ export class WireWriter {
     return this
   }
 
-  /** All that has been written, in order. */
+  /** Returns the written bytes as an ordered list of buffers. */
   parts(): Uint8Array[] {
     this.#closePart()
     return this.#parts
   }
 
-  /** The same in one new array. */
+  /** Returns the written bytes as one new array. */
   whole(): Uint8Array {
     return concat(this.parts())
   }
@@ -90,7 +92,7 @@ export class WireWriter {
   }
 }
 
-/** How many bytes `WireWriter.varint` writes. */
+/** Returns the number of bytes that `WireWriter.varint` writes for `value`. */
 export function varintBytes(value: number): number {
   let size = 1
   for (let rest = zigzag(value); rest >= 128; rest = Math.floor(rest / 128)) size++
