@@ -21,7 +21,7 @@ import { addUsage, type BucketUsage, NO_USAGE, readUsage } from './store/usage.t
 
 export type Administered = {
   readonly service: FileService
-  /** Where clients reach this node. */
+  /** Returns the URL at which clients reach this node. */
   endpoint(): string
 }
 
@@ -29,7 +29,10 @@ const STARTING = err({ kind: 'unavailable', detail: 'The files service is starti
 
 const STOPPED = refuse('ServiceUnavailable', 'The purge was stopped. Run it again.')
 
-/** What `aether files` and the console call. `current` is undefined while the service starts. */
+/**
+ * Defines the admin methods that `aether files` and the console call. `current` returns undefined
+ * while the service is starting.
+ */
 export function adminMethods(current: () => Administered | undefined): AdminMethod[] {
   return [
     defineAdminMethod(listBuckets, async () => {
@@ -39,35 +42,36 @@ export function adminMethods(current: () => Administered | undefined): AdminMeth
       if (!all.ok) return all
       const published = await service.publicNames.list()
       if (!published.ok) return unavailable(published.error)
-      const buckets = [...all.value].flatMap(([blueprint, own]) =>
-        own.map(({ name, createdMs, ...usage }) => {
+      const buckets = [...all.value].flatMap(([blueprint, bucketUsages]) =>
+        bucketUsages.map(({ name, createdMs, ...usage }) => {
           const createdAt = new Date(createdMs).toISOString()
-          const publicNames = namesOf(published.value, { blueprint, bucket: name })
+          const publicNames = publicNamesOf(published.value, { blueprint, bucket: name })
           return { blueprint, bucket: name, createdAt, publicNames, ...usage }
         }),
       )
       return ok({ buckets })
     }),
 
-    defineAdminMethod(getFileStats, async ({ blueprint: wanted }) => {
+    defineAdminMethod(getFileStats, async ({ blueprint: requested }) => {
       const service = current()?.service
       const all = await usageByBlueprint(service)
       if (!all.ok) return all
-      if (wanted !== undefined && !all.value.has(wanted)) return unknown(wanted, all.value.keys())
-      const shown = [...all.value].filter(([blueprint]) => blueprint === (wanted ?? blueprint))
-      const blueprints = shown.map(([blueprint, own]) => {
-        const usage = own.reduce(addUsage, NO_USAGE)
+      if (requested !== undefined && !all.value.has(requested))
+        return unknownBlueprint(requested, all.value.keys())
+      const shown = [...all.value].filter(([name]) => requested === undefined || name === requested)
+      const blueprints = shown.map(([blueprint, bucketUsages]) => {
+        const usage = bucketUsages.reduce(addUsage, NO_USAGE)
         const quotaBytes = service?.settingsOf(blueprint)?.quota
         const usedBytes = chargedBytes(usage)
-        return { blueprint, buckets: own.length, ...usage, usedBytes, quotaBytes }
+        return { blueprint, buckets: bucketUsages.length, ...usage, usedBytes, quotaBytes }
       })
       return ok({ blueprints })
     }),
 
     defineAdminMethod(getAccessKey, async ({ blueprint }) => {
-      const administered = current()
-      if (administered === undefined) return STARTING
-      const { service, endpoint } = administered
+      const running = current()
+      if (running === undefined) return STARTING
+      const { service, endpoint } = running
       const secretAccessKey = service.secretOf(blueprint)
       if (secretAccessKey !== undefined) {
         return ok({ endpoint: endpoint(), region: REGION, accessKeyId: blueprint, secretAccessKey })
@@ -75,7 +79,7 @@ export function adminMethods(current: () => Administered | undefined): AdminMeth
       const names = await service.blueprints()
       if (!names.ok) return unavailable(names.error)
       const withKeys = names.value.filter((name) => service.secretOf(name) !== undefined)
-      return unknown(blueprint, withKeys)
+      return unknownBlueprint(blueprint, withKeys)
     }),
 
     defineAdminMethod(browseBucket, async (position) => {
@@ -90,10 +94,11 @@ export function adminMethods(current: () => Administered | undefined): AdminMeth
     }),
 
     defineAdminMethod(publishBucket, async ({ blueprint, bucket, name = bucket }) => {
-      const administered = current()
-      if (administered === undefined) return STARTING
-      const { service, endpoint } = administered
-      if (service.secretOf(blueprint) === undefined) return unknown(blueprint, service.served())
+      const running = current()
+      if (running === undefined) return STARTING
+      const { service, endpoint } = running
+      if (service.secretOf(blueprint) === undefined)
+        return unknownBlueprint(blueprint, service.served())
       const found = await requireBucket(service, { blueprint, bucket })
       if (!found.ok) return found
       if (!isBucketName(name)) return err({ kind: 'invalid', detail: BUCKET_NAME_RULE })
@@ -111,7 +116,7 @@ export function adminMethods(current: () => Administered | undefined): AdminMeth
       if (!found.ok) return found
       const published = await service.publicNames.list()
       if (!published.ok) return unavailable(published.error)
-      const names = namesOf(published.value, owned)
+      const names = publicNamesOf(published.value, owned)
       for (const name of names) {
         const removed = await service.publicNames.remove(name)
         if (!removed.ok) return unavailable(removed.error)
@@ -148,7 +153,7 @@ async function usageByBlueprint(service: FileService | undefined) {
 async function requireBucket(service: FileService, { blueprint, bucket }: OwnedBucket) {
   const blueprints = await service.blueprints()
   if (!blueprints.ok) return unavailable(blueprints.error)
-  if (!blueprints.value.includes(blueprint)) return unknown(blueprint, blueprints.value)
+  if (!blueprints.value.includes(blueprint)) return unknownBlueprint(blueprint, blueprints.value)
   const found = await service.storeOf(blueprint).buckets.get(bucket)
   if (found.ok) return found
   if (found.error.kind !== 'NoSuchBucket') return unavailable(found.error)
@@ -156,12 +161,16 @@ async function requireBucket(service: FileService, { blueprint, bucket }: OwnedB
   return err({ kind: 'not-found', detail, next: 'List the buckets: aether files list' })
 }
 
-function namesOf(published: readonly PublicName[], { blueprint, bucket }: OwnedBucket): string[] {
-  const own = published.filter((each) => each.blueprint === blueprint && each.bucket === bucket)
-  return own.map(({ name }) => name)
+function publicNamesOf(
+  published: readonly PublicName[],
+  { blueprint, bucket }: OwnedBucket,
+): string[] {
+  return published
+    .filter((each) => each.blueprint === blueprint && each.bucket === bucket)
+    .map(({ name }) => name)
 }
 
-function unknown(blueprint: string, known: Iterable<string>) {
+function unknownBlueprint(blueprint: string, known: Iterable<string>) {
   return err({
     kind: 'not-found',
     detail: `No blueprint named '${blueprint}' uses the files service; blueprints that do: ${[...known].join(', ')}.`,

@@ -1,4 +1,4 @@
-/** What is answered without a signature: CORS, and the download of public objects. */
+/** Handles unsigned requests: CORS preflights and downloads of public objects. */
 
 import { ok } from '../base/result.ts'
 import { shellWord } from '../base/shell-word.ts'
@@ -14,13 +14,13 @@ import { isPublic } from './store/records.ts'
 export type Directory = {
   readonly publicNames: PublicNames
   storeOf(blueprint: string): BlueprintStore
-  /** The blueprints that require the service. Only their buckets are served. */
+  /** Returns the blueprints that require the service. Only their buckets are served. */
   served(): readonly string[]
 }
 
 /**
- * All buckets share one origin, and hold what users have uploaded. So a browser may show a public
- * object, but runs no script of it.
+ * Security headers for public objects. All buckets share one origin and hold user uploads, so a
+ * browser may display a public object but must not run its scripts.
  */
 const PUBLIC_HEADERS = {
   'x-content-type-options': 'nosniff',
@@ -28,14 +28,14 @@ const PUBLIC_HEADERS = {
   vary: VARY,
 }
 
-/** The same for a missing object, so that the answer tells nothing of private keys. */
+/** Error for both private and missing objects, so that responses do not reveal which keys exist. */
 const NOT_PUBLIC = refuse(
   'AccessDenied',
   'Unsigned requests can only read objects with the ACL public-read. This object is missing ' +
     'or not public. Upload the object with that ACL, or sign the request.',
 )
 
-/** The bucket that has the public name in the request. */
+/** Looks up the bucket that is published under `name`. */
 export async function publicBucket(
   directory: Directory,
   name: string,
@@ -51,7 +51,7 @@ export async function publicBucket(
   )
 }
 
-/** GetObject or HeadObject. */
+/** Handles an unsigned GetObject or HeadObject request. */
 export async function publicDownload(
   request: Request,
   bucket: string,
@@ -69,9 +69,10 @@ export async function publicDownload(
 }
 
 /**
- * Only the preflight of a presigned URL names a blueprint. Any other is allowed if a bucket of its
- * name allows it. That grants nothing: the request that follows needs its signature, and its answer
- * is readable only by the rules of its own bucket.
+ * Handles a CORS preflight. Only the preflight for a presigned URL identifies a blueprint. Any
+ * other preflight succeeds if some bucket with the requested name allows it. This grants no access:
+ * the actual request still needs its signature, and its own bucket's rules decide whether the page
+ * can read the response.
  */
 export async function preflight(
   directory: Directory,
@@ -88,10 +89,11 @@ export async function preflight(
   const named = blueprint === undefined ? await directory.publicNames.find(bucket) : ok(undefined)
   if (!named.ok) return named
   const served = directory.served()
-  const candidates = [named.value ?? [], served.map((each) => ({ blueprint: each, bucket }))]
-    .flat()
+  const published = named.value === undefined ? [] : [named.value]
+  const sameName = served.map((each) => ({ blueprint: each, bucket }))
+  const candidates = [...published, ...sameName]
     .filter((each) => served.includes(each.blueprint))
-    .filter((each) => each.blueprint === (blueprint ?? each.blueprint))
+    .filter((each) => blueprint === undefined || each.blueprint === blueprint)
   for (const candidate of candidates) {
     const allowed = await crossOriginHeaders(directory, request, candidate)
     if (!allowed.ok) return allowed
@@ -104,7 +106,10 @@ export async function preflight(
   )
 }
 
-/** Undefined when no CORS rule of the bucket allows the request, or there is no such bucket. */
+/**
+ * Returns the CORS response headers, or undefined if the bucket does not exist or none of its rules
+ * allows the request.
+ */
 export async function crossOriginHeaders(
   directory: Directory,
   { method, headers }: Request,

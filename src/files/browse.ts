@@ -10,10 +10,10 @@ type Position = OwnedBucket & {
   readonly after?: string | undefined
 }
 
-/** What fits into a dialog with some scrolling. */
+/** Entries per page, chosen to fit into a dialog with some scrolling. */
 const PAGE_SIZE = 100
 
-/** A page of a bucket as the console shows it: folders first, and the way to other pages. */
+/** Lists one page of a bucket for the console: folders, then objects, with navigation links. */
 export async function browse(store: BlueprintStore, position: Position) {
   const { blueprint, bucket, prefix = '', after = '' } = position
   if (isKeyTooLong(prefix) || isKeyTooLong(after)) return KEY_TOO_LONG
@@ -21,14 +21,14 @@ export async function browse(store: BlueprintStore, position: Position) {
   const listing = await list(store.partition, OBJECTS, query)
   if (!listing.ok) return listing
   const { rows, commonPrefixes, last } = listing.value
-  const at = (folder: string) => ({ blueprint, bucket, prefix: folder })
+  const positionOf = (folder: string) => ({ blueprint, bucket, prefix: folder })
   const parentLength = prefix.lastIndexOf('/') + 1
   const folders = commonPrefixes.map((each) => ({
     name: each.slice(parentLength),
-    opens: at(each),
+    opens: positionOf(each),
   }))
   const objects = rows.map(({ key, value }) => ({
-    // Tools mark a folder with an empty object of the folder's own name.
+    // Tools mark a folder with an empty object that has the folder's name. Show it as ".".
     name: key.slice(parentLength) || '.',
     sizeBytes: value.sizeBytes,
     contentType: value.metadata['content-type'],
@@ -36,11 +36,11 @@ export async function browse(store: BlueprintStore, position: Position) {
     isPublic: isPublic(value),
   }))
   const parents = [...prefix.matchAll(/([^/]*)\//g)].map(({ 0: whole, 1: name, index }) => {
-    return { label: name || '/', opens: at(prefix.slice(0, index + whole.length)) }
+    return { label: name || '/', opens: positionOf(prefix.slice(0, index + whole.length)) }
   })
   return ok({
     entries: [...folders, ...objects],
-    breadcrumbs: [{ label: bucket, opens: at('') }, ...parents],
+    breadcrumbs: [{ label: bucket, opens: positionOf('') }, ...parents],
     nextPage: last && { blueprint, bucket, prefix, after: last.key },
   })
 }

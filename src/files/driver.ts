@@ -6,23 +6,23 @@ import { FileService } from './file-service.ts'
 import { hostOf } from './host.driver.ts'
 import { S3Server } from './server.http.ts'
 
-/** Half the time for which removed content stays anyway. */
+/** Cleanup interval: half the grace period for which removed content is kept. */
 const CLEAN_UP_INTERVAL_MS = 15_000
 
 let server: S3Server | undefined
 let jobs: Jobs | undefined
-let administered: Administered | undefined
+let running: Administered | undefined
 
-/** Serves S3 on this node, while a blueprint requires it. */
+/** Serves S3 on this node while any blueprint requires it. */
 export const slice: Slice = {
-  admin: adminMethods(() => administered),
+  admin: adminMethods(() => running),
 
   async start(context) {
     const { configuration, environment, feed, log, metrics } = context
     const { bind = [], port = 0 } = environment.listeners['s3'] ?? {}
     const { publicHost } = environment
-    const names = ['localhost', environment.host.toLowerCase(), publicHost ?? []].flat()
-    const service = new FileService(hostOf(context), names)
+    const domains = ['localhost', environment.host.toLowerCase(), publicHost ?? []].flat()
+    const service = new FileService(hostOf(context), domains)
     server = new S3Server(service, log, metrics)
     let isCleaner = false
     let hasCertificate = false
@@ -30,17 +30,18 @@ export const slice: Slice = {
       service.use(blueprints)
       server?.listener.use({ tls })
       hasCertificate = tls?.http !== undefined
-      // Of the nodes on which this service runs. Two that both take themselves for it do no harm.
+      // The live node with the lowest id that runs this service does the cleanup. It is harmless if
+      // two nodes both take that role.
       isCleaner = members.every(({ node, isUp, status }) => node >= self || !isUp || !status)
     })
     await server.listener.listen(bind)
     feed.report({ status: { features: [] } })
 
     const isPublic = configuration['port'] !== undefined && !environment.isLocal
-    const own = environment.host.includes(':') ? `[${environment.host}]` : environment.host
-    const host = publicHost ?? own
+    const nodeHost = environment.host.includes(':') ? `[${environment.host}]` : environment.host
+    const host = publicHost ?? nodeHost
     const origin = () => (hasCertificate ? `https://${host}` : `http://${host}`)
-    administered = {
+    running = {
       service,
       endpoint: () => `${isPublic ? origin() : 'http://127.0.0.1'}:${port}`,
     }

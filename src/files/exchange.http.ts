@@ -16,7 +16,7 @@ const REPLY_STATUS: Readonly<Record<Reply['kind'], number>> = {
 
 const BODILESS: readonly Reply['kind'][] = ['no-content', 'not-modified']
 
-/** All others are 400. */
+/** HTTP status by error code. Unlisted codes map to 400. */
 const ERROR_STATUS: Readonly<Partial<Record<ErrorCode, number>>> = {
   AccessDenied: 403,
   AccessForbidden: 403,
@@ -41,19 +41,21 @@ const ERROR_STATUS: Readonly<Partial<Record<ErrorCode, number>>> = {
   InsufficientStorage: 507,
 }
 
-/** How long a client may send or take nothing in the middle of a body. */
+/** Time for which a client may stall while it sends or receives a body. */
 const STALL_MS = 60_000
 
-/** How long the rest of a refused body is discarded, so that its sender gets to read the answer. */
+/**
+ * Time for which the rest of a rejected body is drained, so that the client can read the response.
+ */
 const DISCARD_MS = 10_000
 
-/** One request and its answer. */
+/** One HTTP request and its response. */
 export class Exchange {
   readonly id = randomUUID()
   readonly #request: IncomingMessage
   readonly #response: ServerResponse
   #awaitsContinue: boolean
-  #furtherHeaders: ReplyHeaders | undefined
+  #extraHeaders: ReplyHeaders | undefined
 
   constructor(request: IncomingMessage, response: ServerResponse, awaitsContinue: boolean) {
     this.#request = request
@@ -72,7 +74,7 @@ export class Exchange {
     return { method, target, headers }
   }
 
-  /** Ends early when the connection is lost. */
+  /** Streams the request body. Ends early, without throwing, if the connection is lost. */
   async *body(): AsyncGenerator<Uint8Array> {
     if (this.#awaitsContinue) this.#response.writeContinue()
     this.#awaitsContinue = false
@@ -80,29 +82,32 @@ export class Exchange {
     try {
       yield* this.#request.iterator({ destroyOnReturn: false })
     } catch {
-      // The payload finds that bytes are missing.
+      // `Payload` detects the truncated body.
     } finally {
       this.#request.socket?.setTimeout(0)
     }
   }
 
   /**
-   * Resolves with the refusal that the client got, or that ended its download. `further` headers go
-   * with a refusal too.
+   * Sends the response, and adds `extraHeaders` even if it is an error. Resolves with the error
+   * that was sent or that interrupted the download, if any.
    */
-  async send(outcome: Outcome<Reply>, further?: ReplyHeaders): Promise<Refusal | undefined> {
-    this.#furtherHeaders = further
+  async send(outcome: Outcome<Reply>, extraHeaders?: ReplyHeaders): Promise<Refusal | undefined> {
+    this.#extraHeaders = extraHeaders
     if (!outcome.ok) return this.refuse(outcome.error)
     const { kind, headers, body } = outcome.value
     if (typeof body === 'function') return this.#download(outcome.value, body)
-    const hasLength = !BODILESS.includes(kind) && headers?.['content-length'] === undefined
-    const length = hasLength && { 'content-length': `${body?.length ?? 0}` }
+    const needsLength = !BODILESS.includes(kind) && headers?.['content-length'] === undefined
+    const length = needsLength && { 'content-length': `${body?.length ?? 0}` }
     this.#writeHead(REPLY_STATUS[kind], { ...headers, ...length })
     this.#response.end(body)
     return undefined
   }
 
-  /** After the head of an answer, only the end of the connection can say that it has failed. */
+  /**
+   * Sends an error response. If the headers were already sent, closes the connection instead, which
+   * is the only remaining way to signal failure.
+   */
   refuse(refusal: Refusal): Refusal {
     if (this.#response.headersSent) {
       this.#response.destroy()
@@ -116,47 +121,56 @@ export class Exchange {
     return refusal
   }
 
-  /** The head waits for the first piece, so that an object that cannot be read gets an error. */
+  /**
+   * Streams a download. Delays the headers until the first piece is available, so that an
+   * unreadable object produces an error response.
+   */
   async #download({ kind, headers }: Reply, download: Download): Promise<Refusal | undefined> {
     const response = this.#response
-    const begin = () => {
+    const writeHeadOnce = () => {
       if (response.headersSent) return
       this.#writeHead(REPLY_STATUS[kind], headers)
       response.setTimeout(STALL_MS)
     }
     const sent = await download({
-      ready: () => this.#ownsSocket(),
+      ready: () => this.#waitForSocket(),
       send: (piece) => {
-        begin()
+        writeHeadOnce()
         return this.#write(piece)
       },
     })
     if (!sent.ok) return this.refuse(sent.error)
-    begin()
+    writeHeadOnce()
     response.end()
     return undefined
   }
 
-  /** A pipelined answer gets the socket after those before it. False when the connection is lost. */
-  #ownsSocket(): Promise<boolean> {
+  /**
+   * Waits until earlier pipelined responses have released the socket. Resolves with false if the
+   * connection is lost.
+   */
+  #waitForSocket(): Promise<boolean> {
     return new Promise((resolve) => {
       if (this.#request.socket.destroyed) return resolve(false)
       if (this.#response.socket !== null) return resolve(true)
       this.#response.once('socket', () => resolve(true))
-      // A request that nobody reads closes only with its connection.
+      // An unread request emits `close` only when its connection closes.
       this.#request.once('close', () => resolve(false))
     })
   }
 
-  /** Resolves when the piece is no longer needed; with false when the connection is lost. */
+  /**
+   * Writes a piece, and resolves when its buffer can be reused. Resolves with false if the
+   * connection is lost.
+   */
   #write(piece: Uint8Array): Promise<boolean> {
     const { socket } = this.#request
     return new Promise((resolve) => {
       if (socket.destroyed) return resolve(false)
-      const lost = () => resolve(false)
-      socket.once('close', lost)
+      const onClose = () => resolve(false)
+      socket.once('close', onClose)
       this.#response.write(piece, (error) => {
-        socket.off('close', lost)
+        socket.off('close', onClose)
         resolve(!error)
       })
     })
@@ -166,14 +180,16 @@ export class Exchange {
     const request = this.#request
     this.#response.writeHead(status, {
       'x-amz-request-id': this.id,
-      ...this.#furtherHeaders,
+      ...this.#extraHeaders,
       ...headers,
     })
     if (request.readableEnded) return
     request.resume()
     if (request.complete) return
     const { socket } = request
-    const timer = setTimeout(() => request.complete || socket.destroy(), DISCARD_MS).unref()
+    const timer = setTimeout(() => {
+      if (!request.complete) socket.destroy()
+    }, DISCARD_MS).unref()
     request.once('end', () => clearTimeout(timer))
   }
 }

@@ -25,26 +25,26 @@ import type { Host } from './store/host.ts'
 import { type OwnedBucket, PublicNames } from './store/public-names.ts'
 import { Transfers } from './store/transfers.ts'
 
-/** As `service.toml` declares them for a blueprint: in bytes and milliseconds. */
+/** Per-blueprint settings declared in `service.toml`. Units are bytes and milliseconds. */
 export type BlueprintSettings = { readonly quota: number; readonly abortUploadsAfter: number }
 
-/** Read only if the request needs it, and in one of the two ways. */
+/** Request body. It is read only if the operation needs it, either as raw pieces or as a form. */
 export type Body = {
-  /** They may end early, but do not throw. */
+  /** Raw body bytes. The iterator may end early, but never throws. */
   readonly pieces: AsyncIterable<Uint8Array>
   withForm(use: (form: Form) => Promise<Outcome<Reply>>): Promise<Outcome<Reply>>
 }
 
 export type Answer = {
-  /** Empty when the request was refused before that was known. */
+  /** S3 operation name. Empty if the request was rejected before it was routed. */
   readonly operation: string
   readonly outcome: Outcome<Reply>
   readonly corsHeaders?: ReplyHeaders | undefined
-  /** The `x-amz-` headers of a signed request that had no effect. */
+  /** Names of the `x-amz-` headers in a signed request that were ignored. */
   readonly unknownHeaders?: readonly string[]
 }
 
-/** The S3 service without its sockets and timers. Every node's process can answer every request. */
+/** The S3 service without sockets and timers. The process on any node can handle any request. */
 export class FileService {
   readonly publicNames: PublicNames
   readonly #host: Host
@@ -53,14 +53,14 @@ export class FileService {
   readonly #stores = new Map<string, BlueprintStore>()
   #blueprints: ServiceView['blueprints'] = {}
 
-  /** In a host name, what precedes one of `domains` is a bucket. */
+  /** `domains` enables virtual-hosted addressing: the host `<bucket>.<domain>` selects a bucket. */
   constructor(host: Host, domains: readonly string[]) {
     this.#host = host
     this.#domains = domains
     this.publicNames = new PublicNames(host, (blueprint) => this.storeOf(blueprint))
   }
 
-  /** The blueprints that require the service. Only their keys are valid. */
+  /** Sets the blueprints that require the service. Only their access keys are valid. */
   use(blueprints: ServiceView['blueprints']): void {
     this.#blueprints = blueprints
   }
@@ -75,14 +75,14 @@ export class FileService {
       return { operation: 'Preflight', outcome: await preflight(this, request, blueprint) }
     }
     if (method === 'POST' && bucket !== '' && key === '' && query.size === 0) {
-      return this.#answerForm(request, body)
+      return this.#handleForm(request, body)
     }
-    if (blueprint === undefined) return this.#answerAnonymous(request)
+    if (blueprint === undefined) return this.#handleAnonymous(request)
     const corsHeaders = await this.#corsHeaders(request, { blueprint, bucket })
-    return { ...(await this.#answerSigned(request, body)), corsHeaders }
+    return { ...(await this.#handleSigned(request, body)), corsHeaders }
   }
 
-  /** The blueprints that require the service. */
+  /** Returns the blueprints that require the service. */
   served(): readonly string[] {
     return Object.keys(this.#blueprints)
   }
@@ -91,7 +91,7 @@ export class FileService {
     return ownValue(this.#blueprints, blueprint)?.secret
   }
 
-  /** Undefined for a blueprint that does not require the service. */
+  /** Returns a blueprint's settings, or undefined if it does not require the service. */
   settingsOf(blueprint: string): BlueprintSettings | undefined {
     return ownValue(this.#blueprints, blueprint)?.settings as BlueprintSettings | undefined
   }
@@ -104,21 +104,23 @@ export class FileService {
     return store
   }
 
-  /** Those that require the service, and those that have left buckets behind. Ascending. */
+  /**
+   * Returns the sorted names of all blueprints that require the service or may still own buckets.
+   */
   async blueprints(): Promise<Outcome<readonly string[]>> {
     const owners = await readOwners(this.#host)
     if (!owners.ok) return owners
     return ok([...new Set([...this.served(), ...owners.value])].sort())
   }
 
-  /** Removes abandoned uploads, garbage and what has expired. What fails is left for the next call. */
+  /** Removes abandoned uploads, garbage and expired objects. The next call retries failed work. */
   async cleanUp(log: Log, signal?: AbortSignal): Promise<JobResult> {
     const blueprints = await this.blueprints()
     if (!blueprints.ok) return blueprints
     let failure: JobResult
     for (const blueprint of blueprints.value) {
       if (signal?.aborted) break
-      // Without a key nobody can go on with an upload, but the blueprint may be applied again.
+      // A removed blueprint has no key to continue its uploads, but it may be applied again.
       const expiryMs = this.settingsOf(blueprint)?.abortUploadsAfter ?? ORPHANED_UPLOAD_MS
       const store = this.storeOf(blueprint)
       const report = (expired: Expired) => {
@@ -139,25 +141,27 @@ export class FileService {
     return failure
   }
 
-  /** While a blueprint's key changes, a signature with its previous secret is good too. */
+  /**
+   * Verifies a signature. During key rotation, the blueprint's previous secret is also accepted.
+   */
   #verify<T>(verify: (secretOf: SecretOf) => Outcome<T>): Outcome<T> {
     const verified = verify((key) => this.secretOf(key))
     if (verified.ok || verified.error.kind !== 'SignatureDoesNotMatch') return verified
-    const again = verify((key) => ownValue(this.#blueprints, key)?.previousSecret)
-    return again.ok ? again : verified
+    const withPrevious = verify((key) => ownValue(this.#blueprints, key)?.previousSecret)
+    return withPrevious.ok ? withPrevious : verified
   }
 
-  async #answerSigned(sent: Request, body: Body): Promise<Answer> {
-    const routed = route(sent)
+  async #handleSigned(original: Request, body: Body): Promise<Answer> {
+    const routed = route(original)
     if (!routed.ok) return { operation: '', outcome: routed }
-    const { route: found, request, unknownHeaders } = routed.value
-    const operation = found.name
+    const { route: matched, request, unknownHeaders } = routed.value
+    const operation = matched.name
     const nowMs = this.#host.nowMs()
     const signed = this.#verify((secretOf) =>
-      verifySignature(sent, secretOf, nowMs, request.headers),
+      verifySignature(original, secretOf, nowMs, request.headers),
     )
     if (!signed.ok) return { operation, outcome: signed }
-    const outcome = await found.run({
+    const outcome = await matched.run({
       request,
       store: this.storeOf(signed.value.accessKeyId),
       payload: (options) => Payload.open(request.headers, signed.value, body.pieces, options),
@@ -165,23 +169,23 @@ export class FileService {
     return { operation, outcome, unknownHeaders }
   }
 
-  async #answerAnonymous(sent: Request): Promise<Answer> {
-    const routed = route(sent)
+  async #handleAnonymous(original: Request): Promise<Answer> {
+    const routed = route(original)
     if (!routed.ok) return { operation: '', outcome: routed }
-    const { route: found, request } = routed.value
-    const operation = found.name
+    const { route: matched, request } = routed.value
+    const operation = matched.name
     if (request.bucket === '') return { operation, outcome: MUST_BE_SIGNED }
     const owned = await publicBucket(this, request.bucket)
-    if (!owned.ok) return { operation, outcome: found.isDownload ? owned : MUST_BE_SIGNED }
+    if (!owned.ok) return { operation, outcome: matched.isDownload ? owned : MUST_BE_SIGNED }
     const corsHeaders = await this.#corsHeaders(request, owned.value)
     const { blueprint, bucket } = owned.value
-    const outcome = found.isDownload
+    const outcome = matched.isDownload
       ? await publicDownload(request, bucket, this.storeOf(blueprint))
       : MUST_BE_SIGNED
     return { operation, outcome, corsHeaders }
   }
 
-  async #answerForm(request: Request, body: Body): Promise<Answer> {
+  async #handleForm(request: Request, body: Body): Promise<Answer> {
     let corsHeaders: ReplyHeaders | undefined
     const outcome = await body.withForm(async (form) => {
       const blueprint = claimedFormKey(form.fields) ?? ''
@@ -192,7 +196,10 @@ export class FileService {
     return { operation: 'PostObject', outcome, corsHeaders }
   }
 
-  /** Also for a wrong or expired signature, so that the page can read why it was refused. */
+  /**
+   * Returns the CORS headers for a request. They are sent even if the signature is wrong or
+   * expired, so that the web page can read the error.
+   */
   async #corsHeaders(request: Request, owned: OwnedBucket): Promise<ReplyHeaders | undefined> {
     if (!request.headers.has('origin') || this.secretOf(owned.blueprint) === undefined) {
       return undefined
@@ -202,4 +209,5 @@ export class FileService {
   }
 }
 
+/** Idle time after which uploads are aborted if their blueprint does not require the service. */
 const ORPHANED_UPLOAD_MS = 7 * 86_400_000

@@ -5,7 +5,7 @@ import { ok } from '../base/result.ts'
 import type { Form, FormFile } from './protocol/form.ts'
 import { type Outcome, refuse } from './refusal.ts'
 
-/** The fields are read before their sender is known. S3 allows 20 KB for them. */
+/** Size limit for form fields, which are read before authentication. S3 allows 20 KB. */
 const FIELDS_BYTES_MAX = 32 * 1_024
 const PARTS_MAX = 128
 
@@ -33,21 +33,24 @@ export async function withForm<Value>(
   const parser = parserFor(contentType)
   if (parser === undefined) return NO_FORM
   const pieces = body[Symbol.asyncIterator]()
-  // Without `return`, so that the rest can be read when the parser has left.
-  const shared = { [Symbol.asyncIterator]: () => ({ next: () => pieces.next() }) }
-  const parts = formParts(shared, parser)[Symbol.asyncIterator]()
+  // Hide the iterator's `return` method, so that the rest of the body can still be drained after
+  // the parser stops.
+  const unclosable = { [Symbol.asyncIterator]: () => ({ next: () => pieces.next() }) }
+  const parts = formParts(unclosable, parser)[Symbol.asyncIterator]()
   try {
     const form = await readUpToFile(parts).catch(() => MALFORMED)
     return form.ok ? await use(form.value) : form
   } finally {
     parser.destroy()
-    void discard(shared)
+    void drain(unclosable)
   }
 }
 
-/** A browser shows the answer only when it has sent the whole form. */
-async function discard(pieces: AsyncIterable<Uint8Array>): Promise<void> {
-  for await (const _ of pieces);
+/** Drains the body. A browser shows the response only after it has sent the whole form. */
+async function drain(pieces: AsyncIterable<Uint8Array>): Promise<void> {
+  for await (const _ of pieces) {
+    // Each piece is dropped.
+  }
 }
 
 function parserFor(contentType: string): busboy.Busboy | undefined {
@@ -69,7 +72,7 @@ async function readUpToFile(parts: AsyncIterator<FormPart>): Promise<Outcome<For
     if ('isTruncated' in part && part.isTruncated) break
     const name = part.name?.toLowerCase() ?? ''
     if (name === 'file') return ok({ fields, file: fileOf(part) })
-    // Some libraries give every field a file name.
+    // Some libraries give every field a file name, so a field may arrive as a stream.
     const pieces: Buffer[] = []
     sizeBytes += name.length
     for await (const piece of streamOf(part)) {
@@ -92,7 +95,7 @@ function fileOf(part: FormPart): FormFile {
         yield* streamOf(part)
         isComplete = true
       } catch {
-        // `isComplete` tells the reader.
+        // The reader detects the failure through `isComplete`.
       }
     },
     isComplete: () => isComplete,

@@ -5,23 +5,23 @@ import { deletionClockOf } from '../base/deletion-clock.ts'
 import { systemClock } from '../base/system-clock.driver.ts'
 import type { Host } from './store/host.ts'
 
-type Given = Pick<
+type HostContext = Pick<
   SliceContext,
   'environment' | 'blobs' | 'clock' | 'deletionClock' | 'newRequestId' | 'auditPurge'
 > &
   Pick<Host, 'map'>
 
-export function hostOf(given: Given): Host {
-  const { environment, map, blobs, clock, newRequestId } = given
+export function hostOf(context: HostContext): Host {
+  const { environment, map, blobs, clock, newRequestId } = context
   return {
     node: environment.node,
     map,
     blobs,
     nowMs: () => clock.nowMs(),
-    deletionClock: deletionClockOf(given),
-    auditPurge: (subject, detail) => given.auditPurge?.(subject, detail),
+    deletionClock: deletionClockOf(context),
+    auditPurge: (subject, detail) => context.auditPurge?.(subject, detail),
     newId() {
-      // The first and the last group of a UUID are all random.
+      // Keep the first and last groups of the UUID, which are fully random.
       const random = randomUUID().replace(/-.*-/, '')
       return Math.floor(clock.nowMs()).toString(16).padStart(12, '0') + random
     },

@@ -2,7 +2,7 @@ import type { NoSpace, OutcomeUnknown, Unavailable } from '../base/port.ts'
 import { err, type Result } from '../base/result.ts'
 import { shellWord } from '../base/shell-word.ts'
 
-/** The error codes of S3 that this service answers with. */
+/** S3 error codes that this service returns. */
 export type ErrorCode =
   | 'AccessDenied'
   | 'AccessForbidden'
@@ -50,7 +50,7 @@ export type ErrorCode =
   | 'TooManyBuckets'
   | 'XAmzContentSHA256Mismatch'
 
-/** `detail` is the message that the client's user reads. */
+/** An S3 error. `detail` is the message shown to the user. */
 export type Refusal = { readonly kind: ErrorCode; readonly detail: string }
 
 export type Outcome<T = undefined> = Result<T, Refusal>
@@ -59,7 +59,7 @@ export function refuse(kind: ErrorCode, detail: string): Outcome<never> {
   return err({ kind, detail })
 }
 
-/** A failure of the map or the blobs. It never becomes "not found". */
+/** Converts a map or blob store failure to an S3 error, which is never "not found". */
 export function storeFailure(error: Unavailable | OutcomeUnknown | NoSpace): Outcome<never> {
   if (error.kind === 'no-space') return refuse('InsufficientStorage', 'The disks are full.')
   const state = error.kind === 'unavailable' ? 'is unavailable' : 'has not confirmed the write'

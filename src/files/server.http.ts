@@ -6,16 +6,18 @@ import { Exchange } from './exchange.http.ts'
 import type { FileService } from './file-service.ts'
 import { withForm } from './form.http.ts'
 
-/** For each address. An idle one takes some kilobytes. */
+/** Connection limit per listening address. An idle connection uses a few kilobytes. */
 const CONNECTIONS_MAX = 4_096
 
-/** Longer than the SDKs keep an idle connection, so that they are the ones who close it. */
+/**
+ * Keep-alive timeout. It exceeds the SDKs' idle timeouts, so that clients close connections first.
+ */
 const KEEP_ALIVE_MS = 75_000
 
-/** For the requests that are under way when the service stops. */
+/** Grace period for requests in progress when the service stops. */
 const CLOSE_MS = 5_000
 
-/** Clients choose the names, so the log takes only this many. */
+/** Maximum number of unknown header names to log, since clients control the names. */
 const UNKNOWN_HEADERS_MAX = 100
 
 /** Serves S3 over HTTP, and on the same port over TLS if the node has a certificate. */
@@ -27,44 +29,53 @@ export class S3Server {
   })
   readonly #service: FileService
   readonly #log: Log
-  readonly #count: (labels: { operation: string; result: string }) => void
-  /** Listens nowhere; it is handed its sockets. An upload may take any time. */
+  readonly #countRequest: (labels: { operation: string; result: string }) => void
+  /**
+   * HTTP server that gets its sockets from `listener`. It has no request timeout, because uploads
+   * may take arbitrarily long.
+   */
   readonly #http = http.createServer({ requestTimeout: 0, keepAliveTimeout: KEEP_ALIVE_MS })
-  readonly #answering = new Set<Promise<void>>()
+  readonly #inFlight = new Set<Promise<void>>()
   readonly #unknownHeaders = new Set<string>()
 
   constructor(service: FileService, log: Log, metrics: Metrics) {
     this.#service = service
     this.#log = log
     const help = 'S3 requests, by operation and result (ok or an error code)'
-    this.#count = metrics.counter('files_requests_total', help, ['operation', 'result'])
-    this.#http.on('request', (request, response) => this.#take(request, response, false))
-    this.#http.on('checkContinue', (request, response) => this.#take(request, response, true))
-    // S3 ignores other expectations, where Node would answer 417.
-    this.#http.on('checkExpectation', (request, response) => this.#take(request, response, false))
-    // Starts Node's check of how long the heads of requests take.
+    this.#countRequest = metrics.counter('files_requests_total', help, ['operation', 'result'])
+    this.#http.on('request', (request, response) => this.#onRequest(request, response, false))
+    this.#http.on('checkContinue', (request, response) => this.#onRequest(request, response, true))
+    // S3 ignores unknown `Expect` values, whereas Node would respond with 417.
+    this.#http.on('checkExpectation', (request, response) =>
+      this.#onRequest(request, response, false),
+    )
+    // This event starts Node's timeout check for request headers.
     this.#http.emit('listening')
   }
 
   close(): Promise<void> {
     this.#http.close()
-    return this.listener.close(CLOSE_MS, Promise.all(this.#answering))
+    return this.listener.close(CLOSE_MS, Promise.all(this.#inFlight))
   }
 
-  #take(request: http.IncomingMessage, response: http.ServerResponse, awaitsContinue: boolean) {
-    const answering = this.#answer(new Exchange(request, response, awaitsContinue))
-    this.#answering.add(answering)
-    void answering.then(() => this.#answering.delete(answering))
+  #onRequest(
+    request: http.IncomingMessage,
+    response: http.ServerResponse,
+    awaitsContinue: boolean,
+  ) {
+    const handling = this.#respond(new Exchange(request, response, awaitsContinue))
+    this.#inFlight.add(handling)
+    void handling.then(() => this.#inFlight.delete(handling))
   }
 
-  #logUnknown(header: string, operation: string): void {
+  #logUnknownHeader(header: string, operation: string): void {
     const logged = this.#unknownHeaders
     if (logged.has(header) || logged.size >= UNKNOWN_HEADERS_MAX) return
     logged.add(header)
     this.#log.warn({ header, operation }, 'ignored an unknown request header')
   }
 
-  async #answer(exchange: Exchange): Promise<void> {
+  async #respond(exchange: Exchange): Promise<void> {
     try {
       const { head } = exchange
       const pieces = exchange.body()
@@ -73,15 +84,15 @@ export class S3Server {
         pieces,
         withForm: (use) => withForm(contentType, pieces, use),
       })
-      for (const header of unknownHeaders ?? []) this.#logUnknown(header, operation)
+      for (const header of unknownHeaders ?? []) this.#logUnknownHeader(header, operation)
       const refusal = await exchange.send(outcome, corsHeaders)
-      this.#count({ operation, result: refusal?.kind ?? 'ok' })
+      this.#countRequest({ operation, result: refusal?.kind ?? 'ok' })
       if (refusal?.kind !== 'InternalError') return
       this.#log.error({ requestId: exchange.id, operation }, refusal.detail)
     } catch (cause) {
       this.#log.error({ requestId: exchange.id, error: errorStack(cause) }, 'a request failed')
       exchange.refuse({ kind: 'InternalError', detail: 'See aether logs files.' })
-      this.#count({ operation: '', result: 'InternalError' })
+      this.#countRequest({ operation: '', result: 'InternalError' })
     }
   }
 }

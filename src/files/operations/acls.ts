@@ -16,10 +16,11 @@ export const getBucketAcl: Operation = async (call) => {
   return found.ok ? xmlReply(ROOT, aclFields(ownerOf(call), false)) : found
 }
 
-/** A bucket is always private, so there is nothing to store. */
+/** Validates a bucket ACL. Buckets are always private, so there is nothing to store. */
 export const putBucketAcl: Operation = async (call) => {
   const found = await call.store.buckets.get(call.request.bucket)
-  const checked = found.ok ? requirePrivateBucket(await wantsPublic(call)) : found
+  if (!found.ok) return found
+  const checked = requirePrivateBucket(await requestsPublicAcl(call))
   return checked.ok ? ok({ kind: 'ok' }) : checked
 }
 
@@ -29,19 +30,21 @@ export const getObjectAcl: Operation = async (call) => {
 }
 
 export const putObjectAcl: Operation = async (call) => {
-  const wanted = await wantsPublic(call)
-  if (!wanted.ok) return wanted
+  const requested = await requestsPublicAcl(call)
+  if (!requested.ok) return requested
   const changed = await call.store.objects.update(call.request, (record) => {
-    return withPublic(record, wanted.value)
+    return withPublic(record, requested.value)
   })
   return changed.ok ? ok({ kind: 'ok' }) : changed
 }
 
-async function wantsPublic(call: Call): Promise<Outcome<boolean>> {
+async function requestsPublicAcl(call: Call): Promise<Outcome<boolean>> {
   const { headers } = call.request
   const document = await readXml(call, ROOT)
   if (!document.ok) return document
-  if (headers.has('x-amz-acl') === (document.value !== undefined)) {
+  const hasHeader = headers.has('x-amz-acl')
+  const hasBody = document.value !== undefined
+  if (hasHeader === hasBody) {
     return refuse('InvalidRequest', `Send either the x-amz-acl header or an <${ROOT}> body.`)
   }
   if (document.value === undefined) return isPublicByHeader(headers)

@@ -1,6 +1,7 @@
 /**
- * Which `x-amz-` headers an operation takes. SDKs gain new ones every year, and most ask for
- * nothing. So an unknown one passes, unless its name says that it could change the result.
+ * Decides which `x-amz-` headers an operation accepts. SDKs add new headers every year, and most
+ * are only informational. An unknown header is therefore ignored, unless its name suggests that it
+ * could change the result.
  */
 import { ok } from '../../base/result.ts'
 import { ALGORITHMS, checksumHeader } from '../protocol/checksum.ts'
@@ -11,16 +12,16 @@ import { V2_HEADERS, V2_PARAMETERS } from '../protocol/signature-v2.ts'
 import { notImplemented, type Outcome, refuse } from '../refusal.ts'
 
 export type HeaderRules = {
-  /** As in the API reference of S3. */
+  /** Operation name, as in the S3 API reference. */
   readonly name: string
-  /** Whether `x-amz-copy-source` selects it. */
+  /** Set for copy operations, which the `x-amz-copy-source` header selects. */
   readonly isCopy?: true
-  /** The `x-amz-` headers that it honours besides those of its kind. */
+  /** Supported `x-amz-` headers, in addition to the common headers and the copy or body headers. */
   readonly headers?: readonly string[]
 }
 
-/** The `x-amz-` headers that are honoured or ask for nothing, with any value. */
-const HEADERS: ReadonlySet<string> = new Set([
+/** Headers that every operation accepts with any value, as they are supported or informational. */
+const COMMON_HEADERS: ReadonlySet<string> = new Set([
   'x-amz-date',
   'x-amz-content-sha256',
   'x-amz-decoded-content-length',
@@ -47,14 +48,17 @@ const COPY_HEADERS: ReadonlySet<string> = new Set([
   'x-amz-copy-source-if-unmodified-since',
 ])
 
-/** A copy has no body that these could be checked against. */
+/** Body checksum headers. Copy operations reject them, since there is no body to verify. */
 const BODY_HEADERS: ReadonlySet<string> = new Set([
   'x-amz-trailer',
   ...ALGORITHMS.map(checksumHeader),
 ])
 
-/** Headers that an operation does not honour, and the values that ask for what is the case. */
-const DEFAULTS: ReadonlyMap<string, readonly string[]> = new Map([
+/**
+ * Header values that only request the default behaviour. They are accepted even if the operation
+ * does not support the header.
+ */
+const DEFAULT_VALUES: ReadonlyMap<string, readonly string[]> = new Map([
   ['x-amz-acl', ['', 'private', 'bucket-owner-full-control']],
   ['x-amz-storage-class', ['STANDARD']],
   ['x-amz-tagging', ['']],
@@ -63,8 +67,8 @@ const DEFAULTS: ReadonlyMap<string, readonly string[]> = new Map([
   ['x-amz-bypass-governance-retention', ['true', 'True', 'false', 'False']],
 ])
 
-/** A header with one of these in its name could change what is stored, read or allowed. */
-const SIGNIFICANT = [
+/** Patterns for header names that could change what is stored, read or allowed. */
+const SIGNIFICANT_NAMES = [
   /-if-|condition/,
   /offset|range|append/,
   /rename|copy-source|redirect|namespace/,
@@ -75,17 +79,17 @@ const SIGNIFICANT = [
   /version/,
 ]
 
-/** The SDK for JavaScript puts this, the CRC-32 of no bytes, into every presigned upload. */
+/** CRC-32 of an empty body. The JavaScript SDK adds it to every presigned upload URL. */
 const EMPTY_CRC32 = 'AAAAAA=='
 
-/** Gives the names of the unknown headers, which have no effect. */
+/** Rejects unsupported headers that matter, and returns the names of unknown, ignored headers. */
 export function checkHeaders(rules: HeaderRules, headers: Headers): Outcome<readonly string[]> {
   const unknown: string[] = []
   for (const [name, value] of headers) {
     if (!name.startsWith('x-amz-') || name.startsWith(USER_METADATA_PREFIX)) continue
-    if (honours(rules, name) || DEFAULTS.get(name)?.includes(value)) continue
-    if (DEFAULTS.has(name)) return notImplemented(`${name}: ${value} for ${rules.name}`)
-    if (SIGNIFICANT.some((pattern) => pattern.test(name))) {
+    if (isSupported(rules, name) || DEFAULT_VALUES.get(name)?.includes(value)) continue
+    if (DEFAULT_VALUES.has(name)) return notImplemented(`${name}: ${value} for ${rules.name}`)
+    if (SIGNIFICANT_NAMES.some((pattern) => pattern.test(name))) {
       return notImplemented(`the header ${name} for ${rules.name}`)
     }
     unknown.push(name)
@@ -93,11 +97,16 @@ export function checkHeaders(rules: HeaderRules, headers: Headers): Outcome<read
   return ok(unknown)
 }
 
-/** Takes the signature out of the query of a presigned URL, and makes headers of those in it. */
+/**
+ * Removes the signature parameters from a presigned URL's query, and turns the query parameters
+ * that stand for headers into headers.
+ */
 export function withQueryHeaders(request: Request): Outcome<Request> {
   const isV2 = request.query.has('AWSAccessKeyId')
-  const isMoved = (name: string) =>
-    /^x-amz-/i.test(name) || (isV2 && [...V2_PARAMETERS, ...V2_HEADERS].includes(name))
+  const isMoved = (name: string) => {
+    if (/^x-amz-/i.test(name)) return true
+    return isV2 && (V2_PARAMETERS.includes(name) || V2_HEADERS.includes(name))
+  }
   if (!request.parameters.some(([name]) => isMoved(name))) return ok(request)
   const query = new Map(request.query)
   const headers = new Map(request.headers)
@@ -112,7 +121,7 @@ export function withQueryHeaders(request: Request): Outcome<Request> {
   return ok({ ...request, query, headers })
 }
 
-/** For a parameter of a URL or a field of a form that stands for a header. */
+/** Validates a query parameter or form field that stands for a header, and adds it to `headers`. */
 export function addHeader(headers: Map<string, string>, name: string, text: string): Outcome {
   const value = headerValueOf(text)
   if (value === undefined || !/^[\w!#$%&'*+.^`|~-]+$/.test(name)) {
@@ -122,7 +131,7 @@ export function addHeader(headers: Map<string, string>, name: string, text: stri
   return ok(undefined)
 }
 
-function honours({ isCopy, headers = [] }: HeaderRules, name: string): boolean {
-  const ofKind = isCopy ? COPY_HEADERS : BODY_HEADERS
-  return HEADERS.has(name) || ofKind.has(name) || headers.includes(name)
+function isSupported({ isCopy, headers = [] }: HeaderRules, name: string): boolean {
+  const copyOrBodyHeaders = isCopy ? COPY_HEADERS : BODY_HEADERS
+  return COMMON_HEADERS.has(name) || copyOrBodyHeaders.has(name) || headers.includes(name)
 }

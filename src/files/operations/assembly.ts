@@ -1,4 +1,4 @@
-/** The rules by which the parts that a client lists become an object. */
+/** Rules for assembling an object from the parts that a client lists in a multipart upload. */
 import { ok } from '../../base/result.ts'
 import {
   ALGORITHMS,
@@ -14,10 +14,13 @@ import { type Outcome, refuse } from '../refusal.ts'
 import type { PartRecord, UploadRecord } from '../store/records.ts'
 import type { Assembly } from '../store/uploads.ts'
 
-/** The least size of every part but the last, as in S3. */
+/** Minimum size of every part except the last, as in S3. */
 const PART_BYTES_MIN = 5 * 1_024 ** 2
 
-/** `document` is the body of CompleteMultipartUpload. Parts that it does not list are left out. */
+/**
+ * Validates the parts listed in `document`, the CompleteMultipartUpload body, and computes the
+ * object's ETag and checksum. Stored parts that are not listed are left out.
+ */
 export function assemble(
   headers: Headers,
   document: XmlElement,
@@ -27,9 +30,9 @@ export function assemble(
   const listed = listedParts(document, stored)
   if (!listed.ok) return listed
   const parts = listed.value
-  const small = parts.slice(0, -1).find(({ sizeBytes }) => sizeBytes < PART_BYTES_MIN)
-  if (small !== undefined) {
-    const detail = `Part ${small.number} has ${small.sizeBytes} bytes; every part except the last must have at least 5 MiB.`
+  const tooSmall = parts.slice(0, -1).find(({ sizeBytes }) => sizeBytes < PART_BYTES_MIN)
+  if (tooSmall !== undefined) {
+    const detail = `Part ${tooSmall.number} has ${tooSmall.sizeBytes} bytes; every part except the last must have at least 5 MiB.`
     return refuse('EntityTooSmall', detail)
   }
   const sizeBytes = parts.reduce((sum, part) => sum + part.sizeBytes, 0)
@@ -44,7 +47,10 @@ export function assemble(
   return ok({ parts, etag: multipartEtag(parts.map(({ etag }) => etag)), checksum: checksum.value })
 }
 
-/** The ETag of an object of the listed parts. Undefined when one of theirs is no MD5. */
+/**
+ * Computes the ETag of an object made of the listed parts. Returns undefined if a part's ETag is
+ * not an MD5.
+ */
 export function listedEtag(document: XmlElement): string | undefined {
   const etags = childrenOf(document, 'Part').map((part) => unquote(childText(part, 'ETag') ?? ''))
   return etags.every((etag) => /^[0-9a-f]{32}$/.test(etag)) ? multipartEtag(etags) : undefined
@@ -63,7 +69,7 @@ function listedParts(document: XmlElement, stored: readonly PartRecord[]): Outco
       return refuse('InvalidPartOrder', 'The parts must be listed in ascending order.')
     }
     const part = byNumber.get(number)
-    if (part === undefined || part.etag !== unquote(etag) || !hasChecksum(element, part)) {
+    if (part === undefined || part.etag !== unquote(etag) || !checksumMatches(element, part)) {
       return refuse(
         'InvalidPart',
         `Part ${number} is missing, or has a different ETag or checksum.`,
@@ -74,29 +80,31 @@ function listedParts(document: XmlElement, stored: readonly PartRecord[]): Outco
   return parts.length > 0 ? ok(parts) : malformedXml('it lists no part')
 }
 
-/** True also when the client lists none. */
-function hasChecksum(element: XmlElement, { checksum }: PartRecord): boolean {
+/** Reports whether the listed checksum matches the stored part. A missing checksum matches. */
+function checksumMatches(element: XmlElement, { checksum }: PartRecord): boolean {
   const listed = checksum && childText(element, `Checksum${checksum.algorithm}`)?.trim()
   return !listed || listed === checksum?.value
 }
 
-/** That of the upload's method. Without one it is computed only to check what the client sends. */
+/**
+ * Computes the object's checksum with the upload's method, and verifies any checksum that the
+ * client sent. If the upload has no method, the client's checksum header selects the algorithm.
+ */
 function checksumOf(
   headers: Headers,
   { checksumMethod }: UploadRecord,
   parts: readonly PartRecord[],
 ): Outcome<Checksum | undefined> {
-  const sent = ALGORITHMS.find((each) => headers.has(checksumHeader(each)))
-  const method = checksumMethod ?? (sent && ({ algorithm: sent, type: 'FULL_OBJECT' } as const))
+  const sentAlgorithm = ALGORITHMS.find((each) => headers.has(checksumHeader(each)))
+  const sentMethod = sentAlgorithm && ({ algorithm: sentAlgorithm, type: 'FULL_OBJECT' } as const)
+  const method = checksumMethod ?? sentMethod
   if (method === undefined) return ok(undefined)
   const { algorithm } = method
-  if (
-    (sent ?? algorithm) !== algorithm ||
-    parts.some((it) => it.checksum?.algorithm !== algorithm)
-  ) {
+  const isOtherAlgorithm = sentAlgorithm !== undefined && sentAlgorithm !== algorithm
+  if (isOtherAlgorithm || parts.some((part) => part.checksum?.algorithm !== algorithm)) {
     return refuse(
       'InvalidRequest',
-      `The upload was not created with the checksum algorithm ${sent}.`,
+      `The upload was not created with the checksum algorithm ${sentAlgorithm}.`,
     )
   }
   const values = parts.map(({ checksum, sizeBytes }) => ({

@@ -10,8 +10,8 @@ const ATTRIBUTES = ['ETag', 'Checksum', 'ObjectParts', 'StorageClass', 'ObjectSi
 
 export const getObjectAttributes: Operation = async (call) => {
   const { request, store } = call
-  const wanted = (request.headers.get('x-amz-object-attributes') ?? '').split(/\s*,\s*/)
-  if (!wanted.every((name) => ATTRIBUTES.includes(name))) {
+  const requested = (request.headers.get('x-amz-object-attributes') ?? '').split(/\s*,\s*/)
+  if (!requested.every((name) => ATTRIBUTES.includes(name))) {
     return refuse('InvalidArgument', `x-amz-object-attributes takes ${ATTRIBUTES.join(', ')}.`)
   }
   const object = await store.objects.open(request)
@@ -21,8 +21,8 @@ export const getObjectAttributes: Operation = async (call) => {
   const condition = checkRead(request.headers, record)
   if (condition === 'failed') return PRECONDITION_FAILED
   if (condition === 'not-modified') return ok({ kind: 'not-modified', headers })
-  const hasParts = layout !== undefined && wanted.includes('ObjectParts')
-  const parts = hasParts ? await partFields(call, record.content.id, layout) : ok(undefined)
+  const includesParts = layout !== undefined && requested.includes('ObjectParts')
+  const parts = includesParts ? await partFields(call, record.content.id, layout) : ok(undefined)
   if (!parts.ok) return parts
   const all: XmlFields = {
     ETag: record.etag,
@@ -34,27 +34,30 @@ export const getObjectAttributes: Operation = async (call) => {
     StorageClass: 'STANDARD',
     ObjectSize: record.sizeBytes,
   }
-  const fields = Object.entries(all).filter(([name]) => wanted.includes(name))
+  const fields = Object.entries(all).filter(([name]) => requested.includes(name))
   return xmlReply('GetObjectAttributesResponse', Object.fromEntries(fields), headers)
 }
 
-/** Parts count from 1 without gaps, as for the `partNumber` of a download. */
+/**
+ * Builds the `ObjectParts` element. Parts are numbered from 1 without gaps, like the `partNumber`
+ * of a download.
+ */
 async function partFields(
   { request, store }: Call,
-  upload: string,
+  uploadId: string,
   layout: Layout,
 ): Promise<Outcome<XmlFields>> {
-  const givenMax = request.headers.get('x-amz-max-parts') ?? `${PAGE_SIZE_MAX}`
-  const givenMarker = request.headers.get('x-amz-part-number-marker') ?? '0'
-  if (!/^\d+$/.test(givenMax) || !/^\d+$/.test(givenMarker)) {
+  const maxText = request.headers.get('x-amz-max-parts') ?? `${PAGE_SIZE_MAX}`
+  const markerText = request.headers.get('x-amz-part-number-marker') ?? '0'
+  if (!/^\d+$/.test(maxText) || !/^\d+$/.test(markerText)) {
     return refuse(
       'InvalidArgument',
       'x-amz-max-parts and x-amz-part-number-marker must be numbers.',
     )
   }
-  const countMax = Math.min(Number(givenMax), PAGE_SIZE_MAX)
-  const marker = Number(givenMarker)
-  const stored = await store.partition.all(PARTS, `${upload}/`)
+  const countMax = Math.min(Number(maxText), PAGE_SIZE_MAX)
+  const marker = Number(markerText)
+  const stored = await store.partition.all(PARTS, `${uploadId}/`)
   if (!stored.ok) return stored
   const checksums = new Map(stored.value.map(({ value }) => [value.number, value.checksum]))
   const shown = layout.slice(marker, marker + countMax)

@@ -1,4 +1,4 @@
-/** Put, get and delete of a bucket's CORS rules, lifecycle rules and tags. */
+/** Put, get and delete operations for a bucket's CORS rules, lifecycle rules and tags. */
 import { ok } from '../../base/result.ts'
 import { corsFields, parseCors } from '../protocol/cors.ts'
 import { lifecycleFields, parseLifecycle } from '../protocol/lifecycle.ts'
@@ -10,11 +10,12 @@ import { NO_CONTENT, type Operation, readXml, xmlReply } from './call.ts'
 
 type Setting<Name extends keyof BucketSettings> = {
   readonly name: Name
-  /** The root element of its XML. */
+  /** Root element of the setting's XML document. */
   readonly root: string
-  readonly absent: ErrorCode
-  /** The kind of a successful PUT's reply. */
-  readonly stored: 'ok' | 'no-content'
+  /** Error code for a GET when the bucket does not have the setting. */
+  readonly missingCode: ErrorCode
+  /** Reply kind for a successful PUT. */
+  readonly putReply: 'ok' | 'no-content'
   parse(document: XmlElement): Outcome<BucketSettings[Name]>
   fields(value: NonNullable<BucketSettings[Name]>): XmlFields
 }
@@ -24,8 +25,8 @@ export type SettingOperations = Readonly<Record<'put' | 'get' | 'delete', Operat
 export const bucketCors = operationsOf({
   name: 'cors',
   root: 'CORSConfiguration',
-  absent: 'NoSuchCORSConfiguration',
-  stored: 'ok',
+  missingCode: 'NoSuchCORSConfiguration',
+  putReply: 'ok',
   parse: parseCors,
   fields: corsFields,
 })
@@ -33,8 +34,8 @@ export const bucketCors = operationsOf({
 export const bucketLifecycle = operationsOf({
   name: 'lifecycle',
   root: 'LifecycleConfiguration',
-  absent: 'NoSuchLifecycleConfiguration',
-  stored: 'ok',
+  missingCode: 'NoSuchLifecycleConfiguration',
+  putReply: 'ok',
   parse: parseLifecycle,
   fields: lifecycleFields,
 })
@@ -42,8 +43,8 @@ export const bucketLifecycle = operationsOf({
 export const bucketTagging = operationsOf({
   name: 'tags',
   root: 'Tagging',
-  absent: 'NoSuchTagSet',
-  stored: 'no-content',
+  missingCode: 'NoSuchTagSet',
+  putReply: 'no-content',
   parse: (document) => parseTags(document, BUCKET_TAGS_MAX),
   fields: tagFields,
 })
@@ -59,7 +60,7 @@ function operationsOf<Name extends keyof BucketSettings>(
       const parsed = document.value ? setting.parse(document.value) : malformedXml('it is empty')
       if (!parsed.ok) return parsed
       const stored = await call.store.buckets.set(call.request.bucket, name, parsed.value)
-      return stored.ok ? ok({ kind: setting.stored }) : stored
+      return stored.ok ? ok({ kind: setting.putReply }) : stored
     },
 
     async get({ request, store }) {
@@ -67,7 +68,7 @@ function operationsOf<Name extends keyof BucketSettings>(
       if (!settings.ok) return settings
       const value = settings.value[name]
       if (value) return xmlReply(root, setting.fields(value))
-      return refuse(setting.absent, `The bucket ${request.bucket} has no ${root}.`)
+      return refuse(setting.missingCode, `The bucket ${request.bucket} has no ${root}.`)
     },
 
     async delete({ request, store }) {

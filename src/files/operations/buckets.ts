@@ -6,7 +6,7 @@ import { notImplemented, refuse } from '../refusal.ts'
 import { BUCKETS } from '../store/records.ts'
 import { isoTime, NO_CONTENT, type Operation, ownerOf, readXml, xmlReply } from './call.ts'
 
-/** What applications are told. Requests may be signed for any region. */
+/** Region reported to applications. Requests may be signed for any region. */
 export const REGION = 'us-east-1'
 
 export const listBuckets: Operation = async (call) => {
@@ -31,18 +31,20 @@ export const listBuckets: Operation = async (call) => {
   })
 }
 
-/** As in S3's us-east-1, creating a bucket again succeeds and changes nothing. */
+/**
+ * Creates a bucket. As in S3's us-east-1, creating an existing bucket succeeds and changes nothing.
+ */
 export const createBucket: Operation = async (call) => {
   const { bucket } = call.request
   if (!isBucketName(bucket)) return INVALID_BUCKET_NAME
-  const isPrivate = requirePrivateBucket(isPublicByHeader(call.request.headers))
-  if (!isPrivate.ok) return isPrivate
+  const aclChecked = requirePrivateBucket(isPublicByHeader(call.request.headers))
+  if (!aclChecked.ok) return aclChecked
   const configuration = await readXml(call, 'CreateBucketConfiguration')
   if (!configuration.ok) return configuration
-  const other = configuration.value?.children.find(({ name, children }) => {
+  const unsupported = configuration.value?.children.find(({ name, children }) => {
     return name !== 'LocationConstraint' && children.length > 0
   })
-  if (other !== undefined) return notImplemented(`<${other.name}> for a bucket`)
+  if (unsupported !== undefined) return notImplemented(`<${unsupported.name}> for a bucket`)
   const location =
     configuration.value && childText(configuration.value, 'LocationConstraint')?.trim()
   if (!/^[\w.-]{0,64}$/.test(location ?? '')) {
@@ -63,13 +65,13 @@ export const deleteBucket: Operation = async ({ request, store }) => {
   return deleted.ok ? NO_CONTENT : deleted
 }
 
-/** Empty stands for us-east-1. */
+/** Returns the bucket's region. An empty value means us-east-1. */
 export const getBucketLocation: Operation = async ({ request, store }) => {
   const found = await store.buckets.get(request.bucket)
   return found.ok ? xmlReply('LocationConstraint', found.value.location ?? '') : found
 }
 
-/** Empty says that versioning was never enabled. */
+/** Returns an empty configuration, which means that versioning was never enabled. */
 export const getBucketVersioning: Operation = async ({ request, store }) => {
   const found = await store.buckets.get(request.bucket)
   return found.ok ? xmlReply('VersioningConfiguration', '') : found

@@ -7,19 +7,19 @@ import type { Outcome } from '../refusal.ts'
 import type { BlueprintStore } from '../store/blueprint-store.ts'
 import { readWhole } from '../store/source.ts'
 
-/** An authentic request, and the buckets of the blueprint that has signed it. */
+/** An authenticated request, with the store of the blueprint that signed it. */
 export type Call = {
   readonly request: Request
   readonly store: BlueprintStore
-  /** A client that waits for `100 Continue` gets it when the first piece is asked for. */
+  /** Opens the request body. A client that expects `100 Continue` gets it on the first read. */
   payload(options: PayloadOptions): Outcome<Payload>
 }
 
 export type ReplyHeaders = Readonly<Record<string, string>>
 
-/** The client of a download. Both methods resolve with false when it is gone. */
+/** Destination of a download. Both methods resolve with false if the client has disconnected. */
 export type Receiver = {
-  /** Waits until the answers to earlier requests on the same connection have been sent. */
+  /** Waits until the responses to earlier requests on the same connection have been sent. */
   ready(): Promise<boolean>
   send(piece: Uint8Array): Promise<boolean>
 }
@@ -34,10 +34,12 @@ export type Reply = {
 
 export type Operation = (call: Call) => Promise<Outcome<Reply>>
 
-/** 10,000 parts with their checksums, or 1,000 of the longest keys. */
+/**
+ * Maximum XML body size: enough for 10,000 parts with checksums, or 1,000 keys of maximum length.
+ */
 const XML_BYTES_MAX = 4 * 1_024 ** 2
 
-/** Every connection may hold this much. Larger bodies wait for a slot. */
+/** XML body size that any connection may buffer. Larger bodies wait for a transfer slot. */
 const SMALL_XML_BYTES_MAX = 16 * 1_024
 
 export const NO_CONTENT: Outcome<Reply> = ok({ kind: 'no-content' })
@@ -45,13 +47,13 @@ export const NO_CONTENT: Outcome<Reply> = ok({ kind: 'no-content' })
 export function xmlReply(
   root: string,
   content: XmlFields | string,
-  further: ReplyHeaders = {},
+  extraHeaders: ReplyHeaders = {},
 ): Outcome<Reply> {
-  const headers = { ...further, 'content-type': 'application/xml' }
+  const headers = { ...extraHeaders, 'content-type': 'application/xml' }
   return ok({ kind: 'ok', headers, body: formatXml(root, content) })
 }
 
-/** Undefined when the body is empty. */
+/** Reads and parses an XML request body. Returns undefined if the body is empty. */
 export async function readXml(
   call: Call,
   root: string,

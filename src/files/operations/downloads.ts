@@ -23,7 +23,7 @@ export const headObject: Operation = async ({ request, store }) => {
   return record.ok ? headOf(request, { record: record.value }) : record
 }
 
-/** The answer to a GET or HEAD of an object that was found. */
+/** Builds the response to a GET or HEAD request for an existing object. */
 export function downloadReply(
   request: Request,
   store: BlueprintStore,
@@ -42,7 +42,7 @@ export function checksumHeaders(checksum: Checksum | undefined): ReplyHeaders {
   return { [checksumHeader(algorithm)]: value, 'x-amz-checksum-type': type }
 }
 
-/** The answer without its body, and the range that belongs there. */
+/** Builds the response without its body, and determines the byte range to send. */
 function headOf(request: Request, object: OpenObject): Outcome<Reply & { range?: ByteRange }> {
   const { record } = object
   const overrides = overridesOf(request)
@@ -52,32 +52,33 @@ function headOf(request: Request, object: OpenObject): Outcome<Reply & { range?:
   if (condition === 'failed') return PRECONDITION_FAILED
   if (condition === 'not-modified') return ok({ kind: 'not-modified', headers: validators })
 
-  const hasPart = request.query.has('partNumber')
-  const wanted = hasPart ? rangeOfPart(request, object) : rangeOf(request.headers, record)
-  if (!wanted.ok) return wanted
-  const range = wanted.value ?? { start: 0, end: record.sizeBytes }
-  const isPartial = wanted.value !== undefined && range.start < range.end
-  // A client would compare the checksum of the whole with the range that it gets.
-  const hasChecksum = !isPartial && request.headers.get('x-amz-checksum-mode') === 'ENABLED'
+  const hasPartNumber = request.query.has('partNumber')
+  const requested = hasPartNumber ? rangeOfPart(request, object) : rangeOf(request.headers, record)
+  if (!requested.ok) return requested
+  const range = requested.value ?? { start: 0, end: record.sizeBytes }
+  const isPartial = requested.value !== undefined && range.start < range.end
+  // Omit the checksum from a partial response, or the client would verify the range against it.
+  const sendsChecksum = !isPartial && request.headers.get('x-amz-checksum-mode') === 'ENABLED'
   const { content } = record
+  const sendsPartCount = hasPartNumber && content.kind === 'parts'
   const headers = {
     ...record.metadata,
     ...overrides.value,
     ...validators,
-    ...(hasChecksum && checksumHeaders(record.checksum)),
+    ...(sendsChecksum && checksumHeaders(record.checksum)),
     ...(record.tags && { 'x-amz-tagging-count': `${record.tags.length}` }),
-    ...(hasPart && content.kind === 'parts' && { 'x-amz-mp-parts-count': `${content.count}` }),
+    ...(sendsPartCount && { 'x-amz-mp-parts-count': `${content.count}` }),
     ...(isPartial && {
       'content-range': `bytes ${range.start}-${range.end - 1}/${record.sizeBytes}`,
     }),
     'accept-ranges': 'bytes',
-    // Last: after this one, Node would decode Content-Disposition as UTF-8.
+    // Must come last: Node decodes a Content-Disposition that follows this header as UTF-8.
     'content-length': `${range.end - range.start}`,
   }
   return ok({ kind: isPartial ? 'partial' : 'ok', headers, range })
 }
 
-/** An object that was not uploaded in parts is its own first part. */
+/** Returns the byte range of the requested part. A non-multipart object has only part 1. */
 function rangeOfPart(request: Request, { record, layout }: OpenObject): Outcome<ByteRange> {
   if (request.headers.has('range')) {
     return refuse('InvalidRequest', 'Specify either a range or a part number, not both.')
@@ -111,7 +112,8 @@ function bodyOf(
   }
   return (receiver) =>
     withGrace(store.partition, object, async () => {
-      // Pipelined downloads would otherwise hold the slots that those before them wait for.
+      // Wait for the socket before taking a slot. Otherwise pipelined downloads could hold the
+      // slots that earlier downloads on the same connection are waiting for.
       if (!(await receiver.ready())) return ok(undefined)
       return store.transfers.download(() => stream(receiver))
     })

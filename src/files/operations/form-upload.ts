@@ -1,4 +1,4 @@
-/** PostObject: the upload of a browser's form, within the policy that an application has signed. */
+/** PostObject: an upload from a browser form, restricted by a policy that an application signed. */
 import { utf8 } from '../../base/bytes.ts'
 import { ok } from '../../base/result.ts'
 import { checkPolicy, type Form, type FormFields, type SizeRange } from '../protocol/form.ts'
@@ -26,7 +26,7 @@ const POST_OBJECT: HeaderRules = { name: 'PostObject', headers: ['x-amz-acl'] }
 
 const FILE_NAME_VARIABLE = /\$\{filename\}/g
 
-/** `store` is that of the blueprint that has signed the form's policy. */
+/** Stores the form's file. `store` belongs to the blueprint that signed the form's policy. */
 export async function postObject(
   request: Request,
   form: Form,
@@ -50,7 +50,7 @@ export async function postObject(
   return stored.ok ? replyTo(request, fields, key, storedHeaders(stored.value)) : stored
 }
 
-/** The headers of the PutObject that would store the same. */
+/** Converts form fields into the headers of an equivalent PutObject request. */
 function headersOf(fields: FormFields): Outcome<ReadonlyMap<string, string>> {
   const headers = new Map<string, string>()
   for (const [field, text] of fields) {
@@ -76,7 +76,10 @@ function descriptionOfForm(
   return tags.ok ? ok({ ...description.value, tags: tags.value }) : tags
 }
 
-/** A form does not announce the size of its file, which is less than that of the request. */
+/**
+ * Wraps the form's file as a `Source`. A form does not declare its file size, so the request size
+ * serves as an upper bound.
+ */
 function sourceOf(
   request: Request,
   { file }: Form,

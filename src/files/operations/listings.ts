@@ -15,12 +15,12 @@ import type { Row } from '../store/partition.ts'
 import { OBJECTS, type ObjectRecord, UPLOADS } from '../store/records.ts'
 import { type Call, isoTime, type Operation, ownerOf, xmlReply } from './call.ts'
 
-/** As in S3. */
+/** Maximum number of entries per page, as in S3. */
 export const PAGE_SIZE_MAX = SCAN_LIMIT_MAX
 
-type Parameters = {
+type ListingParameters = {
   readonly query: ListingQuery
-  /** For each key in the answer; percent-encodes it if the client has asked for that. */
+  /** Percent-encodes a key for the response, if the client requested URL encoding. */
   encode(key: string): string
 }
 
@@ -31,7 +31,7 @@ export const listObjects: Operation = async (call) => {
   const { listing, query, encode } = found.value
   return xmlReply('ListBucketResult', {
     Name: query.bucket,
-    // Unlike all other listings, S3 does not encode this one's prefix, and boto3 relies on that.
+    // S3 does not encode the prefix in this listing, unlike in all others. boto3 relies on that.
     Prefix: query.prefix,
     Marker: encode(marker),
     NextMarker: listing.last && encode(listing.last.key),
@@ -65,7 +65,7 @@ export const listObjectsV2: Operation = async (call) => {
   })
 }
 
-/** Each object has the one version `null`. Tools list versions to empty a bucket. */
+/** Lists each object with the single version `null`. Tools list versions to empty a bucket. */
 export const listObjectVersions: Operation = async (call) => {
   const marker = call.request.query.get('key-marker') ?? ''
   const found = await findObjects(call, marker)
@@ -93,8 +93,9 @@ export const listMultipartUploads: Operation = async (call) => {
   const parameters = await parametersOf(call, marker, 'max-uploads')
   if (!parameters.ok) return parameters
   const { query, encode } = parameters.value
-  // Ids are hex digits, so `~` follows all uploads of the key.
-  const after = marker === '' ? '' : `${marker}\0${idMarker.slice(0, 64) || '~'}`
+  // Upload ids are hex digits, so `~` sorts after every upload of the key.
+  const afterId = idMarker.slice(0, 64) || '~'
+  const after = marker === '' ? '' : `${marker}\0${afterId}`
   const listing = await list(store.partition, UPLOADS, { ...query, after }, (it) => it.value.key)
   if (!listing.ok) return listing
   const { rows, last } = listing.value
@@ -127,12 +128,12 @@ async function findObjects(call: Call, after: string) {
   return listing.ok ? ok({ ...parameters.value, listing: listing.value }) : listing
 }
 
-/** Refuses when the bucket does not exist. */
+/** Parses the parameters that all listings share. Fails if the bucket does not exist. */
 async function parametersOf(
   { request, store }: Call,
   after: string,
   countName: string,
-): Promise<Outcome<Parameters>> {
+): Promise<Outcome<ListingParameters>> {
   const count = readCount(request, countName, PAGE_SIZE_MAX)
   if (!count.ok) return count
   const prefix = request.query.get('prefix') ?? ''
@@ -153,7 +154,7 @@ async function parametersOf(
 
 function commonFields(
   { request }: Call,
-  { query, encode }: Parameters,
+  { query, encode }: ListingParameters,
   { last, commonPrefixes }: Listing<unknown>,
 ): XmlFields {
   return {
@@ -166,7 +167,7 @@ function commonFields(
 
 function objectFields(
   { key, value }: Row<ObjectRecord>,
-  encode: Parameters['encode'],
+  encode: ListingParameters['encode'],
   owner: XmlFields | undefined,
 ): XmlFields {
   return {

@@ -25,7 +25,7 @@ import {
   preconditionOf,
 } from './objects.ts'
 
-/** As in S3. */
+/** Maximum number of parts per upload, as in S3. */
 const PARTS_MAX = 10_000
 
 export const createMultipartUpload: Operation = async ({ request, store }) => {
@@ -61,10 +61,12 @@ export const uploadPartCopy: Operation = async (call) => {
   const found = await findPart(call)
   if (!found.ok) return found
   const from = copySourceOf(request.headers)
-  const object = from.ok ? await store.objects.open(from.value) : from
+  if (!from.ok) return from
+  const object = await store.objects.open(from.value)
   if (!object.ok) return object
   const allowed = checkCopySource(request.headers, object.value.record)
-  const range = allowed.ok ? copyRangeOf(request.headers, object.value.record.sizeBytes) : allowed
+  if (!allowed.ok) return allowed
+  const range = copyRangeOf(request.headers, object.value.record.sizeBytes)
   if (!range.ok) return range
   if (range.value.end - range.value.start > BODY_BYTES_MAX) {
     return refuse('EntityTooLarge', `A part can have at most ${BODY_BYTES_MAX} bytes.`)
@@ -81,7 +83,9 @@ export const completeMultipartUpload: Operation = async (call) => {
   const { request, store } = call
   const name = uploadNameOf(request)
   if (!name.ok) return name
-  const read = await readXml(call, 'CompleteMultipartUpload', true)
+  // The checksum headers of this request describe the whole object, not the XML body.
+  const ignoresChecksum = true
+  const read = await readXml(call, 'CompleteMultipartUpload', ignoresChecksum)
   if (!read.ok) return read
   const document = read.value
   if (document === undefined) return malformedXml('it is empty')
@@ -104,7 +108,8 @@ export const completeMultipartUpload: Operation = async (call) => {
 
 export const abortMultipartUpload: Operation = async (call) => {
   const found = await findUpload(call)
-  const aborted = found.ok ? await call.store.uploads.abort(found.value.name) : found
+  if (!found.ok) return found
+  const aborted = await call.store.uploads.abort(found.value.name)
   return aborted.ok ? NO_CONTENT : aborted
 }
 
@@ -172,9 +177,10 @@ function checksumMethodOf(headers: Headers): Outcome<ChecksumMethod | undefined>
   if (name === undefined) return ok(undefined)
   const algorithm = ALGORITHMS.find((each) => each === name)
   if (algorithm === undefined) return notImplemented(`the checksum ${name}`)
-  const usual = algorithm === 'CRC64NVME' ? 'FULL_OBJECT' : 'COMPOSITE'
-  const type = headers.get('x-amz-checksum-type') ?? usual
-  if (type === usual || (type === 'FULL_OBJECT' && isCrc(algorithm))) return ok({ algorithm, type })
+  const defaultType = algorithm === 'CRC64NVME' ? 'FULL_OBJECT' : 'COMPOSITE'
+  const type = headers.get('x-amz-checksum-type') ?? defaultType
+  if (type === defaultType) return ok({ algorithm, type })
+  if (type === 'FULL_OBJECT' && isCrc(algorithm)) return ok({ algorithm, type })
   return refuse(
     'InvalidRequest',
     `The checksum algorithm ${algorithm} does not support x-amz-checksum-type: ${type}.`,

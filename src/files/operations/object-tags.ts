@@ -14,7 +14,8 @@ export const putObjectTagging: Operation = async (call) => {
   if (!document.ok) return document
   if (document.value === undefined) return malformedXml('it is empty')
   const tags = parseTags(document.value, OBJECT_TAGS_MAX)
-  const stored = tags.ok ? await setTags(call, tags.value) : tags
+  if (!tags.ok) return tags
+  const stored = await setTags(call, tags.value)
   return stored.ok ? ok({ kind: 'ok' }) : stored
 }
 

@@ -25,10 +25,10 @@ import {
 } from './call.ts'
 import { checksumHeaders } from './downloads.ts'
 
-/** The largest body of one request or part, as in S3. Larger objects are uploaded in parts. */
+/** Maximum size of one request body or part, as in S3. Larger objects are uploaded in parts. */
 export const BODY_BYTES_MAX = 5 * 1_024 ** 3
 
-/** As in S3. */
+/** Maximum number of objects per DeleteObjects request, as in S3. */
 const DELETES_MAX = 1_000
 
 export const putObject: Operation = async (call) => {
@@ -42,7 +42,7 @@ export const putObject: Operation = async (call) => {
   return stored.ok ? ok({ kind: 'ok', headers: storedHeaders(stored.value) }) : stored
 }
 
-/** What the headers of an upload say of its object. */
+/** Reads an object's metadata, tags and ACL from the headers of an upload. */
 export function descriptionOf(headers: Headers): Outcome<Description> {
   const metadata = metadataOf(headers)
   if (!metadata.ok) return metadata
@@ -53,13 +53,14 @@ export function descriptionOf(headers: Headers): Outcome<Description> {
   return ok({ metadata: metadata.value, tags: tags.value, isPublic: isPublic.value || undefined })
 }
 
-/** The headers of the answer to an upload. */
+/** Returns the response headers for a successful upload. */
 export function storedHeaders({ etag, checksum }: ObjectRecord) {
   return { etag: `"${etag}"`, ...checksumHeaders(checksum) }
 }
 
 /**
- * The copy keeps the ETag and the checksum of its source, since no byte is read, but not its ACL.
+ * Copies an object without reading its bytes. The copy keeps the source's ETag and checksum, but
+ * not its ACL.
  */
 export const copyObject: Operation = async (call) => {
   const { request, store } = call
@@ -71,14 +72,14 @@ export const copyObject: Operation = async (call) => {
   if ([directive, tagDirective].some((each) => each !== 'COPY' && each !== 'REPLACE')) {
     return refuse('InvalidArgument', 'The metadata and tagging directives must be COPY or REPLACE.')
   }
-  const isSame = from.value.bucket === request.bucket && from.value.key === request.key
-  if (isSame && directive === 'COPY') {
+  const isSelfCopy = from.value.bucket === request.bucket && from.value.key === request.key
+  if (isSelfCopy && directive === 'COPY') {
     const detail =
       'An object can be copied onto itself only with x-amz-metadata-directive: REPLACE.'
     return refuse('InvalidRequest', detail)
   }
-  const given = descriptionOf(headers)
-  if (!given.ok) return given
+  const requested = descriptionOf(headers)
+  if (!requested.ok) return requested
   const algorithm = headers.get('x-amz-checksum-algorithm')?.toUpperCase()
   const derive = (source: ObjectRecord) => {
     const allowed = checkCopySource(headers, source)
@@ -87,9 +88,9 @@ export const copyObject: Operation = async (call) => {
       return notImplemented('changing the checksum algorithm during a copy')
     }
     return ok({
-      metadata: directive === 'COPY' ? source.metadata : given.value.metadata,
-      tags: tagDirective === 'COPY' ? source.tags : given.value.tags,
-      isPublic: given.value.isPublic,
+      metadata: directive === 'COPY' ? source.metadata : requested.value.metadata,
+      tags: tagDirective === 'COPY' ? source.tags : requested.value.tags,
+      isPublic: requested.value.isPublic,
     })
   }
   const precondition = preconditionOf(call)
@@ -107,7 +108,8 @@ export const deleteObject: Operation = async (call) => {
 
 export const deleteObjects: Operation = async (call) => {
   const bucket = await call.store.buckets.get(call.request.bucket)
-  const document = bucket.ok ? await readXml(call, 'Delete') : bucket
+  if (!bucket.ok) return bucket
+  const document = await readXml(call, 'Delete')
   if (!document.ok) return document
   const objects = document.value === undefined ? [] : childrenOf(document.value, 'Object')
   if (objects.length === 0 || objects.length > DELETES_MAX) {
@@ -136,7 +138,7 @@ export function preconditionOf({ request }: Call): Precondition {
 export function copySourceOf(headers: Headers): Outcome<ObjectName> {
   const [path, query] = splitOnce(headers.get('x-amz-copy-source') ?? '', '?')
   if (query !== '' && query !== 'versionId=null') return notImplemented('object versioning')
-  // The SDK for JavaScript leaves the encoding to its users, so the header may have raw UTF-8.
+  // The JavaScript SDK leaves encoding to its users, so the header may contain raw UTF-8.
   const encoded = path.replace(/[\x80-\xff]/g, (byte) => `%${byte.charCodeAt(0).toString(16)}`)
   const name = parseName(encoded.replace(/^\//, ''))
   if (name.ok && name.value.key !== '') return name
@@ -154,8 +156,10 @@ async function deleteListed({ request, store }: Call, object: XmlElement): Promi
   if ((childText(object, 'VersionId') || 'null') !== 'null') {
     return notImplemented('object versioning')
   }
-  const other = object.children.find(({ name }) => !['Key', 'VersionId', 'ETag'].includes(name))
-  if (other !== undefined) return notImplemented(`the condition <${other.name}>`)
+  const unsupported = object.children.find(
+    ({ name }) => !['Key', 'VersionId', 'ETag'].includes(name),
+  )
+  if (unsupported !== undefined) return notImplemented(`the condition <${unsupported.name}>`)
   const etag = childText(object, 'ETag') ?? '*'
   return store.objects.delete({ bucket: request.bucket, key }, (current) =>
     matches(etag, current?.etag ?? '') ? ok(undefined) : PRECONDITION_FAILED,

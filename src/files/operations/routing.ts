@@ -1,6 +1,6 @@
 /**
- * Which operation a request asks for. Every parameter has to be one that the operation honours: a
- * `PUT ?retention` that was taken for an upload would destroy the object.
+ * Maps requests to S3 operations. The operation must support every query parameter: mistaking a
+ * `PUT ?retention` for an upload would overwrite the object.
  */
 import { ok } from '../../base/result.ts'
 import { OVERRIDES } from '../protocol/metadata.ts'
@@ -20,10 +20,10 @@ import * as objects from './objects.ts'
 
 export type Route = HeaderRules & {
   readonly run: Operation
-  /** The parameter that selects it among the routes of its method. */
+  /** Query parameter that selects this route among the routes for the same method and target. */
   readonly selector?: string
   readonly parameters?: readonly string[]
-  /** It is answered without a signature too, for a public object. */
+  /** Set for operations that also serve unsigned requests for public objects. */
   readonly isDownload?: true
 }
 
@@ -34,7 +34,7 @@ const VERSION = ['versionId']
 const ACL = ['x-amz-acl']
 const DESCRIPTION = [...ACL, 'x-amz-tagging']
 
-/** By method and target. The first that matches is taken. */
+/** Routes by method and target. The first match wins. */
 export const ROUTES: Readonly<Record<string, readonly Route[]>> = {
   'GET service': [
     {
@@ -167,27 +167,34 @@ export const ROUTES: Readonly<Record<string, readonly Route[]>> = {
 
 export type Routed = {
   readonly route: Route
-  /** The `x-amz-` parameters of a presigned URL are among its headers. */
+  /** The request, with the `x-amz-` parameters of a presigned URL moved into its headers. */
   readonly request: Request
   readonly unknownHeaders: readonly string[]
 }
 
-export function route(signed: Request): Outcome<Routed> {
-  const hoisted = withQueryHeaders(signed)
+export function route(original: Request): Outcome<Routed> {
+  const hoisted = withQueryHeaders(original)
   if (!hoisted.ok) return hoisted
   const request = hoisted.value
-  const { method, bucket, key, query, headers } = request
-  const target = bucket === '' ? 'service' : key === '' ? 'bucket' : 'object'
+  const { method, query, headers } = request
+  const target = targetOf(request)
   const found = ROUTES[`${method} ${target}`]?.find(({ selector, isCopy }) => {
-    return (!selector || query.has(selector)) && (!isCopy || headers.has('x-amz-copy-source'))
+    if (selector && !query.has(selector)) return false
+    return !isCopy || headers.has('x-amz-copy-source')
   })
-  const other = [...query.keys()].find((name) => {
+  const unsupported = [...query.keys()].find((name) => {
     return name !== 'x-id' && name !== found?.selector && !found?.parameters?.includes(name)
   })
-  if (found === undefined || other !== undefined) {
-    return notImplemented(`${method}${other === undefined ? '' : ` ?${other}`} on the ${target}`)
+  if (found === undefined || unsupported !== undefined) {
+    const parameter = unsupported === undefined ? '' : ` ?${unsupported}`
+    return notImplemented(`${method}${parameter} on the ${target}`)
   }
   if ((query.get('versionId') ?? 'null') !== 'null') return notImplemented('object versioning')
   const unknown = checkHeaders(found, headers)
   return unknown.ok ? ok({ route: found, request, unknownHeaders: unknown.value }) : unknown
+}
+
+function targetOf({ bucket, key }: Request): 'service' | 'bucket' | 'object' {
+  if (bucket === '') return 'service'
+  return key === '' ? 'bucket' : 'object'
 }

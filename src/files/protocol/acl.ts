@@ -1,4 +1,4 @@
-/** ACLs. A blueprint owns all that is in its buckets, and may let everybody read an object. */
+/** S3 ACLs. A blueprint owns everything in its buckets, and may make objects publicly readable. */
 import { ok } from '../../base/result.ts'
 import { notImplemented, type Outcome } from '../refusal.ts'
 import type { Headers } from './request.ts'
@@ -11,19 +11,22 @@ import {
   XmlTyped,
 } from './xml.ts'
 
-/** With one owner, these canned ACLs all mean the same. */
-const PRIVATE = ['', 'private', 'bucket-owner-read', 'bucket-owner-full-control']
+/** Canned ACLs that all mean "private", since every object belongs to its bucket's owner. */
+const PRIVATE_ACLS = ['', 'private', 'bucket-owner-read', 'bucket-owner-full-control']
 
 const ALL_USERS = 'http://acs.amazonaws.com/groups/global/AllUsers'
 
-/** Whether `x-amz-acl` is `public-read`. Refuses what is neither that nor private. */
+/** Reports whether `x-amz-acl` is `public-read`. Rejects any other ACL that is not private. */
 export function isPublicByHeader(headers: Headers): Outcome<boolean> {
   const acl = headers.get('x-amz-acl') ?? ''
-  if (acl === 'public-read' || PRIVATE.includes(acl)) return ok(acl === 'public-read')
+  if (acl === 'public-read' || PRIVATE_ACLS.includes(acl)) return ok(acl === 'public-read')
   return notImplemented(`the ACL ${acl}. Only private and public-read are supported`)
 }
 
-/** The same for `<AccessControlPolicy>`. */
+/**
+ * Reports whether an `<AccessControlPolicy>` grants public read access. Rejects all other grants
+ * except the owner's, which is required.
+ */
 export function isPublicByPolicy(document: XmlElement, owner: string): Outcome<boolean> {
   const [list] = childrenOf(document, 'AccessControlList')
   if (list === undefined) return malformedXml('<AccessControlList> is missing')
@@ -45,7 +48,7 @@ export function isPublicByPolicy(document: XmlElement, owner: string): Outcome<b
   return hasOwner ? ok(isPublic) : notImplemented(`an ACL without FULL_CONTROL for ${owner}`)
 }
 
-/** Refuses the public ACL of a bucket, which in S3 lets everybody list it. */
+/** Rejects a public bucket ACL, which in S3 lets anyone list the bucket. */
 export function requirePrivateBucket(isPublic: Outcome<boolean>): Outcome {
   if (!isPublic.ok) return isPublic
   if (!isPublic.value) return ok(undefined)
@@ -55,7 +58,10 @@ export function requirePrivateBucket(isPublic: Outcome<boolean>): Outcome {
 }
 
 export function aclFields(owner: XmlFields, isPublic: boolean): XmlFields {
-  const ofOwner = { Grantee: new XmlTyped('CanonicalUser', owner), Permission: 'FULL_CONTROL' }
-  const ofAll = { Grantee: new XmlTyped('Group', { URI: ALL_USERS }), Permission: 'READ' }
-  return { Owner: owner, AccessControlList: { Grant: isPublic ? [ofAll, ofOwner] : [ofOwner] } }
+  const ownerGrant = { Grantee: new XmlTyped('CanonicalUser', owner), Permission: 'FULL_CONTROL' }
+  const publicGrant = { Grantee: new XmlTyped('Group', { URI: ALL_USERS }), Permission: 'READ' }
+  return {
+    Owner: owner,
+    AccessControlList: { Grant: isPublic ? [publicGrant, ownerGrant] : [ownerGrant] },
+  }
 }

@@ -13,17 +13,20 @@ import { type Outcome, refuse } from '../refusal.ts'
 import { splitOnce } from './request.ts'
 import { type SignatureChain, WRONG_SIGNATURE } from './signature.ts'
 
-/** The longest, a SHA-512 in the trailer, has 110 characters. */
+/** Line length limit. The longest valid line, a SHA-512 in the trailer, has 110 characters. */
 const LINE_LENGTH_MAX = 256
 
-/** A checksum, a signature, and the empty lines that clients put around them. */
+/** Trailer line limit: enough for a checksum, a signature, and the empty lines that clients add. */
 const TRAILER_LINES_MAX = 8
 
 const LINE_FEED = 0x0a
 
 const MALFORMED = refuse('IncompleteBody', 'The aws-chunked body is malformed or truncated.')
 
-/** Gives data before their signature is checked: nothing may rest on them until `end` agrees. */
+/**
+ * Streaming decoder for `aws-chunked`. It returns data before the signature has been verified, so
+ * callers must not trust the data until `end` succeeds.
+ */
 export class AwsChunkedDecoder {
   readonly #chain: SignatureChain | undefined
   #state: 'size' | 'data' | 'data-end' | 'trailer' = 'size'
@@ -33,12 +36,15 @@ export class AwsChunkedDecoder {
   #hash = createHash('sha256')
   readonly #trailer: string[] = []
 
-  /** Without a `chain` the chunks are unsigned. */
+  /** Pass undefined as `chain` if the chunks are unsigned. */
   constructor(chain: SignatureChain | undefined) {
     this.#chain = chain
   }
 
-  /** The data in these bytes, as views of them. Do not call it again after a refusal. */
+  /**
+   * Decodes `bytes`, and returns the payload data as views of it. Must not be called after an
+   * error.
+   */
   push(bytes: Uint8Array): Outcome<Uint8Array[]> {
     const data: Uint8Array[] = []
     for (let at = 0; at < bytes.length; ) {
@@ -57,14 +63,16 @@ export class AwsChunkedDecoder {
       this.#line += String.fromCharCode(...bytes.subarray(at, end))
       at = end + 1
       if (lineEnd < 0) break
-      const taken = this.#takeLine(this.#line.replace(/\r$/, ''))
-      if (!taken.ok) return taken
+      const parsed = this.#parseLine(this.#line.replace(/\r$/, ''))
+      if (!parsed.ok) return parsed
       this.#line = ''
     }
     return ok(data)
   }
 
-  /** The headers of the trailer, if the body was complete and all signatures match. */
+  /**
+   * Checks that the body was complete and all signatures match, and returns the trailer headers.
+   */
   end(): Outcome<ReadonlyMap<string, string>> {
     if (this.#state !== 'trailer' || this.#line !== '') return MALFORMED
     const fields = this.#trailer.filter((line) => line !== '').map((line) => splitOnce(line, ':'))
@@ -76,9 +84,10 @@ export class AwsChunkedDecoder {
     return this.#chain.acceptsTrailer(signed, signature) ? ok(trailer) : WRONG_SIGNATURE
   }
 
-  #takeLine(line: string): Outcome {
+  #parseLine(line: string): Outcome {
     if (this.#state === 'trailer') {
-      return this.#trailer.push(line) > TRAILER_LINES_MAX ? MALFORMED : ok(undefined)
+      this.#trailer.push(line)
+      return this.#trailer.length > TRAILER_LINES_MAX ? MALFORMED : ok(undefined)
     }
     if (this.#state === 'data-end') {
       this.#state = 'size'

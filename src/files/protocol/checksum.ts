@@ -12,18 +12,21 @@ export type Algorithm = CrcName | keyof typeof HASHES
 
 export const ALGORITHMS = [...Object.keys(CRCS), ...Object.keys(HASHES)] as readonly Algorithm[]
 
-/** `COMPOSITE` is the checksum of the parts' checksums. Only CRCs give `FULL_OBJECT` for parts. */
+/**
+ * Checksum algorithm and type. `COMPOSITE` is a checksum of the part checksums. For multipart
+ * uploads, only CRCs support `FULL_OBJECT`.
+ */
 export type ChecksumMethod = {
   readonly algorithm: Algorithm
   readonly type: 'FULL_OBJECT' | 'COMPOSITE'
 }
 
-/** `value` is in base 64; a composite one ends with `-` and the number of parts. */
+/** A checksum with a base64 `value`. A composite value ends with `-` and the part count. */
 export type Checksum = ChecksumMethod & { readonly value: string }
 
 export type Digests = {
   readonly sizeBytes: number
-  /** In hex. */
+  /** Hex-encoded MD5. */
   readonly md5: string
   readonly sha256: Digest
   readonly checksum: Checksum | undefined
@@ -31,7 +34,7 @@ export type Digests = {
 
 type RunningHash = { update(bytes: Uint8Array): unknown; digest(): Uint8Array }
 
-/** Computes the digests of a body while it passes. */
+/** Computes the digests of a body while it streams. */
 export class Digester {
   readonly #algorithm: Algorithm | undefined
   readonly #md5 = createHash('md5')
@@ -44,7 +47,7 @@ export class Digester {
     this.#checksum = algorithm && hashOf(algorithm)
   }
 
-  /** Returns its argument. */
+  /** Adds `bytes` to the digests, and returns `bytes`. */
   update(bytes: Uint8Array): Uint8Array {
     this.#sizeBytes += bytes.length
     this.#md5.update(bytes)
@@ -53,7 +56,7 @@ export class Digester {
     return bytes
   }
 
-  /** Call it once. */
+  /** Returns the final digests. Must be called only once. */
   finish(): Digests {
     const algorithm = this.#algorithm
     const value = this.#checksum?.digest().toBase64() ?? ''
@@ -74,13 +77,13 @@ export function isCrc(algorithm: Algorithm): algorithm is CrcName {
   return algorithm in CRCS
 }
 
-/** The MD5 of the parts' MD5s, and their number. */
+/** Returns a multipart object's ETag: the MD5 of the part MD5s, followed by the part count. */
 export function multipartEtag(etags: readonly string[]): string {
   const md5 = createHash('md5').update(bytesOfHex(etags.join('')))
   return `${md5.digest('hex')}-${etags.length}`
 }
 
-/** The checksum of an object from those of its parts, which are in base 64. */
+/** Computes an object's checksum from its base64-encoded part checksums. */
 export function combineChecksums(
   { algorithm, type }: ChecksumMethod,
   parts: readonly { readonly value: string; readonly sizeBytes: number }[],
@@ -102,7 +105,7 @@ function hashOf(algorithm: Algorithm): RunningHash {
   let crc = 0n
   return {
     update(bytes) {
-      // Node computes the most common one natively.
+      // Use Node's native implementation for CRC-32, the most common algorithm.
       if (algorithm === 'CRC32') crc = BigInt(crc32(bytes, Number(crc)))
       else crc = CRCS[algorithm].update(bytes, crc)
     },

@@ -1,4 +1,4 @@
-/** Conditional requests and ranges (RFC 9110, sections 13 and 14), as S3 has them. */
+/** Conditional requests and ranges (RFC 9110, sections 13 and 14), as S3 implements them. */
 import type { ByteRange } from '../../base/port.ts'
 import { ok } from '../../base/result.ts'
 import { NO_SUCH_KEY, type Outcome, refuse } from '../refusal.ts'
@@ -11,7 +11,10 @@ export const PRECONDITION_FAILED = refuse(
   'At least one of the preconditions you specified did not hold.',
 )
 
-/** `prefix` precedes the names of the headers, for the source of a copy. */
+/**
+ * Evaluates the conditional headers of a read. `prefix` is prepended to the header names, to check
+ * the source of a copy.
+ */
 export function checkRead(
   headers: Headers,
   { etag, modifiedMs }: Validators,
@@ -19,18 +22,20 @@ export function checkRead(
 ): 'proceed' | 'not-modified' | 'failed' {
   const match = headers.get(`${prefix}if-match`)
   const noneMatch = headers.get(`${prefix}if-none-match`)
-  // A date that is absent or not valid is NaN, with which every comparison is false.
+  // A missing or invalid date parses as NaN, which makes every comparison false.
   const dateOf = (name: string) => Date.parse(headers.get(prefix + name) ?? '')
-  const secondMs = modifiedMs - (modifiedMs % 1_000)
+  const lastModifiedMs = modifiedMs - (modifiedMs % 1_000)
   const hasFailed =
-    match === undefined ? secondMs > dateOf('if-unmodified-since') : !matches(match, etag)
+    match === undefined ? lastModifiedMs > dateOf('if-unmodified-since') : !matches(match, etag)
   if (hasFailed) return 'failed'
   const isUnchanged =
-    noneMatch === undefined ? secondMs <= dateOf('if-modified-since') : matches(noneMatch, etag)
+    noneMatch === undefined
+      ? lastModifiedMs <= dateOf('if-modified-since')
+      : matches(noneMatch, etag)
   return isUnchanged ? 'not-modified' : 'proceed'
 }
 
-/** `If-Match` and `If-None-Match` of a write, against the object that it would replace. */
+/** Evaluates a write's `If-Match` and `If-None-Match` against the object that it would replace. */
 export function checkWrite(headers: Headers, current: Validators | undefined): Outcome {
   const match = headers.get('if-match')
   const noneMatch = headers.get('if-none-match')
@@ -40,7 +45,7 @@ export function checkWrite(headers: Headers, current: Validators | undefined): O
   return ok(undefined)
 }
 
-/** Whether a list of ETags, with or without quotes, or `*`, has this one. */
+/** Reports whether a list of quoted or unquoted ETags contains `etag` or `*`. */
 export function matches(list: string, etag: string): boolean {
   return list.split(',').some((each) => each.trim() === '*' || unquote(each) === etag)
 }
@@ -49,7 +54,10 @@ export function unquote(etag: string): string {
   return etag.trim().replace(/^(?:W\/)?"(.*)"$/, '$1')
 }
 
-/** Undefined for the whole object: as in S3, also for several ranges or one that is not valid. */
+/**
+ * Parses the `Range` header. Returns undefined to select the whole object, which, as in S3, also
+ * applies to multiple ranges and invalid ranges.
+ */
 export function rangeOf(
   headers: Headers,
   { sizeBytes, etag, modifiedMs }: Validators & { readonly sizeBytes: number },
@@ -59,19 +67,20 @@ export function rangeOf(
   const ifRange = headers.get('if-range')
   const isCurrent =
     ifRange === undefined || ifRange === `"${etag}"` || ifRange === httpDate(modifiedMs)
-  if ((first === '' && last === '') || isBackwards || !isCurrent) return ok(undefined)
+  const hasRange = first !== '' || last !== ''
+  if (!hasRange || isBackwards || !isCurrent) return ok(undefined)
   const start = first === '' ? Math.max(0, sizeBytes - Number(last)) : Number(first)
   const end = first === '' || last === '' ? sizeBytes : Math.min(sizeBytes, Number(last) + 1)
-  return start < end ? ok({ start, end }) : outsideOf(sizeBytes)
+  return start < end ? ok({ start, end }) : invalidRange(sizeBytes)
 }
 
-/** `x-amz-copy-source-range`, which has both ends and lies inside the source. */
+/** Parses `x-amz-copy-source-range`, which must specify both ends and lie within the source. */
 export function copyRangeOf(headers: Headers, sizeBytes: number): Outcome<ByteRange> {
-  const given = headers.get('x-amz-copy-source-range')
-  if (given === undefined) return ok({ start: 0, end: sizeBytes })
-  const [, first, last] = /^bytes=(\d+)-(\d+)$/.exec(given) ?? []
+  const header = headers.get('x-amz-copy-source-range')
+  if (header === undefined) return ok({ start: 0, end: sizeBytes })
+  const [, first, last] = /^bytes=(\d+)-(\d+)$/.exec(header) ?? []
   const range = { start: Number(first), end: Number(last) + 1 }
-  if (range.start < range.end) return range.end <= sizeBytes ? ok(range) : outsideOf(sizeBytes)
+  if (range.start < range.end) return range.end <= sizeBytes ? ok(range) : invalidRange(sizeBytes)
   return refuse('InvalidArgument', 'x-amz-copy-source-range must be bytes=<first>-<last>.')
 }
 
@@ -79,6 +88,6 @@ export function httpDate(ms: number): string {
   return new Date(ms).toUTCString()
 }
 
-function outsideOf(sizeBytes: number): Outcome<never> {
+function invalidRange(sizeBytes: number): Outcome<never> {
   return refuse('InvalidRange', `The range is not within the object's ${sizeBytes} bytes.`)
 }

@@ -1,10 +1,10 @@
-/** The CORS rules of a bucket: their XML, and the headers that follow from them. */
+/** Bucket CORS rules: their XML form, and the response headers that they produce. */
 import { ok } from '../../base/result.ts'
 import { type Outcome, refuse } from '../refusal.ts'
 import type { Headers } from './request.ts'
 import { childrenOf, childText, malformedXml, type XmlElement, type XmlFields } from './xml.ts'
 
-/** Origins and headers may have one `*`. */
+/** A CORS rule. Each origin and allowed header may contain one `*` wildcard. */
 export type CorsRule = {
   readonly id?: string | undefined
   readonly origins: readonly string[]
@@ -14,13 +14,13 @@ export type CorsRule = {
   readonly maxAgeSeconds?: number | undefined
 }
 
-/** As in S3. */
+/** Maximum number of rules per bucket, as in S3. */
 const RULES_MAX = 100
 const METHODS = ['GET', 'PUT', 'POST', 'DELETE', 'HEAD']
 
 const HEADER_NAME = /^[\w!#$%&'*+.^`|~-]+$/
 
-/** So that no cache gives the answer for one origin to another. */
+/** Value of `Vary`, which keeps caches from serving one origin's response to another origin. */
 export const VARY = 'Origin, Access-Control-Request-Headers, Access-Control-Request-Method'
 
 export function parseCors(document: XmlElement): Outcome<readonly CorsRule[]> {
@@ -49,7 +49,10 @@ export function corsFields(rules: readonly CorsRule[]): XmlFields {
   return { CORSRule }
 }
 
-/** The headers of the first rule that allows the request, or the one that a preflight announces. */
+/**
+ * Returns the CORS headers from the first rule that allows the request, or undefined if no rule
+ * does. For a preflight, the rules are matched against the request that it announces.
+ */
 export function corsHeaders(
   rules: readonly CorsRule[],
   method: string,
@@ -57,27 +60,29 @@ export function corsHeaders(
 ): Record<string, string> | undefined {
   const origin = headers.get('origin')
   if (origin === undefined) return undefined
-  const wantedMethod = headers.get('access-control-request-method') ?? method
-  const wantedHeaders = (headers.get('access-control-request-headers') ?? '')
+  const requestedMethod = headers.get('access-control-request-method') ?? method
+  const requestedHeaders = (headers.get('access-control-request-headers') ?? '')
     .toLowerCase()
     .split(/[\s,]+/)
     .filter((name) => name !== '')
   const allows = (rule: CorsRule, name: string) =>
-    rule.headers.some((pattern) => matches(pattern.toLowerCase(), name))
+    rule.headers.some((pattern) => matchesWildcard(pattern.toLowerCase(), name))
   const rule = rules.find(
     (each) =>
-      each.origins.some((pattern) => matches(pattern, origin)) &&
-      each.methods.includes(wantedMethod) &&
-      wantedHeaders.every((name) => allows(each, name)),
+      each.origins.some((pattern) => matchesWildcard(pattern, origin)) &&
+      each.methods.includes(requestedMethod) &&
+      requestedHeaders.every((name) => allows(each, name)),
   )
   if (rule === undefined) return undefined
   const { origins, methods, exposedHeaders, maxAgeSeconds } = rule
-  const isForAll = origins.includes('*')
+  const allowsAnyOrigin = origins.includes('*')
   return {
-    'access-control-allow-origin': isForAll ? '*' : origin,
+    'access-control-allow-origin': allowsAnyOrigin ? '*' : origin,
     'access-control-allow-methods': methods.join(', '),
-    ...(!isForAll && { 'access-control-allow-credentials': 'true' }),
-    ...(wantedHeaders.length > 0 && { 'access-control-allow-headers': wantedHeaders.join(', ') }),
+    ...(!allowsAnyOrigin && { 'access-control-allow-credentials': 'true' }),
+    ...(requestedHeaders.length > 0 && {
+      'access-control-allow-headers': requestedHeaders.join(', '),
+    }),
     ...(exposedHeaders.length > 0 && {
       'access-control-expose-headers': exposedHeaders.join(', '),
     }),
@@ -87,12 +92,12 @@ export function corsHeaders(
 }
 
 function parseRule(element: XmlElement): Outcome<CorsRule> {
-  const all = (name: string) => childrenOf(element, name).map(({ text }) => text.trim())
-  const origins = all('AllowedOrigin')
-  const methods = all('AllowedMethod')
-  const headers = all('AllowedHeader')
-  const exposedHeaders = all('ExposeHeader')
-  const [maxAge] = all('MaxAgeSeconds')
+  const textsOf = (name: string) => childrenOf(element, name).map(({ text }) => text.trim())
+  const origins = textsOf('AllowedOrigin')
+  const methods = textsOf('AllowedMethod')
+  const headers = textsOf('AllowedHeader')
+  const exposedHeaders = textsOf('ExposeHeader')
+  const [maxAge] = textsOf('MaxAgeSeconds')
   if (origins.length === 0 || methods.length === 0) {
     return malformedXml('a <CORSRule> needs <AllowedOrigin> and <AllowedMethod>')
   }
@@ -120,7 +125,7 @@ function parseRule(element: XmlElement): Outcome<CorsRule> {
   })
 }
 
-function matches(pattern: string, value: string): boolean {
+function matchesWildcard(pattern: string, value: string): boolean {
   const [start = '', end] = pattern.split('*')
   if (end === undefined) return value === start
   return value.startsWith(start) && value.slice(start.length).endsWith(end)

@@ -1,30 +1,31 @@
 /**
- * The CRCs of S3. All are reflected, and begin and end with an inversion. The libraries for CRC-32C
- * and CRC-64 cannot both continue a CRC and combine two, which uploads in parts need.
+ * The CRC algorithms that S3 uses. All are reflected, and invert both the initial and the final
+ * value. Multipart uploads need to continue a CRC and to combine two CRCs, and the libraries for
+ * CRC-32C and CRC-64 do not support both.
  */
 
-const WORD = 0xffff_ffffn
+const WORD_MASK = 0xffff_ffffn
 
 export class Crc {
   readonly sizeBytes: number
   readonly #polynomial: bigint
   readonly #ones: bigint
-  /** Eight tables of 256 entries, each a low and a high word. Made on first use. */
+  /** Eight lookup tables of 256 entries, each with a low and a high word. Built on first use. */
   #tables: Int32Array | undefined
 
-  /** `polynomial` is reflected. */
+  /** `polynomial` must be in reflected form. */
   constructor(sizeBytes: 4 | 8, polynomial: bigint) {
     this.sizeBytes = sizeBytes
     this.#polynomial = polynomial
     this.#ones = (1n << BigInt(8 * sizeBytes)) - 1n
   }
 
-  /** The CRC of the bytes that gave `previous`, followed by `bytes`; by slicing-by-8. */
+  /** Continues the CRC `previous` over `bytes`, using the slicing-by-8 algorithm. */
   update(bytes: Uint8Array, previous = 0n): bigint {
     this.#tables ??= this.#makeTables()
     const tables = this.#tables
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
-    let low = Number((previous ^ this.#ones) & WORD) | 0
+    let low = Number((previous ^ this.#ones) & WORD_MASK) | 0
     let high = Number((previous ^ this.#ones) >> 32n) | 0
     let at = 0
     for (; at + 8 <= bytes.length; at += 8) {
@@ -47,19 +48,19 @@ export class Crc {
     return ((BigInt(high >>> 0) << 32n) | BigInt(low >>> 0)) ^ this.#ones
   }
 
-  /** The CRC of several parts, one after the other, from their CRCs and sizes alone. */
+  /** Computes the CRC of concatenated parts from only their CRCs and sizes. */
   combine(parts: readonly { readonly crc: bigint; readonly sizeBytes: number }[]): bigint {
     const shifts = new Map<number, bigint>()
-    let whole = 0n
+    let combined = 0n
     for (const { crc, sizeBytes } of parts) {
       const shift = shifts.get(sizeBytes) ?? this.#powerOfX(8 * sizeBytes)
       shifts.set(sizeBytes, shift)
-      whole = this.#multiply(shift, whole) ^ crc
+      combined = this.#multiply(shift, combined) ^ crc
     }
-    return whole
+    return combined
   }
 
-  /** Modulo the polynomial. The highest bit stands for x⁰. */
+  /** Returns x^exponent modulo the polynomial. The highest bit represents x⁰. */
   #powerOfX(exponent: number): bigint {
     let power = this.#ones ^ (this.#ones >> 1n)
     let square = power >> 1n
@@ -90,7 +91,7 @@ export class Crc {
       let value = BigInt(byte)
       for (let table = 0; table < 8; table++) {
         for (let bit = 0; bit < 8; bit++) value = this.#timesX(value)
-        tables.set([Number(value & WORD), Number(value >> 32n)], (table * 256 + byte) * 2)
+        tables.set([Number(value & WORD_MASK), Number(value >> 32n)], (table * 256 + byte) * 2)
       }
     }
     return tables

@@ -1,22 +1,22 @@
-/** The HTML form of a browser's upload, and its policy. See "POST Policy" in S3's API reference. */
+/** Browser upload forms and their policies. See "POST Policy" in the S3 API reference. */
 import { text } from '../../base/bytes.ts'
 import { ok } from '../../base/result.ts'
 import { type Outcome, refuse } from '../refusal.ts'
 
-/** Names are in lower case. */
+/** Form fields by lower-case name. */
 export type FormFields = ReadonlyMap<string, string>
 
 export type FormFile = {
   readonly name: string
-  /** They end early when the form does. */
+  /** Streams the file content. Ends early if the form is truncated. */
   pieces(): AsyncIterable<Uint8Array>
-  /** After the last piece. */
+  /** Reports whether the whole file was received. Valid only after the last piece. */
   isComplete(): boolean
 }
 
 export type Form = { readonly fields: FormFields; readonly file: FormFile }
 
-/** The sizes that a policy allows for the file; both are included. */
+/** Inclusive range of file sizes that a policy allows. */
 export type SizeRange = { readonly bytesMin: number; readonly bytesMax: number }
 
 type FieldCondition = { readonly field: string; readonly value: string; readonly isPrefix: boolean }
@@ -26,11 +26,14 @@ type Policy = SizeRange & {
   readonly conditions: readonly FieldCondition[]
 }
 
-/** The fields that need no condition. A checksum can only refuse a file. */
-const UNCONDITIONAL =
+/** Fields that need no policy condition. Checksums are safe, as they can only reject a file. */
+const EXEMPT_FIELD =
   /^(?:policy|signature|awsaccesskeyid|x-amz-signature|x-(?:ignore|amz-checksum)-.*)$/
 
-/** `fields` include `bucket`. Each must meet its conditions, and have at least one. */
+/**
+ * Checks `fields`, which must include `bucket`, against the form's policy. Each field must have at
+ * least one condition, and meet all of them. Returns the allowed file sizes.
+ */
 export function checkPolicy(fields: FormFields, nowMs: number): Outcome<SizeRange> {
   const policy = parsePolicy(fields.get('policy') ?? '')
   if (!policy.ok) return policy
@@ -42,15 +45,15 @@ export function checkPolicy(fields: FormFields, nowMs: number): Outcome<SizeRang
     return denied(`Policy Condition failed: ${JSON.stringify(shown)}`)
   }
   const named = new Set(conditions.map(({ field }) => field))
-  const extra = [...fields.keys()].filter((name) => !named.has(name) && !UNCONDITIONAL.test(name))
+  const extra = [...fields.keys()].filter((name) => !named.has(name) && !EXEMPT_FIELD.test(name))
   if (extra.length > 0) return denied(`Extra input fields: ${extra.join(', ')}`)
   return ok({ bytesMin, bytesMax })
 }
 
-function isMet({ field, value, isPrefix }: FieldCondition, given: string): boolean {
-  if (!isPrefix) return given === value
-  // A browser takes the last of several types, so `image/png, text/html` is no image.
-  const values = field === 'content-type' ? given.split(/\s*,\s*/) : [given]
+function isMet({ field, value, isPrefix }: FieldCondition, actual: string): boolean {
+  if (!isPrefix) return actual === value
+  // Check every listed type. A browser uses the last, so `image/png, text/html` is not an image.
+  const values = field === 'content-type' ? actual.split(/\s*,\s*/) : [actual]
   return values.every((each) => each.startsWith(value))
 }
 
@@ -73,10 +76,11 @@ function parsePolicy(encoded: string): Outcome<Policy> {
   for (const condition of listed) {
     const [operator, first, second] = asList(condition)
     const name = typeof operator === 'string' ? operator.toLowerCase() : ''
+    const isComparison = name === 'eq' || name === 'starts-with'
     if (name === 'content-length-range' && isSize(first) && isSize(second)) {
       bytesMin = Math.max(bytesMin, Number(first))
       bytesMax = Math.min(bytesMax, Number(second))
-    } else if ((name === 'eq' || name === 'starts-with') && isField(first) && isScalar(second)) {
+    } else if (isComparison && isField(first) && isScalar(second)) {
       const field = first.slice(1).toLowerCase()
       conditions.push({ field, value: `${second}`, isPrefix: name === 'starts-with' })
     } else {
@@ -86,11 +90,17 @@ function parsePolicy(encoded: string): Outcome<Policy> {
   return ok({ expiresMs, conditions, bytesMin, bytesMax })
 }
 
-/** `{"acl": "private"}` is short for `["eq", "$acl", "private"]`. Empty when it is not valid. */
+/**
+ * Normalizes a condition to a list: `{"acl": "private"}` is short for `["eq", "$acl", "private"]`.
+ * Returns an empty list if the condition is invalid.
+ */
 function asList(condition: unknown): readonly unknown[] {
   if (Array.isArray(condition)) return condition.length === 3 ? condition : []
-  const [entry, other] = typeof condition === 'object' ? Object.entries(condition ?? {}) : []
-  return entry === undefined || other !== undefined ? [] : ['eq', `$${entry[0]}`, entry[1]]
+  if (typeof condition !== 'object' || condition === null) return []
+  const [entry, extra] = Object.entries(condition)
+  if (entry === undefined || extra !== undefined) return []
+  const [field, value] = entry
+  return ['eq', `$${field}`, value]
 }
 
 function isScalar(value: unknown): value is string | number {

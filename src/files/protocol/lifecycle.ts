@@ -1,4 +1,4 @@
-/** The lifecycle rules of a bucket: expiry of objects and of open uploads, by prefix. */
+/** Bucket lifecycle rules, which expire objects and incomplete uploads by key prefix. */
 import { ok } from '../../base/result.ts'
 import { notImplemented, type Outcome, refuse } from '../refusal.ts'
 import { isKeyTooLong, KEY_TOO_LONG } from './request.ts'
@@ -8,23 +8,25 @@ export type LifecycleRule = {
   readonly id: string
   readonly isEnabled: boolean
   readonly prefix: string
-  /** The client has sent `<Prefix>` without a `<Filter>`, and expects it back like that. */
+  /** Set if the client sent `<Prefix>` without `<Filter>`. It expects the same form back. */
   readonly hasNoFilter?: true | undefined
-  /** Objects expire after these days, or from this midnight on. */
+  /** Object expiry: either an age in days, or a date at midnight UTC. */
   readonly days?: number | undefined
   readonly dateMs?: number | undefined
-  /** Uploads are aborted this long after they were begun. */
+  /** Age in days at which incomplete uploads are aborted. */
   readonly uploadDays?: number | undefined
 }
 
-/** As in S3. */
+/** Limits on the rule count and the id length, as in S3. */
 const RULES_MAX = 1_000
 const ID_LENGTH_MAX = 255
 
 export const DAY_MS = 86_400_000
 
-/** The children that each element may have. Any other would select or do something else. */
-const KNOWN: ReadonlyMap<string, readonly string[]> = new Map([
+/**
+ * Supported children of each element. Others are rejected, as they would change a rule's meaning.
+ */
+const SUPPORTED_CHILDREN: ReadonlyMap<string, readonly string[]> = new Map([
   ['Rule', ['ID', 'Status', 'Prefix', 'Filter', 'Expiration', 'AbortIncompleteMultipartUpload']],
   ['Filter', ['Prefix']],
   ['Expiration', ['Days', 'Date']],
@@ -52,18 +54,19 @@ export function parseLifecycle(document: XmlElement): Outcome<readonly Lifecycle
 export function lifecycleFields(rules: readonly LifecycleRule[]): XmlFields {
   const Rule = rules.map(({ id, isEnabled, prefix, hasNoFilter, days, dateMs, uploadDays }) => {
     const date = dateMs === undefined ? undefined : new Date(dateMs).toISOString()
+    const hasExpiration = days !== undefined || date !== undefined
     return {
       ID: id,
       ...(hasNoFilter ? { Prefix: prefix } : { Filter: { Prefix: prefix } }),
       Status: isEnabled ? 'Enabled' : 'Disabled',
-      Expiration: (days ?? date) === undefined ? undefined : { Days: days, Date: date },
+      Expiration: hasExpiration ? { Days: days, Date: date } : undefined,
       AbortIncompleteMultipartUpload: uploadDays && { DaysAfterInitiation: uploadDays },
     }
   })
   return { Rule }
 }
 
-/** When the rule lets an object of its prefix expire. Infinite for never. */
+/** Returns when the rule expires an object under its prefix, or Infinity if it never does. */
 export function objectExpiryMs({ days, dateMs }: LifecycleRule, modifiedMs: number): number {
   return dateMs ?? midnightAfter(modifiedMs, days)
 }
@@ -72,37 +75,37 @@ export function uploadExpiryMs({ uploadDays }: LifecycleRule, createdMs: number)
   return midnightAfter(createdMs, uploadDays)
 }
 
-/** S3 rounds up to the next midnight in UTC. */
+/** Adds `days` to `startMs`, and rounds up to the next midnight UTC, as S3 does. */
 function midnightAfter(startMs: number, days = Number.POSITIVE_INFINITY): number {
   return (Math.floor(startMs / DAY_MS) + days + 1) * DAY_MS
 }
 
 function parseRule(rule: XmlElement, defaultId: string): Outcome<LifecycleRule> {
-  const known = checkChildren(rule)
-  if (!known.ok) return known
+  const supported = checkChildren(rule)
+  if (!supported.ok) return supported
   const status = childText(rule, 'Status')?.trim()
   if (status !== 'Enabled' && status !== 'Disabled') {
     return malformedXml('<Status> must be Enabled or Disabled')
   }
-  const inner = (parent: string, name: string) => {
+  const nestedText = (parent: string, name: string) => {
     const [element] = childrenOf(rule, parent)
     return element && childText(element, name)
   }
   const plainPrefix = childText(rule, 'Prefix')
   const hasFilter = childrenOf(rule, 'Filter').length > 0
-  // Without either, a rule whose filter was forgotten would empty the bucket.
+  // Require exactly one of the two, so that a forgotten filter cannot empty the bucket.
   if (hasFilter === (plainPrefix !== undefined)) {
     return malformedXml('a <Rule> needs either <Filter> or <Prefix>')
   }
-  const prefix = plainPrefix ?? inner('Filter', 'Prefix') ?? ''
+  const prefix = plainPrefix ?? nestedText('Filter', 'Prefix') ?? ''
   if (isKeyTooLong(prefix)) return KEY_TOO_LONG
 
-  const days = numberOf(inner('Expiration', 'Days'))
-  const uploadDays = numberOf(inner('AbortIncompleteMultipartUpload', 'DaysAfterInitiation'))
-  if ([days, uploadDays].some((each) => each !== undefined && !(each >= 1))) {
+  const days = numberOf(nestedText('Expiration', 'Days'))
+  const uploadDays = numberOf(nestedText('AbortIncompleteMultipartUpload', 'DaysAfterInitiation'))
+  if (isInvalidDayCount(days) || isInvalidDayCount(uploadDays)) {
     return invalid('Days must be a whole number, 1 or more.')
   }
-  const date = inner('Expiration', 'Date')?.trim()
+  const date = nestedText('Expiration', 'Date')?.trim()
   const dateMs = date === undefined ? undefined : Date.parse(date)
   if (dateMs !== undefined && (dateMs % DAY_MS !== 0 || days !== undefined)) {
     return invalid('<Expiration> needs either <Days>, or a <Date> at midnight in UTC.')
@@ -128,7 +131,7 @@ function checkChildren(element: XmlElement): Outcome {
   const seen = new Set<string>()
   for (const child of element.children) {
     const { name } = child
-    if (!KNOWN.get(element.name)?.includes(name)) {
+    if (!SUPPORTED_CHILDREN.get(element.name)?.includes(name)) {
       return notImplemented(`<${name}> in a lifecycle rule. Only expiry by prefix is supported`)
     }
     if (seen.has(name)) return malformedXml(`<${element.name}> has <${name}> twice`)
@@ -139,10 +142,14 @@ function checkChildren(element: XmlElement): Outcome {
   return ok(undefined)
 }
 
-/** NaN when it is no whole number. */
+/** Parses an optional whole number. Returns NaN if the text is invalid. */
 function numberOf(text: string | undefined): number | undefined {
   if (text === undefined) return undefined
   return /^\d{1,9}$/.test(text.trim()) ? Number(text) : Number.NaN
+}
+
+function isInvalidDayCount(days: number | undefined): boolean {
+  return days !== undefined && (Number.isNaN(days) || days < 1)
 }
 
 function invalid(detail: string): Outcome<never> {

@@ -1,9 +1,9 @@
-/** The headers that are stored with an object, and sent with it again. */
+/** HTTP headers that are stored with an object and returned when it is downloaded. */
 import { ok } from '../../base/result.ts'
 import { type Outcome, refuse } from '../refusal.ts'
 import { type Headers, headerValueOf, type Request } from './request.ts'
 
-const STANDARD = [
+const STANDARD_HEADERS = [
   'cache-control',
   'content-disposition',
   'content-encoding',
@@ -12,24 +12,24 @@ const STANDARD = [
   'expires',
 ]
 
-/** The parameters by which a download replaces them. */
-export const OVERRIDES = STANDARD.map((name) => `response-${name}`)
+/** Query parameters with which a download overrides the stored standard headers. */
+export const OVERRIDES = STANDARD_HEADERS.map((name) => `response-${name}`)
 
 export const USER_METADATA_PREFIX = 'x-amz-meta-'
 
-/** What S3 allows for all headers of an upload; for those of the user it allows 2 KB. */
+/** Metadata size limit. S3 allows 8 KB for all upload headers, and 2 KB for user metadata. */
 const METADATA_BYTES_MAX = 8 * 1_024
 
 export function isMetadata(name: string): boolean {
-  return STANDARD.includes(name) || name.startsWith(USER_METADATA_PREFIX)
+  return STANDARD_HEADERS.includes(name) || name.startsWith(USER_METADATA_PREFIX)
 }
 
 export function metadataOf(headers: Headers): Outcome<Record<string, string>> {
   const metadata: Record<string, string> = { 'content-type': 'binary/octet-stream' }
   let sizeBytes = 0
-  for (const [name, given] of headers) {
+  for (const [name, rawValue] of headers) {
     if (!isMetadata(name)) continue
-    const value = name === 'content-encoding' ? withoutAwsChunked(given) : given
+    const value = name === 'content-encoding' ? withoutAwsChunked(rawValue) : rawValue
     if (value !== '' || name.startsWith(USER_METADATA_PREFIX)) metadata[name] = value
     sizeBytes += name.length + value.length
   }
@@ -40,10 +40,10 @@ export function metadataOf(headers: Headers): Outcome<Record<string, string>> {
 
 export function overridesOf({ query }: Request): Outcome<Record<string, string>> {
   const overrides: Record<string, string> = {}
-  for (const name of STANDARD) {
-    const given = query.get(`response-${name}`)
-    if (given === undefined) continue
-    const value = headerValueOf(given)
+  for (const name of STANDARD_HEADERS) {
+    const rawValue = query.get(`response-${name}`)
+    if (rawValue === undefined) continue
+    const value = headerValueOf(rawValue)
     if (value === undefined) {
       return refuse('InvalidArgument', `response-${name} has a control character.`)
     }

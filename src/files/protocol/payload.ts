@@ -6,7 +6,10 @@ import { ALGORITHMS, type Algorithm, checksumHeader, Digester, type Digests } fr
 import type { Headers } from './request.ts'
 import { type Signed, UNSIGNED_PAYLOAD } from './signature.ts'
 
-/** The values of `x-amz-content-sha256` for `aws-chunked`, and whether the chunks are signed. */
+/**
+ * Values of `x-amz-content-sha256` that select `aws-chunked`, each mapped to whether the chunks are
+ * signed.
+ */
 const STREAMING: ReadonlyMap<string, boolean> = new Map([
   ['STREAMING-AWS4-HMAC-SHA256-PAYLOAD', true],
   ['STREAMING-AWS4-HMAC-SHA256-PAYLOAD-TRAILER', true],
@@ -15,11 +18,11 @@ const STREAMING: ReadonlyMap<string, boolean> = new Map([
 
 export type PayloadOptions = {
   readonly bytesMax: number
-  /** Without it a body may also come in the chunks of HTTP, with no size. */
+  /** Whether the size must be declared. If not, the body may use HTTP chunked encoding. */
   readonly needsSize: boolean
-  /** The checksum to compute, also when the client sends none. */
+  /** Checksum to compute even if the client sends none. */
   readonly algorithm?: Algorithm | undefined
-  /** `x-amz-checksum-…` is about something else than this body. */
+  /** Set if the `x-amz-checksum-…` headers describe something other than this body. */
   readonly ignoresChecksum?: boolean
 }
 
@@ -29,7 +32,7 @@ type Expected = {
   readonly sha256: string | undefined
   readonly md5: string | undefined
   readonly algorithm: Algorithm | undefined
-  /** From a header; or it follows in the trailer; or there is none. */
+  /** Checksum from a request header. Undefined if it is in the trailer, or if none was sent. */
   readonly checksum: string | undefined
   readonly hasTrailer: boolean
 }
@@ -39,14 +42,14 @@ const WRONG_SIZE = refuse(
   'The body size does not match the size declared in the headers.',
 )
 
-/** The body of a request: decoded, and checked against everything that its head says of it. */
+/** A request body, decoded and verified against the size and digests in the request headers. */
 export class Payload {
   readonly #raw: AsyncIterable<Uint8Array>
   readonly #decoder: AwsChunkedDecoder | undefined
   readonly #expected: Expected
   #verdict: Outcome<Digests> = WRONG_SIZE
 
-  /** Reads nothing yet. `raw` may end early, but does not throw. */
+  /** Validates the headers, without reading the body. `raw` may end early, but must not throw. */
   static open(
     headers: Headers,
     { payloadHash, chain }: Pick<Signed, 'payloadHash' | 'chain'>,
@@ -57,7 +60,8 @@ export class Payload {
     if (!expected.ok) return expected
     const isSigned = STREAMING.get(payloadHash)
     if (isSigned === undefined) return ok(new Payload(raw, undefined, expected.value))
-    return ok(new Payload(raw, new AwsChunkedDecoder(isSigned ? chain : undefined), expected.value))
+    const decoder = new AwsChunkedDecoder(isSigned ? chain : undefined)
+    return ok(new Payload(raw, decoder, expected.value))
   }
 
   private constructor(
@@ -70,21 +74,23 @@ export class Payload {
     this.#expected = expected
   }
 
-  /** With `needsSize`. */
+  /** Declared body size. Meaningful only if the payload was opened with `needsSize`. */
   get sizeBytes(): number {
     return this.#expected.sizeBytes ?? 0
   }
 
-  /** The announced size, or without one the limit. */
+  /** Declared body size, or the size limit if none was declared. */
   get bytesMax(): number {
     return this.#expected.sizeBytes ?? this.#expected.bytesMax
   }
 
-  /** On a failure they end early, and `verify` says why. */
+  /**
+   * Streams the decoded body. On a failure the stream ends early, and `verify` returns the error.
+   */
   async *pieces(): AsyncGenerator<Uint8Array> {
     const { sizeBytes, bytesMax, algorithm } = this.#expected
     const digester = new Digester(algorithm)
-    let takenBytes = 0
+    let receivedBytes = 0
     for await (const bytes of this.#raw) {
       const decoded = this.#decoder?.push(bytes) ?? ok([bytes])
       if (!decoded.ok) {
@@ -92,18 +98,19 @@ export class Payload {
         return
       }
       for (const piece of decoded.value) {
-        takenBytes += piece.length
-        if (sizeBytes === undefined && takenBytes > bytesMax) {
+        receivedBytes += piece.length
+        if (sizeBytes === undefined && receivedBytes > bytesMax) {
           this.#verdict = refuse(
             'EntityTooLarge',
             `The body exceeds the limit of ${bytesMax} bytes.`,
           )
         }
-        if (takenBytes > (sizeBytes ?? bytesMax)) return
+        if (receivedBytes > (sizeBytes ?? bytesMax)) return
         yield digester.update(piece)
       }
     }
-    if (takenBytes === (sizeBytes ?? takenBytes)) this.#verdict = this.#check(digester.finish())
+    const isComplete = sizeBytes === undefined || receivedBytes === sizeBytes
+    if (isComplete) this.#verdict = this.#check(digester.finish())
   }
 
   verify(): Outcome<Digests> {
@@ -128,7 +135,10 @@ export class Payload {
   }
 }
 
-/** It is `x-amz-content-sha256` that says how a body is encoded, and not `Content-Encoding`. */
+/**
+ * Reads the expected size and digests from the headers. The body encoding is determined by
+ * `x-amz-content-sha256`, not by `Content-Encoding`.
+ */
 function expectationOf(
   headers: Headers,
   payloadHash: string,
@@ -146,7 +156,9 @@ function expectationOf(
   }
   const sizeHeader = isStreaming ? 'x-amz-decoded-content-length' : 'content-length'
   const size = headers.get(sizeHeader)
-  if (size === undefined ? needsSize : !/^\d+$/.test(size)) {
+  const isMissing = size === undefined && needsSize
+  const isMalformed = size !== undefined && !/^\d+$/.test(size)
+  if (isMissing || isMalformed) {
     return refuse(
       'MissingContentLength',
       `The request needs a valid ${sizeHeader} header with the size of the body.`,
@@ -169,11 +181,12 @@ function checksumOf(
   required: Algorithm | undefined,
 ): Outcome<Pick<Expected, 'algorithm' | 'checksum' | 'hasTrailer'>> {
   const trailer = headers.get('x-amz-trailer')?.toLowerCase()
-  const trailed = ALGORITHMS.find((each) => checksumHeader(each) === trailer)
-  if (trailer !== undefined && trailed === undefined)
+  const inTrailer = ALGORITHMS.find((each) => checksumHeader(each) === trailer)
+  if (trailer !== undefined && inTrailer === undefined)
     return notImplemented(`the trailer ${trailer}`)
-  const sent = ALGORITHMS.filter((each) => headers.has(checksumHeader(each)))
-  const [algorithm, other] = new Set([required, trailed, ...sent].filter((it) => it !== undefined))
+  const inHeaders = ALGORITHMS.filter((each) => headers.has(checksumHeader(each)))
+  const algorithms = [required, inTrailer, ...inHeaders].filter((each) => each !== undefined)
+  const [algorithm, other] = new Set(algorithms)
   if (other !== undefined) {
     return refuse(
       'InvalidRequest',
@@ -181,5 +194,5 @@ function checksumOf(
     )
   }
   const checksum = algorithm && headers.get(checksumHeader(algorithm))
-  return ok({ algorithm, checksum, hasTrailer: trailed !== undefined })
+  return ok({ algorithm, checksum, hasTrailer: inTrailer !== undefined })
 }

@@ -1,41 +1,47 @@
-/** What a request names. Keys are not paths: nothing is normalised, and each is decoded once. */
+/**
+ * Parses the target of an S3 request. Object keys are not paths: they are decoded once and never
+ * normalised.
+ */
 import { utf8 } from '../../base/bytes.ts'
 import { ok } from '../../base/result.ts'
 import { type Outcome, refuse } from '../refusal.ts'
 
-/** Names are in lower case. A value has one character for each byte, as in Node. */
+/** Headers by lower-case name. Values have one character per byte, as in Node. */
 export type Headers = ReadonlyMap<string, string>
 
 export type RequestHead = {
   readonly method: string
-  /** The path and the query, as they were sent. */
+  /** Raw path and query. */
   readonly target: string
   readonly headers: Headers
 }
 
 export type Request = {
   readonly method: string
-  /** As it was sent. */
+  /** Raw path, still percent-encoded. */
   readonly path: string
-  /** The same, but with the bucket in front also if that is named by the host. */
+  /** Raw path that always starts with the bucket, even if the `Host` header names the bucket. */
   readonly fullPath: string
-  /** Decoded, in their order. */
+  /** Decoded query parameters, in request order. */
   readonly parameters: readonly (readonly [name: string, value: string])[]
   readonly query: ReadonlyMap<string, string>
   readonly headers: Headers
-  /** Empty in a request to the service. */
+  /** Bucket name. Empty for service-level requests. */
   readonly bucket: string
-  /** Empty in a request to a bucket. */
+  /** Object key. Empty for bucket-level requests. */
   readonly key: string
 }
 
-/** As in S3. */
+/** Length limits for keys and bucket names, as in S3. */
 export const KEY_BYTES_MAX = 1_024
 const BUCKET_LENGTH_MAX = 63
 
 const INVALID_URI = refuse('InvalidURI', 'The URL is not percent-encoded UTF-8.')
 
-/** The bucket is the first part of the path, or what precedes one of `domains` in the host. */
+/**
+ * Parses a request. The bucket is the subdomain if the host ends in one of `domains`, and otherwise
+ * the first path segment.
+ */
 export function parseRequest(head: RequestHead, domains: readonly string[]): Outcome<Request> {
   const { method, target, headers } = head
   if (!/^\/[\x21-\x7e]*$/.test(target)) return INVALID_URI
@@ -47,8 +53,8 @@ export function parseRequest(head: RequestHead, domains: readonly string[]): Out
     if (name === undefined || value === undefined) return INVALID_URI
     parameters.push([name, value])
   }
-  const hosted = bucketOfHost(headers.get('host') ?? '', domains)
-  const fullPath = hosted === undefined ? path : `/${hosted}${path}`
+  const hostBucket = bucketOfHost(headers.get('host') ?? '', domains)
+  const fullPath = hostBucket === undefined ? path : `/${hostBucket}${path}`
   const name = parseName(fullPath.slice(1))
   if (!name.ok) return name
   return ok({
@@ -62,21 +68,21 @@ export function parseRequest(head: RequestHead, domains: readonly string[]): Out
   })
 }
 
-/** `bucket/key`, percent-encoded. */
+/** Parses a percent-encoded `bucket/key`. */
 export function parseName(encoded: string): Outcome<{ bucket: string; key: string }> {
   const decoded = percentDecode(encoded)
   if (decoded === undefined) return INVALID_URI
   const [bucket, key] = splitOnce(decoded, '/')
-  if (bucket.length > BUCKET_LENGTH_MAX || (bucket === '' && decoded !== '')) {
-    return INVALID_BUCKET_NAME
-  }
+  const isBucketMissing = bucket === '' && decoded !== ''
+  if (isBucketMissing || bucket.length > BUCKET_LENGTH_MAX) return INVALID_BUCKET_NAME
   return isKeyTooLong(key) ? KEY_TOO_LONG : ok({ bucket, key })
 }
 
 export function isBucketName(name: string): boolean {
-  return (
-    /^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$/.test(name) && !/\.\.|\.-|-\.|^(\d+\.){3}\d+$/.test(name)
-  )
+  if (!/^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$/.test(name)) return false
+  const hasInvalidLabel = /\.\.|\.-|-\./.test(name)
+  const isIpAddress = /^(\d+\.){3}\d+$/.test(name)
+  return !hasInvalidLabel && !isIpAddress
 }
 
 export const BUCKET_NAME_RULE =
@@ -86,6 +92,7 @@ export const BUCKET_NAME_RULE =
 export const INVALID_BUCKET_NAME = refuse('InvalidBucketName', BUCKET_NAME_RULE)
 
 export function isKeyTooLong(key: string): boolean {
+  // A UTF-16 code unit takes at most three bytes in UTF-8, so short keys need not be encoded.
   return key.length > KEY_BYTES_MAX / 3 && utf8(key).length > KEY_BYTES_MAX
 }
 
@@ -94,11 +101,11 @@ export const KEY_TOO_LONG = refuse(
   `A key can have at most ${KEY_BYTES_MAX} bytes in UTF-8.`,
 )
 
-/** A parameter that is a whole number; `fallback` when it is absent. */
+/** Reads a query parameter as a whole number. Returns `fallback` if it is missing or empty. */
 export function readCount(request: Request, name: string, fallback: number): Outcome<number> {
-  const given = request.query.get(name) ?? ''
-  if (given === '') return ok(fallback)
-  if (/^\d{1,15}$/.test(given)) return ok(Number(given))
+  const digits = request.query.get(name) ?? ''
+  if (digits === '') return ok(fallback)
+  if (/^\d{1,15}$/.test(digits)) return ok(Number(digits))
   return refuse('InvalidArgument', `${name} must be a whole number, 0 or more.`)
 }
 
@@ -113,7 +120,7 @@ export function percentEncodePath(text: string): string {
   return percentEncode(text).replaceAll('%2F', '/')
 }
 
-/** Undefined when it is not valid. */
+/** Decodes percent-encoded UTF-8. Returns undefined if the text is invalid. */
 export function percentDecode(text: string): string | undefined {
   try {
     return decodeURIComponent(text)
@@ -122,19 +129,22 @@ export function percentDecode(text: string): string | undefined {
   }
 }
 
-/** A text of the query as the value of a header. Undefined when it has control characters. */
+/**
+ * Converts text to a header value with one character per UTF-8 byte. Returns undefined if the text
+ * contains control characters.
+ */
 export function headerValueOf(text: string): string | undefined {
   const bytes = utf8(text)
   if (bytes.some((byte) => (byte < 0x20 && byte !== 0x09) || byte === 0x7f)) return undefined
   return Array.from(bytes, (byte) => String.fromCharCode(byte)).join('')
 }
 
-/** The bytes of a text that has one character for each, as the values of headers do. */
+/** Converts a header value, which has one character per byte, to bytes. */
 export function bytesOfHeader(text: string): Uint8Array {
   return Uint8Array.from(text, (character) => character.charCodeAt(0))
 }
 
-/** What precedes and what follows the first `separator`; the latter is empty without one. */
+/** Splits `text` at the first `separator`. The second part is empty if there is no separator. */
 export function splitOnce(text: string, separator: string): [string, string] {
   const at = text.indexOf(separator)
   return at < 0 ? [text, ''] : [text.slice(0, at), text.slice(at + separator.length)]

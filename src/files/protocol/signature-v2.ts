@@ -1,7 +1,7 @@
 /**
- * AWS Signature Version 2 (SigV2), in presigned URLs and forms only: boto3 and s3cmd make those
- * with it by default. See "Signing and authenticating REST requests" in the user guide of Amazon
- * S3.
+ * AWS Signature Version 2 (SigV2). It is supported only for presigned URLs and forms, where boto3
+ * and s3cmd use it by default. See "Signing and authenticating REST requests" in the Amazon S3 user
+ * guide.
  */
 import { createHmac, timingSafeEqual } from 'node:crypto'
 import { utf8 } from '../../base/bytes.ts'
@@ -10,13 +10,13 @@ import { type Outcome, refuse } from '../refusal.ts'
 import { OVERRIDES } from './metadata.ts'
 import { bytesOfHeader, headerValueOf, type Request } from './request.ts'
 
-/** The parameters that make a URL a presigned one. */
+/** Query parameters of a SigV2 presigned URL. */
 export const V2_PARAMETERS = ['AWSAccessKeyId', 'Expires', 'Signature']
 
-/** The headers other than `x-amz-…` that are signed. boto3 repeats them in the query. */
+/** Signed headers other than `x-amz-…`. boto3 repeats them in the query. */
 export const V2_HEADERS = ['content-md5', 'content-type']
 
-/** Only these parameters are signed, so each that selects another operation has to be here. */
+/** Query parameters that SigV2 signs. Every parameter that selects an operation must be listed. */
 export const SUBRESOURCES = [
   'acl',
   'attributes',
@@ -40,7 +40,10 @@ const WRONG_SIGNATURE = refuse(
     'Content-Type. If the URL was signed without that header, do not send it.',
 )
 
-/** `request` has the `x-amz-` parameters of the URL among its headers. */
+/**
+ * Verifies a SigV2 presigned URL. The URL's `x-amz-` parameters must already be in
+ * `request.headers`.
+ */
 export function checkPresignedV2(request: Request, secret: string, nowMs: number): Outcome {
   const { method, query, headers, bucket, key } = request
   const expires = query.get('Expires') ?? ''
@@ -59,7 +62,7 @@ export function checkPresignedV2(request: Request, secret: string, nowMs: number
     return query.get(name) === '' ? name : `${name}=${query.get(name)}`
   })
   const search = headerValueOf(selectors.length === 0 ? '' : `?${selectors.join('&')}`)
-  // Clients differ in whether the path of a bucket ends with a slash.
+  // Clients differ in whether a bucket path ends with a slash.
   const paths = bucket !== '' && key === '' ? [`/${bucket}`, `/${bucket}/`] : [request.fullPath]
   const isSignedWith = (path: string) => {
     const signed = bytesOfHeader([...lines, path + search].join('\n'))
@@ -68,8 +71,8 @@ export function checkPresignedV2(request: Request, secret: string, nowMs: number
   return search !== undefined && paths.some(isSignedWith) ? ok(undefined) : WRONG_SIGNATURE
 }
 
-export function isSignatureV2(given: string, secret: string, signed: Uint8Array): boolean {
-  if (!/^[A-Za-z0-9+/]{27}=$/.test(given)) return false
+export function isSignatureV2(signature: string, secret: string, signed: Uint8Array): boolean {
+  if (!/^[A-Za-z0-9+/]{27}=$/.test(signature)) return false
   const expected = createHmac('sha1', utf8(secret)).update(signed).digest()
-  return timingSafeEqual(Uint8Array.fromBase64(given), expected)
+  return timingSafeEqual(Uint8Array.fromBase64(signature), expected)
 }

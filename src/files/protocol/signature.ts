@@ -23,16 +23,16 @@ const ALGORITHM = 'AWS4-HMAC-SHA256'
 
 export const UNSIGNED_PAYLOAD = 'UNSIGNED-PAYLOAD'
 
-/** Both as in S3. */
+/** Maximum clock skew and maximum lifetime of a presigned URL, both as in S3. */
 const SKEW_MS_MAX = 15 * 60_000
 const EXPIRES_SECONDS_MAX = 7 * 86_400
 
 const SCOPE = /^\d{8}\/[\w.-]{0,64}\/s3\/aws4_request$/
 
-const CREDENTIAL_FORM =
+const CREDENTIAL_FORMAT =
   'The credential must be <access key>/<day of the request>/<region>/s3/aws4_request.'
 
-/** The parameters that make a URL a presigned one. */
+/** Query parameters of a SigV4 presigned URL. */
 export const SIGNATURE_PARAMETERS = [
   'X-Amz-Algorithm',
   'X-Amz-Credential',
@@ -42,43 +42,45 @@ export const SIGNATURE_PARAMETERS = [
   'X-Amz-Signature',
 ]
 
-/** A request whose head is authentic. Its body has yet to be checked against `payloadHash`. */
+/**
+ * Result of verifying a request's signature. The body must still be checked against `payloadHash`.
+ */
 export type Signed = {
   readonly accessKeyId: string
   /** The value of `x-amz-content-sha256`. */
   readonly payloadHash: string
-  /** For a body in signed chunks, which only version 4 has. */
+  /** Verifier for a body in signed chunks. Only SigV4 has one. */
   readonly chain?: SignatureChain
 }
 
 export type SecretOf = (accessKeyId: string) => string | undefined
 
-/** What a request says of its signature. */
+/** Unverified signature fields of a request. */
 type Claim = {
   readonly credential: string
   readonly signedHeaders: string
   readonly signature: string
-  /** `20261224T183000Z` */
+  /** Signing time, such as `20261224T183000Z`. */
   readonly time: string
   readonly payloadHash: string
 }
 
-/** The access key that a request names, not yet verified. Undefined for an anonymous request. */
+/** Returns a request's unverified access key, or undefined if the request is anonymous. */
 export function claimedAccessKey({ headers, query }: Request): string | undefined {
+  const credential = query.get('X-Amz-Credential') ?? query.get('AWSAccessKeyId')
+  if (credential !== undefined) return credential.split('/')[0]
   const authorization = headers.get('authorization')
-  const credential =
-    query.get('X-Amz-Credential') ??
-    query.get('AWSAccessKeyId') ??
-    (authorization && (/Credential=([^/]*)/.exec(authorization)?.[1] ?? ''))
-  return credential?.split('/')[0] ?? (query.has('X-Amz-Algorithm') ? '' : undefined)
+  if (authorization !== undefined) return /Credential=([^/]*)/.exec(authorization)?.[1] ?? ''
+  // A presigned URL without a credential is malformed, not anonymous.
+  return query.has('X-Amz-Algorithm') ? '' : undefined
 }
 
-/** The same for a form. */
+/** Returns a form's unverified access key, or undefined if the form has none. */
 export function claimedFormKey(fields: FormFields): string | undefined {
   return (fields.get('x-amz-credential') ?? fields.get('awsaccesskeyid'))?.split('/')[0]
 }
 
-/** Gives the access key that has signed the form's policy, with version 4 or 2. */
+/** Verifies the SigV4 or SigV2 signature of a form's policy, and returns the access key. */
 export function verifyForm(fields: FormFields, secretOf: SecretOf): Outcome<string> {
   const accessKeyId = claimedFormKey(fields)
   if (accessKeyId === undefined) return UNSIGNED_FORM
@@ -98,13 +100,16 @@ export function verifyForm(fields: FormFields, secretOf: SecretOf): Outcome<stri
   }
   const [, scope] = splitOnce(credential, '/')
   if (fields.get('x-amz-algorithm') !== ALGORITHM || !SCOPE.test(scope)) {
-    return refuse('InvalidArgument', `x-amz-algorithm must be ${ALGORITHM}. ${CREDENTIAL_FORM}`)
+    return refuse('InvalidArgument', `x-amz-algorithm must be ${ALGORITHM}. ${CREDENTIAL_FORMAT}`)
   }
-  const isSigned = isSignature(signature, signingKeyOf(`${scope} ${secret}`), [policy])
+  const isSigned = isValidSignature(signature, signingKeyOf(`${scope} ${secret}`), [policy])
   return isSigned ? ok(accessKeyId) : WRONG_SIGNATURE
 }
 
-/** `headers` are those of the request with those in its query. Version 2 signs them like that. */
+/**
+ * Verifies a request's SigV4 or SigV2 signature. `headers` must include the headers passed as query
+ * parameters, because SigV2 signs them as headers.
+ */
 export function verifySignature(
   request: Request,
   secretOf: SecretOf,
@@ -128,27 +133,27 @@ function verifyV4(request: Request, secretOf: SecretOf, nowMs: number): Outcome<
   if (!SCOPE.test(scope) || !time.startsWith(scope.slice(0, 8))) {
     return refuse(
       isPresigned ? 'AuthorizationQueryParametersError' : 'AuthorizationHeaderMalformed',
-      CREDENTIAL_FORM,
+      CREDENTIAL_FORMAT,
     )
   }
   const secret = secretOf(accessKeyId)
   if (secret === undefined) return UNKNOWN_KEY
   const names = signedHeaders.split(';')
-  const unsigned = [...request.headers.keys()].find((name) => mustBeSigned(name, names))
+  const unsigned = [...request.headers.keys()].find((name) => isMissingFromSignature(name, names))
   if (unsigned !== undefined) return refuse('AccessDenied', `The header ${unsigned} is not signed.`)
 
   const key = signingKeyOf(`${scope} ${secret}`)
   const isSignedWith = (path: string) => {
     const canonical = hashCanonicalRequest(request, path, names, payloadHash)
-    return isSignature(signature, key, [ALGORITHM, time, scope, canonical])
+    return isValidSignature(signature, key, [ALGORITHM, time, scope, canonical])
   }
-  // Some HTTP libraries and proxies change which characters are encoded after the signing.
+  // Some HTTP libraries and proxies re-encode the path after it was signed.
   const reencoded = () => percentEncodePath(percentDecode(request.path) ?? '')
   if (!isSignedWith(request.path) && !isSignedWith(reencoded())) return WRONG_SIGNATURE
   return ok({ accessKeyId, payloadHash, chain: new SignatureChain(key, time, scope, signature) })
 }
 
-/** Checks the signatures of chunks and of their trailer. Each signs the one before it. */
+/** Verifies the signatures of chunks and their trailer. Each signature covers the previous one. */
 export class SignatureChain {
   readonly #key: Uint8Array
   readonly #timeAndScope: string
@@ -164,7 +169,7 @@ export class SignatureChain {
     return this.#accepts('PAYLOAD', `${EMPTY_SHA256}\n${sha256}`, signature)
   }
 
-  /** `trailer` has a line `name:value` for each header. */
+  /** Verifies the trailer signature. `trailer` has one `name:value` line per header. */
   acceptsTrailer(trailer: string, signature: string): boolean {
     return this.#accepts('TRAILER', sha256Hex(trailer), signature)
   }
@@ -172,7 +177,7 @@ export class SignatureChain {
   #accepts(kind: string, hashes: string, signature: string): boolean {
     const lines = [`${ALGORITHM}-${kind}`, this.#timeAndScope, this.#previous, hashes]
     this.#previous = signature
-    return isSignature(signature, this.#key, lines)
+    return isValidSignature(signature, this.#key, lines)
   }
 }
 
@@ -188,7 +193,7 @@ export const WRONG_SIGNATURE = refuse(
   'The signature does not match. Check the secret key, and that no proxy changes the Host header.',
 )
 
-const OTHER_VERSION = refuse(
+const UNSUPPORTED_VERSION = refuse(
   'InvalidRequest',
   `Please use ${ALGORITHM} (s3v4 in boto3): signature version 2 works only in URLs and forms.`,
 )
@@ -207,7 +212,7 @@ function claimOfHeader({ headers }: Request, nowMs: number): Outcome<Claim> {
   const authorization = headers.get('authorization')
   if (authorization === undefined) return MUST_BE_SIGNED
   const [algorithm, rest] = splitOnce(authorization, ' ')
-  if (algorithm !== ALGORITHM) return OTHER_VERSION
+  if (algorithm !== ALGORITHM) return UNSUPPORTED_VERSION
   const fields = new Map(rest.split(',').map((field) => splitOnce(field.trim(), '=')))
   const [credential, signedHeaders, signature] = ['Credential', 'SignedHeaders', 'Signature'].map(
     (name) => fields.get(name),
@@ -234,10 +239,10 @@ function claimOfHeader({ headers }: Request, nowMs: number): Outcome<Claim> {
 function claimOfQuery({ query, headers }: Request, nowMs: number): Outcome<Claim> {
   const [algorithm, credential, time = '', expires = '', signedHeaders, signature] =
     SIGNATURE_PARAMETERS.map((name) => query.get(name))
-  if (algorithm !== ALGORITHM) return OTHER_VERSION
+  if (algorithm !== ALGORITHM) return UNSUPPORTED_VERSION
   const signedMs = parseTime(time)
-  const isValid = /^-?\d+$/.test(expires) && Number(expires) <= EXPIRES_SECONDS_MAX
-  if (!credential || !signedHeaders || !signature || !isValid || Number.isNaN(signedMs)) {
+  const isExpiryValid = /^-?\d+$/.test(expires) && Number(expires) <= EXPIRES_SECONDS_MAX
+  if (!credential || !signedHeaders || !signature || !isExpiryValid || Number.isNaN(signedMs)) {
     const names = SIGNATURE_PARAMETERS.join(', ')
     const detail = `A presigned URL needs ${names}, and must expire within a week.`
     return refuse('AuthorizationQueryParametersError', detail)
@@ -251,13 +256,17 @@ function claimOfQuery({ query, headers }: Request, nowMs: number): Outcome<Claim
   return ok({ credential, signedHeaders, signature, time, payloadHash })
 }
 
-/** Otherwise whoever has a presigned URL could add `x-amz-copy-source`, and read any object. */
-function mustBeSigned(name: string, signed: readonly string[]): boolean {
-  const matters = name === 'host' || (name.startsWith('x-amz-') && name !== 'x-amz-content-sha256')
-  return matters && !signed.includes(name)
+/**
+ * Reports whether a header must be signed but is not. Without this check, anyone with a presigned
+ * URL could add `x-amz-copy-source` and read any object.
+ */
+function isMissingFromSignature(name: string, signed: readonly string[]): boolean {
+  if (name === 'x-amz-content-sha256') return false
+  const needsSignature = name === 'host' || name.startsWith('x-amz-')
+  return needsSignature && !signed.includes(name)
 }
 
-/** The SHA-256 of SigV4's canonical request, in hex. */
+/** Returns the hex-encoded SHA-256 of the SigV4 canonical request. */
 function hashCanonicalRequest(
   { method, parameters, headers }: Request,
   path: string,
@@ -267,33 +276,32 @@ function hashCanonicalRequest(
   const query = parameters
     .filter(([name]) => name !== 'X-Amz-Signature')
     .map(([name, value]) => `${percentEncode(name)} ${percentEncode(value)}`)
-    // The space sorts before all that a name can have, which `=` does not.
+    // Sort with a space as the separator: unlike `=`, it sorts before every character of a name.
     .sort()
     .map((pair) => pair.replace(' ', '='))
   const lines = names.map((name) => `${name}:${headers.get(name)?.replace(/[ \t]+/g, ' ') ?? ''}`)
-  const text = [method, path, query.join('&'), ...lines, '', names.join(';'), payloadHash].join(
-    '\n',
-  )
+  const fields = [method, path, query.join('&'), ...lines, '', names.join(';'), payloadHash]
+  const text = fields.join('\n')
   if (!/[\x80-\xff]/.test(text)) return sha256Hex(text)
   return hash('sha256', bytesOfHeader(text), 'hex')
 }
 
-/** A key lasts for a day. Its argument is the scope, a space, and the secret. */
+/** Derives and caches a signing key, which is valid for one day. Takes `<scope> <secret>`. */
 const signingKeyOf = memoize(1_024, (scopeAndSecret) => {
   const [scope, secret] = splitOnce(scopeAndSecret, ' ')
   return scope.split('/').reduce((key, part) => hmacSha256(key, utf8(part)), utf8(`AWS4${secret}`))
 })
 
-function isSignature(given: string, key: Uint8Array, lines: readonly string[]): boolean {
-  if (!/^[0-9a-f]{64}$/.test(given)) return false
+function isValidSignature(actual: string, key: Uint8Array, lines: readonly string[]): boolean {
+  if (!/^[0-9a-f]{64}$/.test(actual)) return false
   const expected = createHmac('sha256', key).update(lines.join('\n')).digest()
-  return timingSafeEqual(Uint8Array.fromHex(given), expected)
+  return timingSafeEqual(Uint8Array.fromHex(actual), expected)
 }
 
-/** NaN when it is not valid. */
+/** Parses a SigV4 timestamp. Returns NaN if it is invalid. */
 function parseTime(time: string): number {
-  const form = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z$/
-  return form.test(time) ? Date.parse(time.replace(form, '$1-$2-$3T$4:$5:$6Z')) : Number.NaN
+  const pattern = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z$/
+  return pattern.test(time) ? Date.parse(time.replace(pattern, '$1-$2-$3T$4:$5:$6Z')) : Number.NaN
 }
 
 function formatTime(ms: number): string {

@@ -1,19 +1,21 @@
-/** The tags of objects and buckets. */
+/** Object tags and bucket tags. */
 import { ok } from '../../base/result.ts'
 import { type Outcome, refuse } from '../refusal.ts'
 import { type Headers, percentDecode, splitOnce } from './request.ts'
 import { childrenOf, childText, malformedXml, type XmlElement, type XmlFields } from './xml.ts'
 
-/** Ascending by key. */
+/** Key-value pairs, sorted by key. */
 export type Tags = readonly (readonly [key: string, value: string])[]
 
-/** As in S3. */
+/** Limits on tag counts and lengths, as in S3. */
 export const OBJECT_TAGS_MAX = 10
 export const BUCKET_TAGS_MAX = 50
 const KEY_LENGTH_MAX = 128
 const VALUE_LENGTH_MAX = 256
 
-/** From `x-amz-tagging`, which has the form of a query. Undefined for none. */
+/**
+ * Parses `x-amz-tagging`, which is formatted like a query string. Returns undefined for no tags.
+ */
 export function tagsOfHeader(headers: Headers): Outcome<Tags | undefined> {
   const tags: [string, string][] = []
   for (const pair of headers.get('x-amz-tagging')?.split('&') ?? []) {
@@ -27,7 +29,7 @@ export function tagsOfHeader(headers: Headers): Outcome<Tags | undefined> {
   return checkTags(tags, OBJECT_TAGS_MAX)
 }
 
-/** From `<Tagging>`. Undefined for none. */
+/** Parses a `<Tagging>` document. Returns undefined for no tags. */
 export function parseTags(document: XmlElement, countMax: number): Outcome<Tags | undefined> {
   const [set] = childrenOf(document, 'TagSet')
   if (set === undefined) return malformedXml('<TagSet> is missing')

@@ -1,10 +1,10 @@
-/** The XML of requests and answers. Text is never trimmed, since keys may begin with a space. */
+/** XML in requests and responses. Text is never trimmed, since keys may begin with a space. */
 import sax from 'sax'
 import { text, utf8 } from '../../base/bytes.ts'
 import { ok } from '../../base/result.ts'
 import { type Outcome, refuse } from '../refusal.ts'
 
-/** Child elements by name. A list repeats its element, and undefined leaves it out. */
+/** Child elements by name. An array repeats the element, and undefined omits it. */
 export type XmlFields = { readonly [name: string]: XmlValue | readonly XmlValue[] }
 type XmlValue = string | number | boolean | undefined | XmlFields | XmlTyped
 
@@ -25,32 +25,35 @@ const NAMESPACE = 'http://s3.amazonaws.com/doc/2006-03-01/'
 
 const SCHEMA_NAMESPACE = 'http://www.w3.org/2001/XMLSchema-instance'
 
-/** 10,000 parts with four fields each. */
+/** Maximum number of elements in a document: enough for 10,000 parts with four fields each. */
 const ELEMENTS_MAX = 60_000
 
 export function formatXml(root: string, content: XmlFields | string): Uint8Array {
-  // The SDKs find the code of an error only without a namespace.
+  // The SDKs only find the error code if the document has no namespace.
   const start = root === 'Error' ? root : `${root} xmlns="${NAMESPACE}"`
   return utf8(`<?xml version="1.0" encoding="UTF-8"?>\n<${start}>${formatValue(content)}</${root}>`)
 }
 
-/** A document with the root element `root`. One with a document type is refused. */
+/** Parses a document whose root element must be `root`. Rejects document type declarations. */
 export function parseXml(bytes: Uint8Array, root: string): Outcome<XmlElement> {
   const document: XmlElement = { name: '', text: '', children: [] }
   const open = [document]
   let count = 0
   const parser = sax.parser(true)
   parser.onopentag = ({ name }) => {
-    if (++count > ELEMENTS_MAX) throw new Error(`it has more than ${ELEMENTS_MAX} elements`)
+    count++
+    if (count > ELEMENTS_MAX) throw new Error(`it has more than ${ELEMENTS_MAX} elements`)
     const element = { name: name.slice(name.indexOf(':') + 1), text: '', children: [] }
     open.at(-1)?.children.push(element)
     open.push(element)
   }
   parser.onclosetag = () => open.pop()
-  parser.ontext = parser.oncdata = (characters) => {
+  const appendText = (characters: string) => {
     const element = open.at(-1)
     if (element !== undefined) element.text += characters
   }
+  parser.ontext = appendText
+  parser.oncdata = appendText
   parser.ondoctype = () => {
     throw new Error('it has a document type declaration')
   }
@@ -60,7 +63,8 @@ export function parseXml(bytes: Uint8Array, root: string): Outcome<XmlElement> {
   try {
     parser.write(text(bytes)).close()
   } catch (error) {
-    return malformedXml(error instanceof Error ? (error.message.split('\n')[0] ?? '') : '')
+    const message = error instanceof Error ? error.message : ''
+    return malformedXml(message.split('\n')[0] ?? '')
   }
   const [element, other] = document.children
   if (element?.name === root && other === undefined) return ok(element)
@@ -94,7 +98,7 @@ function formatValue(value: Exclude<XmlValue, undefined>): string {
   return xml
 }
 
-/** Markup, and what a parser would change: control characters and line ends. */
+/** Characters to escape: markup, and the control characters and line breaks that parsers alter. */
 const SPECIAL = /[&<>"]|[^ -~\u00a0-\u2027\u2029-\ufffd]/g
 
 const ENTITIES: Readonly<Record<string, string>> = {

@@ -12,10 +12,10 @@ import { BUCKETS, OBJECTS } from './records.ts'
 import type { Transfers } from './transfers.ts'
 import { Uploads } from './uploads.ts'
 
-/** A space with one entry for each blueprint that has created a bucket, in one partition key. */
+/** Map space and partition key with one entry for each blueprint that has created a bucket. */
 const OWNERS = 'owners'
 
-/** The buckets of one blueprint, with all that is in them. */
+/** The buckets of one blueprint, and their contents. */
 export class BlueprintStore {
   readonly partition: Partition
   readonly transfers: Transfers
@@ -40,20 +40,25 @@ export class BlueprintStore {
     })
   }
 
-  /** Records the blueprint first, so that its buckets are found after it has been deleted. */
+  /**
+   * Creates a bucket. Registers the blueprint as an owner first, so that its buckets can still be
+   * found after the blueprint is deleted.
+   */
   async createBucket(name: string, location?: string): Promise<Outcome> {
     const recorded = await this.#recordOwner('put')
     return recorded.ok ? this.buckets.create(name, location) : recorded
   }
 
-  /** Aborts the uploads that have been idle for `uploadExpiryMs`, and removes what is due. */
+  /**
+   * Aborts uploads that have been idle for `uploadExpiryMs`, and collects the garbage that is due.
+   */
   async cleanUp(uploadExpiryMs: number): Promise<Outcome<unknown>> {
     const nowMs = this.partition.host.deletionClock.reachedMs()
     const aborted = await abortAbandoned(this.partition, this.uploads, nowMs - uploadExpiryMs)
     return aborted.ok ? collectGarbage(this.partition, nowMs) : aborted
   }
 
-  /** Deletes everything. After a refusal, another call goes on where this one has ended. */
+  /** Deletes all of the blueprint's data. After an error, calling it again resumes the deletion. */
   async purge(mayDelete: MayDelete): Promise<Outcome> {
     const emptied = await this.partition.forEachPage(OBJECTS, '', (rows) => {
       const deletes = rows.map(({ key }) => {
@@ -68,7 +73,7 @@ export class BlueprintStore {
       allDone(rows.map(({ key }) => this.buckets.delete(key, mayDelete))),
     )
     if (!deleted.ok) return deleted
-    // Removed parts leave their blobs as further garbage.
+    // Repeat until nothing is left, since removing parts turns their blobs into new garbage.
     for (;;) {
       const collected = await collectGarbage(this.partition, Number.POSITIVE_INFINITY, mayDelete)
       if (!collected.ok) return collected
@@ -84,13 +89,12 @@ export class BlueprintStore {
       kind === 'put' ? { kind, sortKey, value: Uint8Array.of(1) } : { kind, sortKey }
     const options = { requestId: host.newRequestId() }
     const written = await host.map.space(OWNERS).write(OWNERS, [operation], options)
-    return written.ok || written.error.kind === 'conflict'
-      ? ok(undefined)
-      : storeFailure(written.error)
+    if (written.ok || written.error.kind === 'conflict') return ok(undefined)
+    return storeFailure(written.error)
   }
 }
 
-/** The blueprints that may have buckets, also those that no longer require the service. */
+/** Returns the blueprints that may have buckets, whether or not they still require the service. */
 export async function readOwners(host: Host): Promise<Outcome<readonly string[]>> {
   const entries = await scanAll(host.map.space(OWNERS), OWNERS)
   return entries.ok ? ok(entries.value.map(({ sortKey }) => sortKey)) : storeFailure(entries.error)

@@ -15,13 +15,16 @@ import {
 } from './records.ts'
 import type { Uploads } from './uploads.ts'
 
-/** Their usage is read every second while a blueprint writes. */
+/** Bucket limit per blueprint. The usage of all its buckets is read every second during writes. */
 const BUCKETS_MAX = 1_000
 
-/** What fits into the write that deletes a bucket. There is one for each node that has written. */
+/**
+ * Number of usage counters that fit into the write that deletes a bucket. A bucket has one counter
+ * for each node that has written to it.
+ */
 const COUNTERS_MAX = 60
 
-/** The buckets of a blueprint. Other blueprints may have buckets of the same names. */
+/** The buckets of a blueprint. Bucket names are unique only within a blueprint. */
 export class Buckets {
   readonly #partition: Partition
   readonly #uploads: Uploads
@@ -39,11 +42,12 @@ export class Buckets {
 
   async settings(name: string): Promise<Outcome<BucketSettings>> {
     const bucket = await this.get(name)
-    const found = bucket.ok ? await this.#partition.get(SETTINGS, bucket.value.id) : bucket
+    if (!bucket.ok) return bucket
+    const found = await this.#partition.get(SETTINGS, bucket.value.id)
     return found.ok ? ok(found.value ?? {}) : found
   }
 
-  /** Undefined removes the setting. */
+  /** Stores one bucket setting. Passing undefined removes it. */
   set<Setting extends keyof BucketSettings>(
     name: string,
     setting: Setting,
@@ -62,7 +66,7 @@ export class Buckets {
     })
   }
 
-  /** Succeeds when it exists already. */
+  /** Creates a bucket. Succeeds if the bucket already exists. */
   async create(name: string, location?: string): Promise<Outcome> {
     const { host, blueprint } = this.#partition
     const all = await this.#partition.all(BUCKETS)
@@ -82,14 +86,16 @@ export class Buckets {
     })
   }
 
-  /** Deletes a bucket without objects, and aborts its uploads. */
+  /** Deletes a bucket that has no objects, and aborts its uploads. */
   async delete(name: string, mayDelete = ALWAYS): Promise<Outcome> {
     const deletion = this.#partition.host.newId()
-    const hasNoObjects = await this.#requireNone(OBJECTS, name)
-    const aborted = hasNoObjects.ok ? await this.#abortUploads(name, mayDelete) : hasNoObjects
+    const hasNoObjects = await this.#requireNoRows(OBJECTS, name)
+    if (!hasNoObjects.ok) return hasNoObjects
+    const aborted = await this.#abortUploads(name, mayDelete)
     if (!aborted.ok) return aborted
 
-    // A scan is no condition of a write. But the mark survives only if nothing was written since.
+    // A write cannot be conditional on a scan. Instead, set a deletion mark that any write clears,
+    // scan, and then delete the bucket only if the mark is still there.
     const marked = await this.#partition.transact([], async (transaction) => {
       const bucket = await transaction.get(BUCKETS, name)
       if (bucket === undefined) return noSuchBucket(name)
@@ -98,8 +104,8 @@ export class Buckets {
     })
     if (!marked.ok) return marked
     const isEmpty = await allDone([
-      this.#requireNone(OBJECTS, name),
-      this.#requireNone(UPLOADS, name),
+      this.#requireNoRows(OBJECTS, name),
+      this.#requireNoRows(UPLOADS, name),
     ])
     if (!isEmpty.ok) return isEmpty
     const counters = await this.#partition.page(USAGE, marked.value.id, { limit: COUNTERS_MAX })
@@ -124,13 +130,14 @@ export class Buckets {
         const allowed = mayDelete()
         if (!allowed.ok) return allowed
         const aborted = await this.#uploads.abort({ bucket, key, id })
-        return aborted.ok || aborted.error.kind !== 'NoSuchUpload' ? aborted : ok(undefined)
+        if (!aborted.ok && aborted.error.kind === 'NoSuchUpload') return ok(undefined)
+        return aborted
       })
       return allDone(aborts)
     })
   }
 
-  async #requireNone<Value>(table: Table<Value>, name: string): Promise<Outcome> {
+  async #requireNoRows<Value>(table: Table<Value>, name: string): Promise<Outcome> {
     const page = await this.#partition.page(table, `${name}/`, { limit: 1 })
     if (!page.ok) return page
     return page.value.rows.length === 0 ? ok(undefined) : notEmpty(name)

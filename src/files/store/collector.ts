@@ -1,4 +1,4 @@
-/** Removes what nothing uses any more. Every step may be repeated, also by two nodes at once. */
+/** Garbage collection. Every step is idempotent, and safe to run on two nodes concurrently. */
 import { concurrently } from '../../base/concurrently.ts'
 import { ok } from '../../base/result.ts'
 import { type Outcome, storeFailure } from '../refusal.ts'
@@ -7,10 +7,10 @@ import { ALWAYS, type Partition, type Row } from './partition.ts'
 import { GARBAGE, type GarbageRecord, PARTS, UPLOADS } from './records.ts'
 import type { Uploads } from './uploads.ts'
 
-/** Enough to share writes, and few enough to leave room for those of clients. */
+/** Rows processed concurrently: enough to batch writes, while leaving room for client writes. */
 const CONCURRENCY = 16
 
-/** Removes the garbage that is due by `untilMs`. Resolves with how many entries that were. */
+/** Removes the garbage that is due by `untilMs`. Resolves with the number of due entries. */
 export async function collectGarbage(
   partition: Partition,
   untilMs: number,
@@ -28,7 +28,7 @@ export async function collectGarbage(
   return collected.ok ? ok(count) : collected
 }
 
-/** Aborts the uploads that have got no part since `idleSinceMs`. */
+/** Aborts the uploads that have received no part since `idleSinceMs`. */
 export function abortAbandoned(
   partition: Partition,
   uploads: Uploads,
@@ -43,24 +43,28 @@ export function abortAbandoned(
         const detail = `the incomplete upload of ${name.key}, which was idle for longer than abort_uploads_after`
         partition.host.auditPurge(`bucket ${partition.blueprint}/${name.bucket}`, detail)
       }
-      return aborted.ok || aborted.error.kind !== 'NoSuchUpload' ? aborted : ok(undefined)
+      if (!aborted.ok && aborted.error.kind === 'NoSuchUpload') return ok(undefined)
+      return aborted
     })
   })
 }
 
 async function collect(partition: Partition, id: string, untilMs: number): Promise<Outcome> {
-  // Read again, since a download may have extended its time, or a write have taken it.
+  // Reread the entry: a download may have extended its deadline, or a write may have claimed it.
   const found = await partition.get(GARBAGE, id)
   if (!found.ok) return found
   const garbage = found.value
   if (garbage === undefined || garbage.dueMs > untilMs) return ok(undefined)
   if (garbage.kind === 'pending') {
-    const givenUp = await giveUpBlob(partition, id)
-    return givenUp.ok ? collect(partition, id, untilMs) : givenUp
+    const abandoned = await giveUpBlob(partition, id)
+    return abandoned.ok ? collect(partition, id, untilMs) : abandoned
   }
   const removed = await remove(partition, garbage)
   if (!removed.ok) return removed
-  return partition.transact([], async (transaction) => ok(void transaction.delete(GARBAGE, id)))
+  return partition.transact([], async (transaction) => {
+    transaction.delete(GARBAGE, id)
+    return ok(undefined)
+  })
 }
 
 async function remove(partition: Partition, garbage: GarbageRecord): Promise<Outcome> {
@@ -86,15 +90,17 @@ function removePart(partition: Partition, key: string): Promise<Outcome> {
   })
 }
 
-/** Begins nothing after the first refusal. */
+/**
+ * Runs `work` on the rows concurrently. Starts no more work after an error, and returns the error.
+ */
 export async function forEachRow<Value>(
   rows: readonly Row<Value>[],
   work: (row: Row<Value>) => Promise<Outcome>,
 ): Promise<Outcome> {
-  let refused: Outcome | undefined
+  let failure: Outcome | undefined
   await concurrently(rows, CONCURRENCY, async (row) => {
-    const outcome = refused ?? (await work(row))
-    if (!outcome.ok) refused = outcome
+    const outcome = failure ?? (await work(row))
+    if (!outcome.ok) failure = outcome
   })
-  return refused ?? ok(undefined)
+  return failure ?? ok(undefined)
 }

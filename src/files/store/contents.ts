@@ -1,11 +1,11 @@
 /**
- * The life of a blob reference. At every moment exactly one entry names it, so a crash leaks none,
- * and none is released while it is used:
+ * Lifecycle of a blob reference. Exactly one map entry holds the reference at any time, so a crash
+ * cannot leak it, and it is never released while in use:
  *
- * 1. `garbage/<id>`, as `pending`, is written before the blob store gets the last byte.
- * 2. The transaction that stores the object or part turns that into `content/<id>`.
- * 3. The transaction that removes its last use turns it into `garbage/<id>` again.
- * 4. The collector releases the reference, and then deletes that entry.
+ * 1. A `pending` entry `garbage/<id>` is written before the blob store receives the last byte.
+ * 2. The transaction that stores the object or part turns that entry into `content/<id>`.
+ * 3. The transaction that removes the last use turns it back into `garbage/<id>`.
+ * 4. The collector releases the reference, and then deletes the entry.
  */
 import type { Digest } from '../../base/ids.ts'
 import type { PutRefusal } from '../../base/port.ts'
@@ -16,15 +16,18 @@ import { CONTENTS, type Content, GARBAGE, INLINE } from './records.ts'
 import type { Source } from './source.ts'
 import type { Transaction } from './transaction.ts'
 
-/** Far more than the last megabyte and one transaction take, a failover included. */
+/**
+ * Time allowed for claiming a pending blob. It is far more than the last megabyte and one
+ * transaction take, even with a failover.
+ */
 export const PENDING_MS = 10 * 60_000
 
-/** How long removed content stays for the downloads that are under way. They extend it. */
+/** Time for which removed content stays readable. Downloads in progress extend it. */
 export const GRACE_MS = 30_000
 
 export type PendingBlob = { readonly id: string; readonly digest: Digest }
 
-/** Stores the bytes as a blob, which is garbage unless `takeBlob` follows in time. */
+/** Stores the source as a pending blob, which is collected unless `claimBlob` is called in time. */
 export async function putBlob(partition: Partition, source: Source): Promise<Outcome<PendingBlob>> {
   const { host } = partition
   const id = host.newId()
@@ -33,12 +36,13 @@ export async function putBlob(partition: Partition, source: Source): Promise<Out
   async function* pieces() {
     yield* source.pieces()
     const verified = source.verify()
-    recorded = verified.ok ? await record(verified.value.sha256) : verified
+    recorded = verified.ok ? await recordPending(verified.value.sha256) : verified
     if (!recorded.ok) throw new Error(recorded.error.detail)
   }
-  const record = (digest: Digest) =>
+  const recordPending = (digest: Digest) =>
     partition.transact([CONTENTS.prefix + id], async (transaction) => {
-      // As a condition: a repetition of this write that arrives late must not make garbage of it.
+      // This read makes the write conditional, so that a delayed retry cannot mark the blob as
+      // garbage after it was claimed.
       await transaction.get(CONTENTS, id)
       const dueMs = host.deletionClock.stampMs() + PENDING_MS
       transaction.put(GARBAGE, id, { kind: 'pending', blob: { digest, reference }, dueMs })
@@ -54,7 +58,7 @@ export async function putBlob(partition: Partition, source: Source): Promise<Out
   return stored.ok ? ok({ id, digest: stored.value.digest }) : putFailure(stored.error)
 }
 
-/** Gives a pending blob its first use. */
+/** Turns a pending blob into content with a use count of 1. */
 export async function takeBlob(transaction: Transaction, id: string): Promise<Outcome> {
   const pending = await transaction.get(GARBAGE, id)
   if (pending?.kind !== 'pending') {
@@ -65,7 +69,10 @@ export async function takeBlob(transaction: Transaction, id: string): Promise<Ou
   return ok(undefined)
 }
 
-/** Makes a blob due at once, unless a transaction has taken it. From then on none can. */
+/**
+ * Marks a pending blob for immediate collection, after which it cannot be claimed. Does nothing if
+ * the blob has already been claimed.
+ */
 export function giveUpBlob(partition: Partition, id: string): Promise<Outcome> {
   return partition.transact([GARBAGE.prefix + id], async (transaction) => {
     const pending = await transaction.get(GARBAGE, id)
@@ -76,10 +83,10 @@ export function giveUpBlob(partition: Partition, id: string): Promise<Outcome> {
   })
 }
 
-/** For a request that does not wait for the outcome. */
+/** Calls `abandonBlob` without waiting for the result. */
 export function giveUpBlobInBackground(partition: Partition, id: string): void {
   giveUpBlob(partition, id).catch(() => {
-    // The collector gives it up after `PENDING_MS`.
+    // The collector abandons the blob after `PENDING_MS` anyway.
   })
 }
 
@@ -107,7 +114,7 @@ export async function removeUse(
   else transaction.put(GARBAGE, id, { kind: 'blob', blob: content.blob, dueMs })
 }
 
-/** For an object that is deleted or replaced. */
+/** Releases the content of an object that is being deleted or replaced. */
 export async function removeContent(
   transaction: Transaction,
   { kind, id }: Content,
@@ -117,10 +124,11 @@ export async function removeContent(
   else await removeUse(transaction, id, nowMs)
 }
 
-/** If the content has been removed, it stays for another `GRACE_MS`. */
+/** Keeps removed content for another `GRACE_MS`. Does nothing if the content is still in use. */
 export async function extendGrace(partition: Partition, id: string): Promise<Outcome> {
   const found = await partition.get(GARBAGE, id)
-  if (!found.ok || found.value === undefined) return found.ok ? ok(undefined) : found
+  if (!found.ok) return found
+  if (found.value === undefined) return ok(undefined)
   return partition.transact([], async (transaction) => {
     const garbage = await transaction.get(GARBAGE, id)
     const dueMs = partition.host.deletionClock.stampMs() + GRACE_MS

@@ -24,61 +24,69 @@ type ExpiryParts = {
 }
 
 /**
- * Applies the lifecycle rules of a blueprint's buckets. Things expire only at midnight, so each
- * bucket is read once a day, and when its rules have changed.
+ * Applies the lifecycle rules of a blueprint's buckets. Objects and uploads expire only at
+ * midnight, so each bucket is scanned once a day, and again when its rules change.
  */
 export class Expiry {
   readonly #parts: ExpiryParts
-  /** By the id of a bucket: the day and the rules of its latest complete run. */
+  /** Fingerprint (day and rules) of the last complete run, by bucket id. */
   #applied = new Map<string, string>()
 
   constructor(parts: ExpiryParts) {
     this.#parts = parts
   }
 
-  /** `report` gets each bucket in which something was removed, also before a refusal. */
+  /**
+   * Deletes expired objects and uploads. Calls `report` for each bucket in which something was
+   * removed, even if an error follows.
+   */
   async run(report: (expired: Expired) => void): Promise<Outcome> {
     const { partition } = this.#parts
     const reachedMs = partition.host.deletionClock.reachedMs()
-    const wanted = new Map<string, string>()
+    const fingerprints = new Map<string, string>()
     const read = await partition.forEachPage(SETTINGS, '', (rows) => {
       for (const { key, value } of rows) {
         if (value.lifecycle === undefined) continue
-        wanted.set(key, `${Math.floor(reachedMs / DAY_MS)} ${JSON.stringify(value.lifecycle)}`)
+        const day = Math.floor(reachedMs / DAY_MS)
+        fingerprints.set(key, `${day} ${JSON.stringify(value.lifecycle)}`)
       }
       return ok(undefined)
     })
     if (!read.ok) return read
-    this.#applied = new Map([...this.#applied].filter(([id, run]) => wanted.get(id) === run))
-    if (this.#applied.size === wanted.size) return ok(undefined)
+    const unchanged = [...this.#applied].filter(([id, applied]) => fingerprints.get(id) === applied)
+    this.#applied = new Map(unchanged)
+    if (this.#applied.size === fingerprints.size) return ok(undefined)
 
     const buckets = await partition.all(BUCKETS)
     if (!buckets.ok) return buckets
     for (const { key: bucket, value } of buckets.value) {
-      const run = wanted.get(value.id)
-      if (run === undefined || this.#applied.has(value.id)) continue
+      if (!fingerprints.has(value.id) || this.#applied.has(value.id)) continue
       const expired = { bucket, objects: 0, uploads: 0 }
       const done = await this.#expire(expired, reachedMs)
       if (expired.objects + expired.uploads > 0) report(expired)
       if (!done.ok && done.error.kind !== 'NoSuchBucket') return done
     }
-    // Also for the settings that a process of 0.3.0 has left behind when it deleted their bucket.
-    this.#applied = wanted
+    // This also marks orphaned settings as done. Version 0.3.0 leaves them behind when it deletes a
+    // bucket.
+    this.#applied = fingerprints
     return ok(undefined)
   }
 
   async #expire(expired: Expired, reachedMs: number): Promise<Outcome> {
     const rules = await this.#rulesOf(expired.bucket)
     if (!rules.ok) return rules
-    const forObjects = rules.value.filter(({ days, dateMs }) => (days ?? dateMs) !== undefined)
-    for (const prefix of outermost(forObjects)) {
+    const objectRules = rules.value.filter(({ days, dateMs }) => (days ?? dateMs) !== undefined)
+    for (const prefix of outermostPrefixes(objectRules)) {
       const deleted = await this.#deleteObjects(expired, prefix, reachedMs)
       if (!deleted.ok) return deleted
     }
     return this.#abortUploads(expired, reachedMs)
   }
 
-  /** The rules are read again for each page, so that removing a wrong one stops it. */
+  /**
+   * Deletes the expired objects under `prefix`. Rereads the rules for each page, so that removing a
+   * wrong rule stops the deletion.
+   */
   #deleteObjects(expired: Expired, prefix: string, reachedMs: number): Promise<Outcome> {
     const { partition, objects } = this.#parts
     const { bucket } = expired
@@ -96,7 +104,8 @@ export class Expiry {
           return current !== undefined && isDue(current) ? ok(undefined) : PRECONDITION_FAILED
         })
         if (deleted.ok) expired.objects++
-        return deleted.ok || deleted.error.kind !== 'PreconditionFailed' ? deleted : ok(undefined)
+        if (!deleted.ok && deleted.error.kind === 'PreconditionFailed') return ok(undefined)
+        return deleted
       })
     })
   }
@@ -114,7 +123,8 @@ export class Expiry {
         if (!isDue) return ok(undefined)
         const aborted = await uploads.abort({ bucket, key, id })
         if (aborted.ok) expired.uploads++
-        return aborted.ok || aborted.error.kind !== 'NoSuchUpload' ? aborted : ok(undefined)
+        if (!aborted.ok && aborted.error.kind === 'NoSuchUpload') return ok(undefined)
+        return aborted
       })
     })
   }
@@ -126,8 +136,10 @@ export class Expiry {
   }
 }
 
-/** The prefixes of the rules, without those that another one covers. */
-function outermost(rules: readonly LifecycleRule[]): readonly string[] {
+/** Returns the rules' prefixes, except for prefixes that a shorter one already covers. */
+function outermostPrefixes(rules: readonly LifecycleRule[]): readonly string[] {
   const prefixes = [...new Set(rules.map(({ prefix }) => prefix))]
-  return prefixes.filter((each) => !prefixes.some((it) => it !== each && each.startsWith(it)))
+  const isCovered = (prefix: string) =>
+    prefixes.some((other) => other !== prefix && prefix.startsWith(other))
+  return prefixes.filter((prefix) => !isCovered(prefix))
 }

@@ -7,7 +7,7 @@ import { type Outcome, refuse, storeFailure } from '../refusal.ts'
 import type { Host } from './host.ts'
 import { Transaction } from './transaction.ts'
 
-/** May run several times, so it has no effects but those on the transaction. */
+/** Body of a transaction. It may run several times, so it must have no other side effects. */
 export type Work<Value> = (transaction: Transaction) => Promise<Outcome<Value>>
 
 type Queued = {
@@ -17,24 +17,29 @@ type Queued = {
   reject(cause: unknown): void
 }
 
-/** A small object takes two of a write's 64 operations, and its bucket two for all of them. */
+/**
+ * Maximum number of transactions per write. A write has at most 64 operations: each small object
+ * needs two, and their shared bucket needs two more.
+ */
 const GROUP_SIZE_MAX = 31
 
-/** Some seconds of work. */
+/** Queue limit, which amounts to a few seconds of work. */
 const QUEUE_LENGTH_MAX = 16_384
 
-/** The longest random pause after a conflict with another node's write. */
+/** Upper bounds for the random delay after a conflict with another node's write. */
 const BACK_OFF = { firstMs: 2, maxMs: 100 }
 
-/** An unconfirmed write is sent again this often. Each attempt waits for a failover by itself. */
-const REPEATS_MAX = 2
+/**
+ * Maximum number of retries for an unconfirmed write. Each attempt already waits out a failover.
+ */
+const RETRIES_MAX = 2
 
 const BUSY = refuse('SlowDown', 'Too many requests are changing the same objects. Try again.')
 
 /**
- * Runs the transactions of one partition key, serializably. One write is in flight; the
- * transactions that arrive meanwhile run in their order and share the next one. Other nodes do the
- * same, and conflict only where they use the same entries.
+ * Runs serializable transactions on one partition key. Only one write is in flight at a time.
+ * Transactions that arrive in the meantime run in order, and share the next write. Other nodes do
+ * the same, and conflict only if they use the same entries.
  */
 export class GroupCommit {
   readonly #space: MapSpace
@@ -50,9 +55,9 @@ export class GroupCommit {
   }
 
   /**
-   * `expectedReads` are sort keys that are fetched ahead, for the whole group at once. After
-   * `ServiceUnavailable` the transaction may have taken effect, or still do so; after any other
-   * refusal it has not.
+   * Runs `work` as a transaction. `expectedReads` lists sort keys to prefetch, concurrently for the
+   * whole group. After `ServiceUnavailable`, the transaction may have committed or may still
+   * commit. After any other error, it has not committed.
    */
   run<Value>(expectedReads: readonly string[], work: Work<Value>): Promise<Outcome<Value>> {
     if (this.#queue.length >= QUEUE_LENGTH_MAX) return Promise.resolve(BUSY)
@@ -73,7 +78,7 @@ export class GroupCommit {
           this.#queue.unshift(...group)
           continue
         }
-        // Otherwise each waiting group would take its own time to find the cluster unavailable.
+        // Fail the whole queue. Otherwise each waiting group would time out in turn.
         if (committed.error.kind === 'ServiceUnavailable') group.push(...this.#queue.splice(0))
         for (const queued of group) queued.resolve(committed)
       } catch (cause) {
@@ -83,46 +88,48 @@ export class GroupCommit {
     this.#isRunning = false
   }
 
-  /** The outcomes of the first transactions, as many as fit into one write. */
+  /** Commits as many leading transactions as fit into one write, and returns their outcomes. */
   async #commit(group: readonly Queued[]): Promise<Outcome<Outcome<unknown>[]>> {
     return retryOnConflict(BUSY, async (conflicts) => {
       const prepared = await this.#prepare(group)
       if (!prepared.ok) return prepared
       const written = await this.#write(prepared.value.operations)
-      if (written !== 'conflict') return written.ok ? ok(prepared.value.outcomes) : written
-      await this.#host.backOff(backOffMs(BACK_OFF, conflicts + 1))
-      return 'conflict'
+      if (written === 'conflict') {
+        await this.#host.backOff(backOffMs(BACK_OFF, conflicts + 1))
+        return 'conflict'
+      }
+      return written.ok ? ok(prepared.value.outcomes) : written
     })
   }
 
   async #prepare(group: readonly Queued[]) {
     const reads = new Map<string, ReturnType<MapSpace['get']>>()
-    const request = (sortKey: string) => {
+    const readOnce = (sortKey: string) => {
       const reading = reads.get(sortKey) ?? this.#space.get(this.#partitionKey, sortKey)
       reads.set(sortKey, reading)
       return reading
     }
     let failure: Unavailable | undefined
     const read = async (sortKey: string) => {
-      const found = await request(sortKey)
+      const found = await readOnce(sortKey)
       if (!found.ok) failure = found.error
       return found.ok ? found.value : undefined
     }
-    await Promise.all(group.flatMap(({ expectedReads }) => expectedReads.map(request)))
+    await Promise.all(group.flatMap(({ expectedReads }) => expectedReads.map(readOnce)))
 
-    let all = new Transaction(read)
+    let combined = new Transaction(read)
     const outcomes: Outcome<unknown>[] = []
     for (const { work } of group) {
-      const transaction = new Transaction(read, all)
+      const transaction = new Transaction(read, combined)
       const outcome = await work(transaction)
       if (failure !== undefined) return storeFailure(failure)
       if (!outcome.ok) transaction.rollBack()
       if (!transaction.fits) break
-      all = transaction
+      combined = transaction
       outcomes.push(outcome)
     }
     assert(outcomes.length > 0, 'the transaction is too large for one write')
-    return ok({ operations: all.operations(), outcomes })
+    return ok({ operations: combined.operations(), outcomes })
   }
 
   async #write(operations: readonly MapOperation[]): Promise<Outcome | 'conflict'> {
@@ -133,11 +140,11 @@ export class GroupCommit {
     if (first.ok) return ok(undefined)
     const { error } = first
     if (error.kind === 'conflict') return 'conflict'
-    for (let repeat = 0; error.kind === 'outcome-unknown' && repeat < REPEATS_MAX; repeat++) {
-      const again = await write()
-      if (again.ok) return ok(undefined)
-      // The conflict may be with the first attempt, so the transactions must not run again.
-      if (again.error.kind === 'conflict') break
+    for (let retry = 0; error.kind === 'outcome-unknown' && retry < RETRIES_MAX; retry++) {
+      const retried = await write()
+      if (retried.ok) return ok(undefined)
+      // The conflict may be with the first attempt, so the transactions must not be rerun.
+      if (retried.error.kind === 'conflict') break
     }
     return storeFailure(error)
   }

@@ -4,18 +4,18 @@ import type { DeletionClock } from '../../base/deletion-clock.ts'
 import type { RequestId } from '../../base/ids.ts'
 import type { DistributedMap } from '../../base/port.ts'
 
-/** What the store needs of its process. */
+/** Facilities that the process provides to the store. */
 export type Host = {
   /** The name of this node. */
   readonly node: string
   readonly map: DistributedMap
   readonly blobs: ServiceBlobs
-  /** Milliseconds since 1970. */
+  /** Returns the current time in milliseconds since the Unix epoch. */
   nowMs(): number
-  /** For what is deleted by its age, and for the times that this is counted from. */
+  /** Clock for age-based deletion, and for the timestamps from which ages are measured. */
   readonly deletionClock: DeletionClock
   auditPurge(subject: string, detail: string): void
-  /** 32 hex digits, unique in the cluster. Later ones sort after earlier ones. */
+  /** Returns a cluster-wide unique id of 32 hex digits. Ids sort by creation time. */
   newId(): string
   newRequestId(): RequestId
   /** Resolves after a random time of up to `maxMs`. */

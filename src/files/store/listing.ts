@@ -7,33 +7,36 @@ import type { Table } from './records.ts'
 export type ListingQuery = {
   readonly bucket: string
   readonly prefix: string
-  /** Empty for none. */
+  /** Delimiter that groups keys into common prefixes. Empty disables grouping. */
   readonly delimiter: string
-  /** The listing begins after this key, and after the common prefix that it is in. */
+  /**
+   * Key after which the listing starts. If it is in a common prefix, that whole prefix is skipped.
+   */
   readonly after: string
   readonly countMax: number
 }
 
 export type Listing<Value> = {
-  /** Their keys are without the bucket. */
+  /** Listed rows. Their keys do not include the bucket name. */
   readonly rows: readonly Row<Value>[]
   readonly commonPrefixes: readonly string[]
-  /** If more follow: the last key or common prefix, and the value of that key. */
+  /** Last listed key with its value, or last common prefix. Set only if more entries follow. */
   readonly last?: { readonly key: string; readonly value?: Value }
 }
 
-/** Sorts after every other character. */
+/** Highest code point, which sorts after every other character. */
 const LAST_CHARACTER = '\u{10ffff}'
 
 /**
- * A scan asks for this many rows for each name that the one before has given: after a common prefix
- * has filled a scan, the next one is likely to be large too.
+ * Rows to request in a scan, per name that the previous scan produced. If one common prefix filled
+ * a whole scan, the next prefix is probably large too, so a short scan wastes less.
  */
 const ROWS_PER_NAME = 2
 
 /**
- * A page of the objects or uploads of a bucket. It jumps over the keys of a common prefix, so its
- * time does not depend on their number. `keyOf` gives a row's object key, if that differs.
+ * Lists one page of a bucket's objects or uploads. Skips over the keys in a common prefix, so the
+ * running time does not depend on their number. `keyOf` returns a row's object key, for tables in
+ * which it differs from the row key.
  */
 export async function list<Value>(
   partition: Partition,
@@ -45,8 +48,8 @@ export async function list<Value>(
   const rows: Row<Value>[] = []
   const commonPrefixes: string[] = []
   let last: Listing<Value>['last']
-  let skipped = commonPrefixOf(query.after, query)
-  let after = skipped === undefined ? query.after : skipped + LAST_CHARACTER
+  let prefixToSkip = commonPrefixOf(query.after, query)
+  let after = prefixToSkip === undefined ? query.after : prefixToSkip + LAST_CHARACTER
   let limit = SCAN_LIMIT_MAX
 
   for (let hasMore = countMax > 0; hasMore; ) {
@@ -56,24 +59,29 @@ export async function list<Value>(
       limit: Math.min(limit, countMax - countBefore + 1),
     })
     if (!page.ok) return page
-    let common: string | undefined
+    let commonPrefix: string | undefined
     for (const { key, value } of page.value.rows) {
       const row = { key: key.slice(bucket.length + 1), value }
       const name = keyOf(row)
       after = row.key
-      common = name.startsWith(prefix) ? commonPrefixOf(name, query) : undefined
-      if (!name.startsWith(prefix) || (common !== undefined && common === skipped)) continue
+      commonPrefix = commonPrefixOf(name, query)
+      if (!name.startsWith(prefix)) continue
+      if (commonPrefix !== undefined && commonPrefix === prefixToSkip) continue
       if (last !== undefined && rows.length + commonPrefixes.length === countMax) {
         return ok({ rows, commonPrefixes, last })
       }
-      if (common === undefined) rows.push({ key: name, value })
-      else commonPrefixes.push(common)
-      last = common === undefined ? { key: name, value } : { key: common }
-      skipped = common
+      if (commonPrefix === undefined) {
+        rows.push({ key: name, value })
+        last = { key: name, value }
+      } else {
+        commonPrefixes.push(commonPrefix)
+        last = { key: commonPrefix }
+      }
+      prefixToSkip = commonPrefix
     }
     hasMore = page.value.hasMore
-    if (common !== undefined && !after.startsWith(common + LAST_CHARACTER)) {
-      after = common + LAST_CHARACTER
+    if (commonPrefix !== undefined && !after.startsWith(commonPrefix + LAST_CHARACTER)) {
+      after = commonPrefix + LAST_CHARACTER
     }
     const foundCount = rows.length + commonPrefixes.length - countBefore
     limit = Math.min(SCAN_LIMIT_MAX, ROWS_PER_NAME * Math.max(1, foundCount))

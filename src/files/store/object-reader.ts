@@ -5,7 +5,9 @@ import { extendGrace, GRACE_MS } from './contents.ts'
 import type { Partition } from './partition.ts'
 import { type Layout, type ObjectRecord, PARTS, partKey, type Segment } from './records.ts'
 
-/** An object with what it takes to read it: the `bytes` of an inline one, or its parts. */
+/**
+ * An object ready for reading, with its `bytes` if it is inline, or its `layout` if it has parts.
+ */
 export type OpenObject = {
   readonly record: ObjectRecord
   readonly bytes?: Uint8Array
@@ -17,7 +19,7 @@ export const GONE = refuse(
   'The object was replaced while it was being read. Try again.',
 )
 
-/** Keeps the object readable during `work`, also if it is replaced or deleted meanwhile. */
+/** Keeps the object readable while `work` runs, even if the object is replaced or deleted. */
 export async function withGrace<Value>(
   partition: Partition,
   { record }: OpenObject,
@@ -25,7 +27,7 @@ export async function withGrace<Value>(
 ): Promise<Value> {
   const timer = partition.host.every(GRACE_MS / 3, () => {
     extendGrace(partition, record.content.id).catch(() => {
-      // The next interval tries again, still in time.
+      // The next tick retries before the grace period expires.
     })
   })
   try {
@@ -36,8 +38,8 @@ export async function withGrace<Value>(
 }
 
 /**
- * The bytes of a range, up to the first refusal. A piece is valid until the next one is asked for.
- * Call it within `withGrace`.
+ * Streams a byte range of an object, and stops after the first error. Each piece is valid only
+ * until the next piece is requested. Must be called within `withGrace`.
  */
 export async function* readObject(
   partition: Partition,
@@ -57,7 +59,7 @@ export async function* readObject(
   }
 }
 
-/** The ranges of blobs that make up a range of an object that is not inline. */
+/** Yields the blob segments that make up a byte range of a non-inline object. */
 export async function* segmentsOf(
   partition: Partition,
   { record: { content }, layout = [] }: OpenObject,
@@ -74,7 +76,8 @@ export async function* segmentsOf(
     if (partEnd <= range.start) continue
     if (offset >= range.end) return
     const part = await partition.get(PARTS, partKey(content.id, number))
-    if (!part.ok || part.value === undefined) return yield part.ok ? GONE : part
+    if (!part.ok) return yield part
+    if (part.value === undefined) return yield GONE
     for (const segment of part.value.segments) {
       const start = segment.start + Math.max(0, range.start - offset)
       const end = Math.min(segment.end, segment.start + range.end - offset)

@@ -22,20 +22,20 @@ import type { Transaction } from './transaction.ts'
 import type { Transfers } from './transfers.ts'
 import { countChange } from './usage.ts'
 
-/** Decides whether a write may replace or delete the current object, atomically with it. */
+/** Check, atomic with a write, that decides whether it may replace or delete the current object. */
 export type Precondition = (current: ObjectRecord | undefined) => Outcome
 
 export type PutOptions = Description & { readonly precondition: Precondition }
 
 export type CopyOptions = {
-  /** Describes the copy, or refuses this source. */
+  /** Returns the copy's metadata, tags and ACL, or rejects the source object. */
   readonly derive: (source: ObjectRecord) => Outcome<Description>
   readonly precondition: Precondition
 }
 
 /**
- * Up to this size an object is stored in the map, with one shared write instead of three. More
- * would concentrate too much data in one partition.
+ * Maximum size of an object that is stored inline in the map, which takes one batched write instead
+ * of three. A higher limit would concentrate too much data in one partition.
  */
 export const INLINE_BYTES_MAX = 16 * 1_024
 
@@ -82,7 +82,7 @@ export class Objects {
     })
   }
 
-  /** A large source is not read when the write is known to be refused. */
+  /** Stores an object. Does not read a large source if the write is already known to fail. */
   put(name: ObjectName, source: Source, options: PutOptions): Promise<Outcome<ObjectRecord>> {
     return this.#quota.within(
       source.sizeBytes,
@@ -94,7 +94,7 @@ export class Objects {
     )
   }
 
-  /** The copy shares the content of its source. */
+  /** Copies an object. The copy shares the source's content. */
   async copy(
     from: ObjectName,
     to: ObjectName,
@@ -125,18 +125,20 @@ export class Objects {
     )
   }
 
-  /** For tags and the ACL, which change neither the object's bytes nor its time. */
+  /** Updates an object's tags or ACL, which leaves its content and modification time unchanged. */
   update(name: ObjectName, change: (current: ObjectRecord) => ObjectRecord): Promise<Outcome> {
     return this.#partition.transact(readsOf(name), async (transaction) => {
       const current = await transaction.get(OBJECTS, objectKey(name))
-      if (current !== undefined)
-        return ok(void transaction.put(OBJECTS, objectKey(name), change(current)))
+      if (current !== undefined) {
+        transaction.put(OBJECTS, objectKey(name), change(current))
+        return ok(undefined)
+      }
       const bucket = await transaction.get(BUCKETS, name.bucket)
       return bucket === undefined ? noSuchBucket(name.bucket) : NO_SUCH_KEY
     })
   }
 
-  /** Succeeds when there is no such object. */
+  /** Deletes an object. Succeeds if the object does not exist. */
   delete(name: ObjectName, precondition?: Precondition): Promise<Outcome> {
     const { host } = this.#partition
     return this.#partition.transact(readsOf(name), async (transaction) => {
@@ -154,7 +156,10 @@ export class Objects {
     })
   }
 
-  /** Makes `record` the object of that name. The caller has counted the use of its content. */
+  /**
+   * Stores `record` under `name`, replacing any current object. The caller must already have
+   * incremented the use count of the new content.
+   */
   async replace(
     transaction: Transaction,
     name: ObjectName,
@@ -167,7 +172,8 @@ export class Objects {
       objects: current === undefined ? 1 : 0,
       sizeBytes: record.sizeBytes - (current?.sizeBytes ?? 0),
     })
-    const allowed = counted.ok ? precondition(current) : counted
+    if (!counted.ok) return counted
+    const allowed = precondition(current)
     if (!allowed.ok) return allowed
     if (current !== undefined)
       await removeContent(transaction, current.content, host.deletionClock.stampMs())
@@ -187,14 +193,15 @@ export class Objects {
 
   async #putBlob(name: ObjectName, source: Source, options: PutOptions) {
     const current = await this.#find(name)
-    const allowed = current.ok ? options.precondition(current.value) : current
+    if (!current.ok) return current
+    const allowed = options.precondition(current.value)
     if (!allowed.ok) return allowed
     const blob = await this.#transfers.upload(() => putBlob(this.#partition, source))
     if (!blob.ok) return blob
     const content = { kind: 'blob', ...blob.value } as const
     const stored = await this.#partition.transact(readsOf(name), async (transaction) => {
-      const taken = await takeBlob(transaction, content.id)
-      return taken.ok ? this.#store(transaction, name, source, content, options) : taken
+      const claimed = await takeBlob(transaction, content.id)
+      return claimed.ok ? this.#store(transaction, name, source, content, options) : claimed
     })
     if (!stored.ok) giveUpBlobInBackground(this.#partition, content.id)
     return stored
@@ -215,7 +222,7 @@ export class Objects {
     return this.replace(transaction, name, record, options.precondition)
   }
 
-  /** Undefined when the bucket exists and the object does not. */
+  /** Looks up an object. Returns undefined if it is missing, and fails if the bucket is missing. */
   async #find(name: ObjectName): Promise<Outcome<ObjectRecord | undefined>> {
     const found = await this.#partition.get(OBJECTS, objectKey(name))
     if (!found.ok || found.value !== undefined) return found
@@ -234,7 +241,10 @@ function readsOf(name: ObjectName): string[] {
   return [BUCKETS.prefix + name.bucket, OBJECTS.prefix + objectKey(name)]
 }
 
-/** Inline bytes have no use count, so that deleting them needs no read. They are duplicated. */
+/**
+ * Returns the content for a copy, and increments its use count. Inline bytes are duplicated
+ * instead: they have no use count, so that deleting them needs no read.
+ */
 async function shareContent(
   transaction: Transaction,
   content: Content,

@@ -5,17 +5,17 @@ import { GroupCommit, type Work } from './group-commit.ts'
 import type { Host } from './host.ts'
 import type { Table } from './records.ts'
 
-/** `key` is the sort key without the prefix of its table. */
+/** A table row. `key` is the sort key without the table prefix. */
 export type Row<Value> = { readonly key: string; readonly value: Value }
 
 export type Rows<Value> = { readonly rows: readonly Row<Value>[]; readonly hasMore: boolean }
 
-/** Asked before each step of a deletion, which ends with its refusal. */
+/** Check that runs before each step of a deletion. An error stops the deletion. */
 export type MayDelete = () => Outcome
 
 export const ALWAYS: MayDelete = () => ok(undefined)
 
-/** The entries of one blueprint. Reads are linearizable. */
+/** The map entries of one blueprint. Reads are linearizable. */
 export class Partition {
   readonly blueprint: string
   readonly host: Host
@@ -35,7 +35,7 @@ export class Partition {
     return ok(found.value && table.decode(found.value.value))
   }
 
-  /** One page of the keys that begin with `prefix`, in the order of their UTF-8 bytes. */
+  /** Returns one page of the rows whose keys start with `prefix`, in UTF-8 byte order. */
   async page<Value>(
     table: Table<Value>,
     prefix: string,
@@ -51,7 +51,9 @@ export class Partition {
     return ok({ rows, hasMore: page.value.next !== undefined })
   }
 
-  /** Visits all rows below `prefix`, a page at a time, up to the first refusal. */
+  /**
+   * Calls `visit` for each page of rows whose keys start with `prefix`. Stops at the first error.
+   */
   async forEachPage<Value>(
     table: Table<Value>,
     prefix: string,
@@ -68,20 +70,26 @@ export class Partition {
     }
   }
 
-  /** For tables whose size is limited: buckets, their usage, and the parts of an upload. */
+  /**
+   * Returns all rows whose keys start with `prefix`. Use it only for bounded data: buckets, usage
+   * counters, and the parts of one upload.
+   */
   async all<Value>(table: Table<Value>, prefix = ''): Promise<Outcome<readonly Row<Value>[]>> {
     const all: Row<Value>[] = []
-    const read = await this.forEachPage(table, prefix, (rows) => ok(all.push(...rows)))
+    const read = await this.forEachPage(table, prefix, (rows) => {
+      all.push(...rows)
+      return ok(undefined)
+    })
     return read.ok ? ok(all) : read
   }
 
-  /** As `GroupCommit.run`. */
+  /** Runs `work` as a transaction. See `GroupCommit.run`. */
   transact<Value>(expectedReads: readonly string[], work: Work<Value>): Promise<Outcome<Value>> {
     return this.#commits.run(expectedReads, work)
   }
 }
 
-/** Waits for all, and gives the first refusal. */
+/** Waits for all promises, and returns the first error, if any. */
 export async function allDone(work: readonly Promise<Outcome<unknown>>[]): Promise<Outcome> {
   const outcomes = await Promise.all(work)
   return outcomes.find((outcome) => !outcome.ok) ?? ok(undefined)

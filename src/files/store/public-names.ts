@@ -7,17 +7,20 @@ import type { BlueprintStore } from './blueprint-store.ts'
 import type { Host } from './host.ts'
 import { BUCKETS } from './records.ts'
 
-/** A space with one entry for each public name, in one partition key. It is in backups. */
+/** Map space and partition key with one entry per public name. It is included in backups. */
 const NAMES = 'public-names'
 
 export type OwnedBucket = { readonly blueprint: string; readonly bucket: string }
 
 export type PublicName = OwnedBucket & { readonly name: string }
 
-/** With the id, a name ends with its bucket, and does not pass to a later one of the same name. */
+/**
+ * Stored target of a public name. The bucket id invalidates the name when the bucket is deleted, so
+ * that a new bucket with the same name does not inherit it.
+ */
 type NameRecord = OwnedBucket & { readonly bucketId: string }
 
-/** The names, unique in the cluster, by which requests without a key reach a bucket. */
+/** Registry of cluster-wide unique names through which unsigned requests reach a bucket. */
 export class PublicNames {
   readonly #host: Host
   readonly #storeOf: (blueprint: string) => BlueprintStore
@@ -32,7 +35,7 @@ export class PublicNames {
     return found.ok ? this.#bucketOf(found.value) : storeFailure(found.error)
   }
 
-  /** Ascending. */
+  /** Returns all public names in ascending order. */
   async list(): Promise<Outcome<readonly PublicName[]>> {
     const entries = await scanAll(this.#host.map.space(NAMES), NAMES)
     if (!entries.ok) return storeFailure(entries.error)
@@ -45,7 +48,7 @@ export class PublicNames {
     return ok(names)
   }
 
-  /** Succeeds when the bucket has that name already. */
+  /** Publishes a bucket under `name`. Succeeds if the bucket already has that name. */
   async add({ name, blueprint, bucket }: PublicName): Promise<Outcome> {
     const found = await this.#storeOf(blueprint).buckets.get(bucket)
     if (!found.ok) return found

@@ -5,52 +5,55 @@ import type { Partition } from './partition.ts'
 import type { Usage } from './records.ts'
 import { addUsage, NO_USAGE, readUsage } from './usage.ts'
 
-/** About what the records of an object take. Without it empty objects could fill the disks. */
+/**
+ * Approximate record overhead per object. It is charged so that empty objects cannot fill the
+ * disks.
+ */
 const RECORD_BYTES = 256
 
-/** How long the writes of other nodes may go unnoticed. */
+/** Maximum age of the cached usage, and so the longest delay in seeing other nodes' writes. */
 const USAGE_AGE_MS_MAX = 1_000
 
-/** What counts against the quota. */
+/** Returns the number of bytes that count against the quota. */
 export function chargedBytes({ objects, sizeBytes, uploads, uploadBytes }: Usage): number {
   return sizeBytes + uploadBytes + (objects + uploads) * RECORD_BYTES
 }
 
 /**
- * Keeps the buckets of a blueprint within its quota. It knows the uploads of this node, and what
- * other nodes had stored a second ago.
+ * Enforces a blueprint's storage quota. It tracks this node's uploads immediately, and other nodes'
+ * writes with a delay of up to a second.
  */
 export class Quota {
   limitBytes = 0
   readonly #partition: Partition
-  /** The bytes in use at the last read. */
+  /** Usage at the last refresh. */
   #usedBytes = 0
   #reservedBytes = 0
-  /** The bytes that this node has stored since the last read. */
+  /** Bytes that this node has stored since the last refresh. */
   #storedBytes = 0
-  #readMs = Number.NEGATIVE_INFINITY
-  #reading: Promise<Outcome> | undefined
+  #refreshedMs = Number.NEGATIVE_INFINITY
+  #refreshing: Promise<Outcome> | undefined
 
   constructor(partition: Partition) {
     this.#partition = partition
   }
 
   /**
-   * Runs `store` if there is room for `sizeBytes`. `replacedBytes` is asked only when there is
-   * none, so that a full bucket can still be overwritten.
+   * Runs `store` if the quota has room for `sizeBytes`. If it has not, calls `replacedBytes` and
+   * checks only the growth, so that objects in a full bucket can still be overwritten.
    */
   async within<Value>(
     sizeBytes: number,
     replacedBytes: () => Promise<Outcome<number | undefined>>,
     store: () => Promise<Outcome<Value>>,
   ): Promise<Outcome<Value>> {
-    const isOld = Math.abs(this.#partition.host.nowMs() - this.#readMs) > USAGE_AGE_MS_MAX
-    if (isOld || !this.#hasRoom(sizeBytes)) {
-      this.#reading ??= this.#read().finally(() => {
-        this.#reading = undefined
+    const isStale = Math.abs(this.#partition.host.nowMs() - this.#refreshedMs) > USAGE_AGE_MS_MAX
+    if (isStale || !this.#hasRoom(sizeBytes)) {
+      this.#refreshing ??= this.#refresh().finally(() => {
+        this.#refreshing = undefined
       })
-      const read = await this.#reading
-      if (!read.ok) return read
+      const refreshed = await this.#refreshing
+      if (!refreshed.ok) return refreshed
     }
     if (!this.#hasRoom(sizeBytes)) {
       const replaced = await replacedBytes()
@@ -70,28 +73,28 @@ export class Quota {
   }
 
   #hasRoom(sizeBytes: number): boolean {
-    return this.#takenBytes + sizeBytes <= this.limitBytes
+    return this.#totalBytes + sizeBytes <= this.limitBytes
   }
 
-  get #takenBytes(): number {
+  get #totalBytes(): number {
     return this.#usedBytes + this.#storedBytes + this.#reservedBytes
   }
 
-  async #read(): Promise<Outcome> {
+  async #refresh(): Promise<Outcome> {
     const includedBytes = this.#storedBytes
     const buckets = await readUsage(this.#partition)
     if (!buckets.ok) return buckets
     this.#usedBytes = chargedBytes(buckets.value.reduce(addUsage, NO_USAGE))
     this.#storedBytes -= includedBytes
-    this.#readMs = this.#partition.host.nowMs()
+    this.#refreshedMs = this.#partition.host.nowMs()
     return ok(undefined)
   }
 
   #exceeded(sizeBytes: number): Outcome<never> {
-    const [taken, limit, size] = [this.#takenBytes, this.limitBytes, sizeBytes].map(showBytes)
+    const [total, limit, size] = [this.#totalBytes, this.limitBytes, sizeBytes].map(showBytes)
     return refuse(
       'QuotaExceeded',
-      `The buckets of ${this.#partition.blueprint} use ${taken} of ${limit}, so another ` +
+      `The buckets of ${this.#partition.blueprint} use ${total} of ${limit}, so another ` +
         `${size} would exceed the quota. Delete objects, or raise the quota setting in ` +
         "the blueprint's [services.files] table.",
     )

@@ -1,16 +1,16 @@
 /**
- * What the service keeps in the map. All entries of a blueprint have its name as their partition
- * key, so one write can change an object, its content and the usage together. These keys and fields
- * are in data directories and backups.
+ * The records that the service stores in the map. All of a blueprint's entries use its name as
+ * their partition key, so one write can change an object, its content and the usage atomically.
+ * These keys and fields are persisted in data directories and backups.
  *
  *     bucket/<name>                     BucketRecord
  *     settings/<bucket id>              BucketSettings
- *     usage/<bucket id>/<node>          Usage: what that node's writes have added, or removed
+ *     usage/<bucket id>/<node>          Usage: the net change from that node's writes
  *     object/<bucket>/<key>             ObjectRecord
  *     inline/<id>                       the bytes of a small object
  *     content/<id>                      ContentRecord: a blob or a list of parts, and its use count
  *     upload/<bucket>/<key> NUL <id>    UploadRecord
- *     part/<upload id>/<number>         PartRecord; stays when the upload is completed
+ *     part/<upload id>/<number>         PartRecord; kept after the upload is completed
  *     garbage/<id>                      GarbageRecord
  */
 import { text, utf8 } from '../../base/bytes.ts'
@@ -21,16 +21,16 @@ import type { LifecycleRule } from '../protocol/lifecycle.ts'
 import type { Tags } from '../protocol/tags.ts'
 
 export type BucketRecord = {
-  /** Differs from that of an earlier bucket of the same name. */
+  /** Unique id, which distinguishes this bucket from earlier buckets with the same name. */
   readonly id: string
   readonly createdMs: number
-  /** The region that its creator has named. It changes nothing else. */
+  /** Region that was specified at creation. It is only reported back to clients. */
   readonly location?: string | undefined
-  /** Set by a deletion while it checks that the bucket is empty. Any write removes it. */
+  /** Mark that a deletion sets while it checks that the bucket is empty. Any write clears it. */
   readonly deletion?: string | undefined
 }
 
-/** Apart from the bucket's record, which every write reads. */
+/** Bucket settings. They are stored separately from `BucketRecord`, which every write reads. */
 export type BucketSettings = {
   readonly cors?: readonly CorsRule[] | undefined
   readonly lifecycle?: readonly LifecycleRule[] | undefined
@@ -40,32 +40,33 @@ export type BucketSettings = {
 export type Usage = {
   readonly objects: number
   readonly sizeBytes: number
-  /** Multipart uploads that are under way, and their parts. */
+  /** Number of multipart uploads in progress. `uploadBytes` is the total size of their parts. */
   readonly uploads: number
   readonly uploadBytes: number
 }
 
-/** `Content-Type`, `x-amz-meta-…` and the like, by their names in lower case. */
+/** Stored headers, such as `Content-Type` and `x-amz-meta-…`, by lower-case name. */
 export type Metadata = Readonly<Record<string, string>>
 
-/** What a client says of an object when it stores one. */
+/** Attributes that a client supplies when it stores an object. */
 export type Description = {
   readonly metadata: Metadata
   readonly tags?: Tags | undefined
-  /** The ACL is `public-read`. */
+  /** Set if the ACL is `public-read`. */
   readonly isPublic?: true | undefined
 }
 
 export type ObjectRecord = {
   readonly sizeBytes: number
-  /** Without quotes. */
+  /** ETag without quotes. */
   readonly etag: string
   readonly modifiedMs: number
   readonly metadata: Metadata
   readonly tags?: Tags | undefined
   /**
-   * Equals `modifiedMs` if the object is public. With a flag, a copy would be public too when a
-   * process of 0.3.0 has made it, which keeps the fields that it does not know.
+   * Public marker, which equals `modifiedMs` if the object is public. A boolean would be unsafe:
+   * version 0.3.0 preserves unknown fields when it copies an object, so the copy would be public
+   * too.
    */
   readonly publicMs?: number | undefined
   readonly checksum?: Checksum | undefined
@@ -76,11 +77,11 @@ export function isPublic({ publicMs, modifiedMs }: ObjectRecord): boolean {
   return publicMs === modifiedMs
 }
 
-export function withPublic(record: ObjectRecord, isWanted: boolean): ObjectRecord {
-  return { ...record, publicMs: isWanted ? record.modifiedMs : undefined }
+export function withPublic(record: ObjectRecord, makePublic: boolean): ObjectRecord {
+  return { ...record, publicMs: makePublic ? record.modifiedMs : undefined }
 }
 
-/** The record of an object with these bytes. */
+/** Builds the record for a newly stored object. */
 export function objectRecord(
   { sizeBytes, etag, checksum }: Pick<ObjectRecord, 'sizeBytes' | 'etag' | 'checksum'>,
   content: Content,
@@ -91,7 +92,7 @@ export function objectRecord(
   return { sizeBytes, etag, modifiedMs, metadata, tags, publicMs, checksum, content }
 }
 
-/** Where the bytes of an object are. The id of `parts` is that of their upload. */
+/** Location of an object's bytes. For `parts`, `id` is the upload id. */
 export type Content =
   | { readonly kind: 'inline'; readonly id: string }
   | { readonly kind: 'blob'; readonly id: string; readonly digest: Digest }
@@ -99,16 +100,16 @@ export type Content =
 
 export type HeldBlob = { readonly digest: Digest; readonly reference: BlobReference }
 
-/** The number and size of each part, in order. 10,000 fit into a value. */
+/** Number and size of each part, in order. A layout of 10,000 parts fits into one map value. */
 export type Layout = readonly (readonly [number: number, sizeBytes: number])[]
 
-/** `uses` counts the objects and segments that name it. Copies share it. */
+/** Content that copies can share. `uses` counts the objects and segments that refer to it. */
 export type ContentRecord = { readonly uses: number } & (
   | { readonly kind: 'blob'; readonly blob: HeldBlob }
   | { readonly kind: 'parts'; readonly layout: Layout }
 )
 
-/** A range of the blob of the content `id`. */
+/** A byte range of the blob that belongs to the content `id`. */
 export type Segment = {
   readonly id: string
   readonly digest: Digest
@@ -120,9 +121,9 @@ export type UploadRecord = Description & {
   readonly id: string
   readonly key: string
   readonly createdMs: number
-  /** When its latest part was stored. */
+  /** Time at which the most recent part was stored. */
   readonly activeMs: number
-  /** Grows with each stored part. */
+  /** Counter that is incremented for each stored part. */
   readonly revision: number
   readonly sizeBytes: number
   readonly checksumMethod?: ChecksumMethod | undefined
@@ -134,20 +135,23 @@ export type PartRecord = {
   readonly etag: string
   readonly modifiedMs: number
   readonly checksum?: Checksum | undefined
-  /** One for an uploaded part; a copied one has those of its source. */
+  /**
+   * Blob ranges of the part. An uploaded part has one; a copied part shares its source's ranges.
+   */
   readonly segments: readonly Segment[]
 }
 
 /**
- * What is removed from `dueMs` on. A `pending` blob is being stored, and is garbage unless a write
- * takes it before. `parts` are those of an upload, except for the numbers in `kept`.
+ * Data to remove at or after `dueMs`. A `pending` blob is still being stored, and is removed only
+ * if no write claims it in time. `parts` covers an upload's parts, except for the numbers in
+ * `kept`.
  */
 export type GarbageRecord = { readonly dueMs: number } & (
   | { readonly kind: 'pending' | 'blob'; readonly blob: HeldBlob }
   | { readonly kind: 'parts'; readonly upload: string; readonly kept?: readonly number[] }
 )
 
-/** The entries whose sort keys begin with `prefix`. */
+/** A typed view of the map entries whose sort keys start with `prefix`. */
 export type Table<Value> = {
   readonly prefix: string
   encode(value: Value): Uint8Array
@@ -169,7 +173,7 @@ export const INLINE: Table<Uint8Array> = {
   decode: (bytes) => bytes,
 }
 
-/** An object as a client names it. */
+/** Bucket and key that identify an object. */
 export type ObjectName = { readonly bucket: string; readonly key: string }
 
 export type UploadName = ObjectName & { readonly id: string }

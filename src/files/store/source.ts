@@ -2,22 +2,28 @@ import { ok } from '../../base/result.ts'
 import type { Digests } from '../protocol/checksum.ts'
 import type { Outcome } from '../refusal.ts'
 
-/** Bytes to be stored. They are read once. */
+/** A stream of bytes to store. It can be read only once. */
 export type Source = {
   readonly sizeBytes: number
-  /** `sizeBytes` is only an upper bound. */
+  /** Set if `sizeBytes` is only an upper bound. */
   readonly mayBeShorter?: true
-  /** Never more than `sizeBytes`. On a failure they end early, and `verify` says why. */
+  /**
+   * Streams at most `sizeBytes`. On a failure the stream ends early, and `verify` returns the
+   * error.
+   */
   pieces(): AsyncIterable<Uint8Array>
-  /** After the last piece: whether the bytes were complete and intact. May be asked again. */
+  /**
+   * Returns the digests if the bytes were complete and intact. Call it after the last piece, any
+   * number of times.
+   */
   verify(): Outcome<Digests>
 }
 
-/** For a source that is known to be small. */
+/** Reads a source into memory. Use it only for sources that are known to be small. */
 export async function readWhole(
   source: Pick<Source, 'pieces' | 'verify'>,
 ): Promise<Outcome<Uint8Array>> {
-  // One buffer, since a client may send pieces of one byte each.
+  // Copy into one growing buffer instead of collecting pieces, which may be one byte each.
   let buffer = new Uint8Array(0)
   let sizeBytes = 0
   for await (const piece of source.pieces()) {

@@ -7,18 +7,18 @@ import {
 import type { Table } from './records.ts'
 
 /**
- * Reads and changes that become one conditional write: it takes effect only if every entry that was
- * read is still the same. Until then the reads may be from different moments, so an entry that
- * another one names can be missing.
+ * A set of reads and changes that becomes one conditional write. The write succeeds only if every
+ * entry that was read is unchanged. The reads are not a snapshot, so an entry that another entry
+ * refers to may be missing.
  */
 export class Transaction {
   readonly #read: (sortKey: string) => Promise<Versioned | undefined>
   readonly #seen: Map<string, Versioned | undefined>
-  /** Undefined deletes. */
+  /** Pending changes by sort key. An undefined value is a deletion. */
   #changes: Map<string, Uint8Array | undefined>
   readonly #changesBefore: ReadonlyMap<string, Uint8Array | undefined>
 
-  /** Continues `before`, which stays as it is. */
+  /** Starts with the reads and changes of `before`, which is not modified. */
   constructor(read: (sortKey: string) => Promise<Versioned | undefined>, before?: Transaction) {
     this.#read = read
     this.#changesBefore = before === undefined ? new Map() : before.#changes
@@ -26,7 +26,7 @@ export class Transaction {
     this.#changes = new Map(this.#changesBefore)
   }
 
-  /** Sees the transaction's own changes. */
+  /** Reads an entry, including this transaction's own pending changes. */
   async get<Value>(table: Table<Value>, key: string): Promise<Value | undefined> {
     const sortKey = table.prefix + key
     const isChanged = this.#changes.has(sortKey)
@@ -43,12 +43,15 @@ export class Transaction {
     this.#changes.set(table.prefix + key, undefined)
   }
 
-  /** Undoes its own changes. What it has read stays a condition, since a refusal rests on it. */
+  /**
+   * Undoes this transaction's own changes. Its reads remain conditions of the write, because the
+   * error that caused the rollback depends on them.
+   */
   rollBack(): void {
     this.#changes = new Map(this.#changesBefore)
   }
 
-  /** Whether the map takes it as one write. */
+  /** Whether the transaction fits into one map write. */
   get fits(): boolean {
     let count = this.#seen.size
     let sizeBytes = 0
@@ -56,7 +59,7 @@ export class Transaction {
       if (!this.#seen.has(sortKey)) count++
       sizeBytes += value?.length ?? 0
     }
-    // The other half is far more than the keys can take.
+    // Half of the size limit is reserved for keys, which is far more than they need.
     return count <= OPERATIONS_MAX && sizeBytes <= WRITE_BYTES_MAX / 2
   }
 

@@ -1,13 +1,16 @@
 import { Semaphore } from '../../base/semaphore.ts'
 import { type Outcome, refuse } from '../refusal.ts'
 
-/** As many as the node takes from one service. */
+/** Concurrent upload limit, equal to the number that the node accepts from one service. */
 const UPLOADS_MAX = 64
 
-/** Each holds two megabytes of the process's memory. */
+/** Concurrent download limit. Each download holds two megabytes of memory. */
 const DOWNLOADS_MAX = 128
 
-/** Large XML bodies. Each holds up to four megabytes, and twice that while its buffer grows. */
+/**
+ * Limit on large XML bodies that are read concurrently. Each holds up to four megabytes, and twice
+ * that while its buffer grows.
+ */
 const DOCUMENTS_MAX = 16
 
 const WAITING_MAX = 1_024
@@ -17,7 +20,10 @@ const BUSY = refuse(
   'Too many uploads or downloads are waiting on this node. Try again.',
 )
 
-/** Bounds a process's open blobs and large XML bodies. Further ones wait, and then are refused. */
+/**
+ * Limits the concurrent blob transfers and large XML bodies of a process. Excess requests are
+ * queued, and rejected when the queue is full.
+ */
 export class Transfers {
   readonly #uploads = new Semaphore(UPLOADS_MAX, WAITING_MAX)
   readonly #downloads = new Semaphore(DOWNLOADS_MAX, WAITING_MAX)
@@ -31,7 +37,10 @@ export class Transfers {
     return (await this.#documents.take(work)) ?? BUSY
   }
 
-  /** `work` may wait for an upload, but not the other way round. */
+  /**
+   * Runs `work` in a download slot. `work` may wait for an upload slot, but an upload must never
+   * wait for a download slot.
+   */
   async download<Value>(work: () => Promise<Outcome<Value>>): Promise<Outcome<Value>> {
     return (await this.#downloads.take(work)) ?? BUSY
   }

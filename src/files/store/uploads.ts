@@ -31,14 +31,14 @@ import { countChange } from './usage.ts'
 
 export type PartName = UploadName & { readonly number: number }
 
-/** The parts that make up the object, and what follows from them. */
+/** The parts that make up an object, with the resulting ETag and checksum. */
 export type Assembly = Pick<ObjectRecord, 'etag' | 'checksum'> & {
   readonly parts: readonly PartRecord[]
 }
 
 export type Assemble = (upload: UploadRecord, stored: readonly PartRecord[]) => Outcome<Assembly>
 
-/** Replacing a part takes three operations of a write for each segment. */
+/** Segment limit per part. Replacing a part takes three write operations per segment. */
 const SEGMENTS_MAX = 16
 
 /** The multipart uploads of a blueprint. */
@@ -55,7 +55,7 @@ export class Uploads {
     this.#transfers = transfers
   }
 
-  /** Resolves with the upload's id. */
+  /** Starts a multipart upload, and resolves with its id. */
   create(
     { bucket, key }: ObjectName,
     description: Description,
@@ -89,8 +89,9 @@ export class Uploads {
   }
 
   /**
-   * The part shares the blobs of its source, which are read once for its ETag. A range that is
-   * inline, or spans too many blobs, is stored anew.
+   * Copies a range of an object into a part. The part shares the source's blobs, which are read
+   * once to compute its ETag. A range that is inline or spans too many blobs is stored as a new
+   * blob.
    */
   async copyPart(
     name: PartName,
@@ -101,14 +102,15 @@ export class Uploads {
     const segments: Segment[] = []
     for await (const segment of segmentsOf(this.#partition, object, range)) {
       if (!segment.ok) return segment
-      if (segments.push(segment.value) > SEGMENTS_MAX) break
+      segments.push(segment.value)
+      if (segments.length > SEGMENTS_MAX) break
     }
     const pieces = readObject(this.#partition, object, range)
     const source = sourceOf(pieces, range.end - range.start, checksumMethod)
     const copy = async () => {
       const isShared = segments.length > 0 && segments.length <= SEGMENTS_MAX
       if (!isShared) return this.#putBlob(name, source)
-      await discard(source)
+      await drain(source)
       return this.#store(name, source, segments, shareSegment)
     }
     return withGrace(this.#partition, object, () =>
@@ -117,8 +119,8 @@ export class Uploads {
   }
 
   /**
-   * Repeated after it has succeeded, it gives the same object, while that exists and has
-   * `listedEtag`, the ETag that follows from the parts that the client lists.
+   * Completes an upload. A retry after success returns the same object, as long as it still exists
+   * and its ETag equals `listedEtag`, the ETag computed from the client's part list.
    */
   async complete(
     name: UploadName,
@@ -134,14 +136,14 @@ export class Uploads {
     return content.id === name.id && etag === listedEtag ? object : completed
   }
 
-  /** With `idleSinceMs`, only if no part was stored after that. */
+  /** Aborts an upload. Does nothing if a part was stored after `idleSinceMs`. */
   abort(name: UploadName, idleSinceMs = Number.POSITIVE_INFINITY): Promise<Outcome> {
     return this.#partition.transact([UPLOADS.prefix + uploadKey(name)], async (transaction) => {
       const upload = await transaction.get(UPLOADS, uploadKey(name))
       if (upload === undefined) return NO_SUCH_UPLOAD
       if (upload.activeMs > idleSinceMs) return ok(undefined)
       transaction.put(GARBAGE, name.id, { kind: 'parts', upload: name.id, dueMs: 0 })
-      return this.#end(transaction, name, upload)
+      return this.#removeUpload(transaction, name, upload)
     })
   }
 
@@ -173,8 +175,8 @@ export class Uploads {
         const kept = parts.map(({ number }) => number)
         transaction.put(GARBAGE, host.newId(), { kind: 'parts', upload: name.id, kept, dueMs: 0 })
       }
-      const ended = await this.#end(transaction, name, current)
-      if (!ended.ok) return ended
+      const removed = await this.#removeUpload(transaction, name, current)
+      if (!removed.ok) return removed
       const record = objectRecord(
         { sizeBytes, etag, checksum },
         content,
@@ -185,7 +187,11 @@ export class Uploads {
     })
   }
 
-  #end(transaction: Transaction, name: UploadName, upload: UploadRecord): Promise<Outcome> {
+  #removeUpload(
+    transaction: Transaction,
+    name: UploadName,
+    upload: UploadRecord,
+  ): Promise<Outcome> {
     transaction.delete(UPLOADS, uploadKey(name))
     const change = { uploads: -1, uploadBytes: -upload.sizeBytes }
     return countChange(transaction, this.#partition.host.node, name.bucket, change)
@@ -208,7 +214,9 @@ export class Uploads {
     return stored
   }
 
-  /** `use` counts the use of a segment's content. */
+  /**
+   * Stores the part record. `use` is called for each segment to increment its content's use count.
+   */
   async #store(
     name: PartName,
     source: Source,
@@ -247,7 +255,9 @@ export class Uploads {
   }
 }
 
-/** Content that has lost its last use since the source was opened cannot get another. */
+/**
+ * Increments a segment's use count. Fails if the content was removed after the source was opened.
+ */
 async function shareSegment(transaction: Transaction, id: string): Promise<Outcome> {
   const added = await addUse(transaction, id)
   return added.ok ? added : GONE
@@ -275,7 +285,9 @@ function sourceOf(
   }
 }
 
-/** Reads a source for its digests alone. */
-async function discard(source: Source): Promise<void> {
-  for await (const _ of source.pieces());
+/** Reads a source to the end, only to compute its digests. */
+async function drain(source: Source): Promise<void> {
+  for await (const _ of source.pieces()) {
+    // Each piece is dropped.
+  }
 }

@@ -1,6 +1,6 @@
 /**
- * What buckets hold. Each node counts its own writes in an entry of its own, in the same
- * transaction, so the sums are exact and nodes do not conflict over a counter.
+ * Bucket usage accounting. Each node counts its writes in its own entry, in the same transaction as
+ * the write, so the totals are exact and nodes never conflict over a counter.
  */
 import { ok } from '../../base/result.ts'
 import { noSuchBucket, type Outcome } from '../refusal.ts'
@@ -12,7 +12,10 @@ export type BucketUsage = Usage & { readonly name: string; readonly createdMs: n
 
 export const NO_USAGE: Usage = { objects: 0, sizeBytes: 0, uploads: 0, uploadBytes: 0 }
 
-/** Part of every change to a bucket's objects or uploads. Refuses when the bucket is gone. */
+/**
+ * Adds `change` to this node's usage counter, and clears the bucket's deletion mark. Every write
+ * that changes a bucket's usage calls it. Fails if the bucket does not exist.
+ */
 export async function countChange(
   transaction: Transaction,
   node: string,
@@ -25,19 +28,20 @@ export async function countChange(
     transaction.put(BUCKETS, name, { ...bucket, deletion: undefined })
   }
   const key = `${bucket.id}/${node}`
-  transaction.put(USAGE, key, addUsage((await transaction.get(USAGE, key)) ?? NO_USAGE, change))
+  const current = (await transaction.get(USAGE, key)) ?? NO_USAGE
+  transaction.put(USAGE, key, addUsage(current, change))
   return ok(undefined)
 }
 
-/** All buckets, ascending by name. */
+/** Returns the usage of all buckets, sorted by name. */
 export async function readUsage(partition: Partition): Promise<Outcome<readonly BucketUsage[]>> {
   const [buckets, counters] = await Promise.all([partition.all(BUCKETS), partition.all(USAGE)])
   if (!buckets.ok) return buckets
   if (!counters.ok) return counters
   const byBucket = Map.groupBy(counters.value, ({ key }) => key.slice(0, key.indexOf('/')))
   const usage = buckets.value.map(({ key: name, value: { id, createdMs } }) => {
-    const own = (byBucket.get(id) ?? []).map(({ value }) => value)
-    return { name, createdMs, ...own.reduce(addUsage, NO_USAGE) }
+    const perNode = (byBucket.get(id) ?? []).map(({ value }) => value)
+    return { name, createdMs, ...perNode.reduce(addUsage, NO_USAGE) }
   })
   return ok(usage)
 }
