@@ -8,7 +8,7 @@ import { HttpRouter } from './proxy/router.http.ts'
 let router: HttpRouter | undefined
 let link: NodeLink | undefined
 
-/** Routes requests from outside to the instances of slices. `service.toml` describes it. */
+/** Routes external requests to slice instances. The service is declared in `service.toml`. */
 export const slice: Slice = {
   admin: [trafficMethod(() => router?.traffic)],
   blueprintMethods: blueprintMethods({
@@ -17,17 +17,18 @@ export const slice: Slice = {
   }),
 
   async start({ environment: { host, listeners }, feed, log }) {
-    const [plain, secure] = ['http', 'https'].map((name) => {
+    const [httpSocket, httpsSocket] = ['http', 'https'].map((name) => {
       return listeners[name]?.bind.find((socket) => 'fd' in socket)
     })
-    if (plain === undefined) throw new Error('the node did not pass a socket to the router')
+    if (httpSocket === undefined) throw new Error('the node did not pass a socket to the router')
     router = new HttpRouter(log, Math.random, { feed, log })
-    const port = await router.listenOn(plain.fd)
-    const url = `http://${host.includes(':') ? `[${host}]` : host}:${port}`
+    const port = await router.listenOn(httpSocket.fd)
+    const urlHost = host.includes(':') ? `[${host}]` : host
+    const url = `http://${urlHost}:${port}`
     link = new NodeLink({ router, feed, url, jobs: serviceJobs({ feed, log }) })
     await link.open()
-    if (secure === undefined) return
-    if (process.env['LISTEN_FDS'] === '2') await router.listenWithTls(secure)
+    if (httpsSocket === undefined) return
+    if (process.env['LISTEN_FDS'] === '2') await router.listenWithTls(httpsSocket)
     else log.warn({}, RUNNER_TOO_OLD)
   },
 

@@ -7,7 +7,9 @@ type RouterState = {
   readonly traffic: () => readonly RouteTraffic[]
 }
 
-/** Written by hand, since the router loads no schema library. */
+/**
+ * Schema for methods without input. It is hand-written, since the router loads no schema library.
+ */
 const NoInput: Schema = {
   '~standard': {
     version: 1,
@@ -24,12 +26,13 @@ export function blueprintMethods(
   router: RouterState,
 ): Record<keyof HttpRouting['methods'], Method> {
   return {
-    routes: listOwn(router.routes, describeRoute),
-    traffic: listOwn(router.traffic, summaryOf),
+    routes: defineListMethod(router.routes, describeRoute),
+    traffic: defineListMethod(router.traffic, summaryOf),
   }
 }
 
-function listOwn<Item extends { readonly blueprint: string }>(
+/** Defines a method that lists only the items that belong to the calling blueprint. */
+function defineListMethod<Item extends { readonly blueprint: string }>(
   all: () => readonly Item[],
   describe: (item: Item) => object,
 ): Method {

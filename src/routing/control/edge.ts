@@ -1,27 +1,27 @@
 import type { Certificate, SettingValues } from 'aether/slice'
 import { sha256Hex } from '../../base/hash.ts'
 
-/** What the operator of a node has set for its router, beyond the routes. */
+/** Router settings that the node's operator controls, as opposed to the routes. */
 export type Edge = {
-  /** Changes with any of the others. */
+  /** Hash that changes whenever any other field changes. */
   readonly version: string
   /**
-   * The TLS certificates; the first is for clients that name no host, or one without a certificate.
+   * TLS certificates. The first is the default, for clients that send no host name or an unknown
+   * one.
    */
   readonly certificates: readonly Certificate[]
-  /** Whether requests without TLS are sent to the port with it, if their host has a certificate. */
+  /** Whether plain HTTP requests are redirected to HTTPS if their host has a certificate. */
   readonly redirects: boolean
   /**
-   * Where the program listens that asks for certificates; undefined: its requests have routes like
-   * others.
+   * Port of the local ACME client. If undefined, ACME challenges are routed like other requests.
    */
   readonly acmePort?: number | undefined
-  /** Addresses and networks of proxies in front of the router that may say who the client is. */
+  /** Addresses and networks of the front proxies whose forwarding headers are trusted. */
   readonly trustedProxies: readonly string[]
   readonly logsRequests: boolean
 }
 
-/** Before the node has sent any settings. */
+/** Settings that apply until the node has sent its own. */
 export const PLAIN: Edge = {
   version: '',
   certificates: [],
@@ -30,7 +30,7 @@ export const PLAIN: Edge = {
   logsRequests: false,
 }
 
-/** The settings with `reload`, as `service.toml` declares them. */
+/** The reloadable settings, as declared in `service.toml`. */
 type Settings = Pick<Edge, 'certificates' | 'acmePort' | 'trustedProxies'> & {
   readonly httpsRedirect: boolean
   readonly accessLog: boolean

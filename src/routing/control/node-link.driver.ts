@@ -12,19 +12,19 @@ export type NodeLinkOptions = {
   readonly router: HttpRouter
   readonly feed: Feed
   readonly jobs: Jobs
-  /** Where clients and the routers of other nodes reach this one. */
+  /** URL at which clients and other nodes' routers reach this router. */
   readonly url: string
 }
 
-/** Gives the router the routes of the feed, and reports to the node what the router does. */
+/** Passes routes from the feed to the router, and reports the router's state to the node. */
 export class NodeLink {
-  /** The routes that the router uses now. */
+  /** The routes currently in use. */
   routes: RouteTable['routes'] = []
   readonly #options: NodeLinkOptions
-  /** Distinguishes the counts of this process from those of the one before. */
-  readonly #run = randomUUID()
+  /** Id that distinguishes this process's counters from those of the previous process. */
+  readonly #runId = randomUUID()
   readonly #busyReport: Job
-  #hasLeaving = false
+  #hasLeavingInstance = false
   #reportedBusy = ''
   #isClosed = false
 
@@ -36,9 +36,12 @@ export class NodeLink {
     })
   }
 
-  /** Resolves when the router has routes. While the node is away, the last ones stay in use. */
+  /**
+   * Starts watching the feed, and resolves when the router has routes. While the node is
+   * unreachable, the last routes stay in use.
+   */
   async open(): Promise<void> {
-    await this.#options.feed.watch((view) => this.#use(view))
+    await this.#options.feed.watch((view) => this.#applyView(view))
     const run = () => this.#reportTraffic()
     this.#options.jobs.start({
       name: 'traffic-report',
@@ -48,13 +51,13 @@ export class NodeLink {
     })
   }
 
-  /** A router that stops leaves the reports to the one that replaces it. */
+  /** Stops reporting, which the replacement router takes over. */
   close(): Promise<void> {
     this.#isClosed = true
     return this.#options.jobs.close()
   }
 
-  #use(view: ServiceView): void {
+  #applyView(view: ServiceView): void {
     const { router } = this.#options
     const { routes, settings } = view
     router.links.use(view)
@@ -64,17 +67,22 @@ export class NodeLink {
     if (table.version !== router.version || edge.version !== router.edgeVersion) {
       router.use({ ...table, edge })
     }
-    this.#hasLeaving = table.routes.some(({ targets }) =>
+    this.#hasLeavingInstance = table.routes.some(({ targets }) =>
       targets.some((target) => 'isLeaving' in target && target.isLeaving),
     )
     if (!this.#isClosed) this.#report()
     this.#busyReport.wake(BUSY_INTERVAL_MS)
   }
 
-  /** Only an instance that leaves waits for its requests, and it leaves with a new table. */
+  /**
+   * Reports the busy instances if they have changed. Polls only while an instance is leaving or was
+   * last reported busy: only leaving instances wait for requests to drain, and a new route table
+   * announces them.
+   */
   #reportIfChanged(): void {
     if (this.#options.router.busy.join() !== this.#reportedBusy) this.#report()
-    if (this.#hasLeaving || this.#reportedBusy !== '') this.#busyReport.wake(BUSY_INTERVAL_MS)
+    if (this.#hasLeavingInstance || this.#reportedBusy !== '')
+      this.#busyReport.wake(BUSY_INTERVAL_MS)
   }
 
   #report(): void {
@@ -87,10 +95,12 @@ export class NodeLink {
     })
   }
 
-  /** The counts are totals, so a report that fails is made up for by the next one. */
+  /**
+   * Sends the traffic counters to the node. They are cumulative, so a failed report loses nothing.
+   */
   async #reportTraffic(): Promise<JobResult> {
     const { AETHER_URL: url = '', AETHER_TOKEN: token = '', PORT: port } = process.env
-    const body = JSON.stringify({ run: this.#run, ...this.#options.router.traffic })
+    const body = JSON.stringify({ run: this.#runId, ...this.#options.router.traffic })
     const request = { method: 'PUT', path: `/api/v1/self/${port}/traffic`, body }
     const signal = AbortSignal.timeout(TRAFFIC_INTERVAL_MS)
     const { status } = await askNode({ url, token }, request, signal)
@@ -98,8 +108,11 @@ export class NodeLink {
   }
 }
 
-/** An instance that leaves is stopped this much later than its last answer. */
+/**
+ * Poll interval for busy instances. A leaving instance is stopped up to this long after its last
+ * response.
+ */
 const BUSY_INTERVAL_MS = 100
 
-/** For the node's `/metrics`, which Prometheus usually reads every 15 s. */
+/** Interval of traffic reports for the node's `/metrics`, which is usually scraped every 15 s. */
 const TRAFFIC_INTERVAL_MS = 5_000

@@ -1,7 +1,10 @@
 import { type AdminMethod, CallError, defineAdminMethod } from 'aether/slice'
 import type { RouteTraffic, TrafficReport } from '../../slice/route-table/index.ts'
 
-/** `aether admin http-routing traffic`. `current` is undefined until the router has started. */
+/**
+ * Defines `aether admin http-routing traffic`. `current` returns undefined until the router has
+ * started.
+ */
 export function trafficMethod(current: () => Omit<TrafficReport, 'run'> | undefined): AdminMethod {
   const spec = {
     name: 'traffic',
@@ -25,7 +28,9 @@ export function trafficMethod(current: () => Omit<TrafficReport, 'run'> | undefi
 export function summaryOf(traffic: RouteTraffic) {
   const { route, blueprint, slice, retries, underWay, sentBytes, seconds } = traffic
   const requests = sum(traffic.requests)
-  const [, , , , clientErrors, serverErrors] = traffic.requests
+  // The request counts are indexed by status class, so 4 is 4xx and 5 is 5xx.
+  const clientErrors = traffic.requests[4]
+  const serverErrors = traffic.requests[5]
   return {
     route,
     blueprint,

@@ -2,20 +2,20 @@ import { err, ok, type Result } from '../../base/result.ts'
 import { CALL_BYTES_MAX, CALL_HEADER, DEADLINE_HEADER } from '../../slice/calls/index.ts'
 import type { Route, RoutedCall } from '../../slice/route-table/index.ts'
 
-/** How a method is called: `POST /<method>` with JSON. */
+/** HTTP request that calls a slice method: `POST /<method>` with a JSON body. */
 export type CallRequest = {
   readonly target: string
-  /** Names and values in turn, in the place of the client's headers about its body. */
+  /** Alternating header names and values, which replace the client's body headers. */
   readonly headers: readonly string[]
-  /** Follows the head at once. */
+  /** First bytes of the body, sent together with the head. */
   readonly start: string
-  /** Undefined when `start` has all of it. */
+  /** Framing of the client body that follows `start`. Undefined if `start` is the whole body. */
   readonly body: CallBody | undefined
 }
 
 /**
- * The client's body is passed on as it comes. `isPart`: as the last member of an object, which is
- * closed after it.
+ * Forwarding mode for the client's body, which is streamed. If `isEmbedded` is set, the body
+ * becomes the last member of a JSON object, which is closed after it.
  */
 export type CallBody = { readonly framing: 'as-is' | 'chunked'; readonly isPart: boolean }
 
@@ -26,15 +26,15 @@ export type ClientBody = {
   readonly isEncoded: boolean
 }
 
-/** A program may take as long as the router waits for any answer. */
+/** Default call deadline, equal to the router's timeout for any response. */
 const DEADLINE_MS = 300_000
 
-/** What the client sends cannot be the input: it says so, or is larger than any. */
+/** Reason why a client's request cannot be turned into method input. */
 export type CallRefusal = 'path' | 'content-type' | 'encoding' | 'too-large'
 
 /**
- * The call for a request to the route. `(body)` alone passes on what the client sends; any other
- * list becomes an object with these members.
+ * Builds the method call for a request to a route. If the only parameter is `body`, the client's
+ * body is passed through. Any other parameter list becomes a JSON object with those members.
  */
 export function callRequest(
   {
@@ -57,14 +57,15 @@ export function callRequest(
     const { framing, contentLength = '0' } = client
     const length =
       framing === 'chunked' ? ['Transfer-Encoding', 'chunked'] : ['Content-Length', contentLength]
-    const body = framing && { framing, isPart: false }
+    const body: CallBody | undefined = framing && { framing, isPart: false }
     return ok({ target, headers: [...headers, ...length], start: '', body })
   }
-  const given = valuesIn(pattern, path)
-  if (given === undefined) return err('path')
+  const pathValues = pathParametersOf(pattern, path)
+  if (pathValues === undefined) return err('path')
   const members = parameters.flatMap((name) => {
-    const value = name === 'body' ? undefined : (given.get(name) ?? single(query.getAll(name)))
-    return value === undefined ? [] : `${json(name)}:${json(value)}`
+    if (name === 'body') return []
+    const value = pathValues.get(name) ?? singleOrList(query.getAll(name))
+    return value === undefined ? [] : `${asciiJson(name)}:${asciiJson(value)}`
   })
   if (!takesBody) {
     const start = `{${members.join()}}`
@@ -85,14 +86,14 @@ export function callRequest(
 }
 
 function refusalOf({ contentType, contentLength, isEncoded }: ClientBody): CallRefusal | undefined {
-  // Also keeps pages of other sites from making calls: a browser asks before it sends JSON.
+  // This also blocks cross-site calls, since browsers send a CORS preflight before JSON.
   if (!/^application\/(?:[\w.+-]+\+)?json\s*(?:;|$)/i.test(contentType ?? '')) return 'content-type'
   if (isEncoded) return 'encoding'
   return Number(contentLength ?? 0) > CALL_BYTES_MAX ? 'too-large' : undefined
 }
 
-/** The parts of `path` for which the pattern has names; undefined when one is wrongly encoded. */
-function valuesIn(pattern: string, path: string): ReadonlyMap<string, string> | undefined {
+/** Extracts the path parameters that `pattern` names. Returns undefined for invalid encoding. */
+function pathParametersOf(pattern: string, path: string): ReadonlyMap<string, string> | undefined {
   const values = new Map<string, string>()
   const parts = path.split('/')
   for (const [at, name] of pattern.split('/').entries()) {
@@ -106,15 +107,15 @@ function valuesIn(pattern: string, path: string): ReadonlyMap<string, string> | 
   return values
 }
 
-/** Given several times it is a list. */
-function single(values: readonly string[]): string | readonly string[] | undefined {
+/** Returns a query parameter's only value, or a list if the parameter is repeated. */
+function singleOrList(values: readonly string[]): string | readonly string[] | undefined {
   return values.length > 1 ? values : values[0]
 }
 
-/** In ASCII, of which each character is one byte. */
-function json(value: string | readonly string[]): string {
+/** Serializes `value` as ASCII-only JSON, so that its length equals its size in bytes. */
+function asciiJson(value: string | readonly string[]): string {
   return JSON.stringify(value).replace(
     /[\x7f-\uffff]/g,
-    (sign) => `\\u${sign.charCodeAt(0).toString(16).padStart(4, '0')}`,
+    (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
   )
 }

@@ -3,27 +3,30 @@ import { STATUS_CODES } from 'node:http'
 import { problemOf } from './refusal.http.ts'
 import { HEAD_BYTES_MAX } from './request-fault.ts'
 
-/** What Node's server reports as `clientError`. */
+/** Error that Node's HTTP server passes to `clientError` listeners. */
 export type ClientError = Error & {
   readonly code?: string
   readonly reason?: string
-  /** What was read last. */
+  /** The last packet that was read. */
   readonly rawPacket?: Buffer
 }
 
-/** A request that Node's parser has refused, with the answer to it. */
+/** A request that Node's parser rejected, with the response to send. */
 export type UnreadableRequest = {
   readonly requestId: string
   readonly status: 400 | 408 | 413 | 431
   readonly detail: string
-  /** Undefined unless the request line was in the last packet. */
+  /** Request method. Like `path`, it is known only if the request line was in the last packet. */
   readonly method: string | undefined
   readonly path: string | undefined
   /** The whole response, in ASCII. */
   readonly response: string
 }
 
-/** Undefined for errors of the connection itself, to which there is no answer. */
+/**
+ * Builds the response for a parse error or timeout. Returns undefined for connection errors, which
+ * get no response.
+ */
 export function unreadableRequestOf(error: ClientError): UnreadableRequest | undefined {
   const { code = '', reason = 'it cannot be parsed', rawPacket } = error
   if (!code.startsWith('HPE_') && !REFUSALS.has(code)) return undefined
@@ -54,8 +57,8 @@ const REFUSALS = new Map<string, readonly [UnreadableRequest['status'], string]>
   ['ERR_HTTP_REQUEST_TIMEOUT', [408, 'Timed out waiting for the request headers.']],
 ])
 
-/** Enough of a request line to recognise it in the log. */
+/** Number of bytes to inspect: enough of a request line to identify it in the log. */
 const LINE_BYTES = 512
 
-/** Without the query, which may have secrets. */
+/** Pattern for the method and path. It excludes the query, which may contain secrets. */
 const REQUEST_LINE = /^([A-Z]+) (\/[^\s?]*)/

@@ -4,46 +4,49 @@ import { isIP } from 'node:net'
 import { Networks } from '../../base/networks.tcp.ts'
 import { addressOf, readProxyHeaders } from './proxy-headers.ts'
 
-/** The client of a request, as far as the router knows it. */
+/** Information about the client that sent a request. */
 export type Client = {
-  /** Another router of the cluster, which has the request from its client. */
+  /** Whether the peer is another router in the cluster, which forwards its own client's request. */
   readonly isRouter: boolean
-  /** The peer is a trusted proxy, or a router. */
+  /** Whether the peer is a trusted proxy or a router. */
   readonly isProxied: boolean
-  /** The client's own address: the last one that is no trusted proxy. */
+  /** Client address: the last address in the forwarding chain that is not a trusted proxy. */
   readonly address: string
-  /** The client's own address, then those of the trusted proxies that the request has passed. */
+  /** Client address, followed by the trusted proxies that the request has passed through. */
   readonly forwardedFor: string
   readonly scheme: 'http' | 'https'
-  /** For the program's `Host`. */
+  /** Value of the `Host` header that is sent to the program. */
   readonly host: string
-  /** The host as the client sees it, when there is a proxy in front of the router. */
+  /** Host that the client requested. It can differ from `host` behind a front proxy. */
   readonly publicHost: string
   readonly publicPort: string
-  /** What a proxy in front of the router has removed from the path. */
+  /** Path prefix that a front proxy has stripped. */
   readonly prefix: string
-  /** The client's own id, if that is harmless in a log, or a new one. */
+  /** Request id sent by the client, if it is safe to log, and otherwise a generated id. */
   readonly requestId: string
 }
 
 /**
- * The proxies in front of the router whose word about a client counts: those on this machine, and
- * those that were named.
+ * Front proxies whose forwarding headers are trusted: loopback addresses and the configured
+ * networks.
  */
 export class TrustedProxies {
-  readonly #named: Networks
+  readonly #networks: Networks
 
-  constructor(named: readonly string[] = []) {
-    this.#named = new Networks(named)
+  constructor(networks: readonly string[] = []) {
+    this.#networks = new Networks(networks)
   }
 
   has(address: string): boolean {
     if (address === '::1' || address.startsWith('127.')) return true
-    return this.#named.has(address)
+    return this.#networks.has(address)
   }
 }
 
-/** `hop` is the secret by which the routers of a cluster recognise each other. */
+/**
+ * Identifies the client of a request. `hop` is the shared secret by which the cluster's routers
+ * recognise each other.
+ */
 export function clientOf(
   { headers, socket }: IncomingMessage,
   hop: string,
@@ -52,45 +55,48 @@ export function clientOf(
   const peer = addressOf(socket.remoteAddress ?? '')
   const isRouter = hop !== '' && headers['aether-hop'] === hop
   const ownScheme = 'encrypted' in socket ? 'https' : 'http'
-  // HTTP/1.0 needs none.
+  // HTTP/1.0 does not require a `Host` header.
   const host = headers.host ?? 'localhost'
-  const given = headers['x-request-id']
-  const requestId = typeof given === 'string' && HARMLESS_ID.test(given) ? given : randomUUID()
+  const sentId = headers['x-request-id']
+  const requestId =
+    typeof sentId === 'string' && SAFE_REQUEST_ID.test(sentId) ? sentId : randomUUID()
   const isProxied = isRouter || proxies.has(peer)
-  const told = isProxied ? readProxyHeaders(headers) : undefined
-  const before = told?.addresses ?? []
-  // The first router has checked the list.
-  const addresses = isRouter && before.length > 0 ? before : trustedPart(before, peer, proxies)
-  const scheme = told?.scheme ?? ownScheme
-  const publicHost = told?.host ?? host
+  const forwarded = isProxied ? readProxyHeaders(headers) : undefined
+  const chain = forwarded?.addresses ?? []
+  // If the request comes from another router, that router has already validated the list.
+  const addresses = isRouter && chain.length > 0 ? chain : trustedChain(chain, peer, proxies)
+  const scheme = forwarded?.scheme ?? ownScheme
+  const publicHost = forwarded?.host ?? host
+  const realIp = isRouter ? firstValue(headers['x-real-ip']) : undefined
   return {
     isRouter,
     isProxied,
-    address: (isRouter ? text(headers['x-real-ip']) : undefined) ?? addresses[0] ?? peer,
+    address: realIp ?? addresses[0] ?? peer,
     forwardedFor: addresses.join(', '),
     scheme,
     host,
     publicHost,
-    publicPort: told?.port ?? portOf(publicHost, scheme),
-    prefix: told?.prefix ?? '',
+    publicPort: forwarded?.port ?? portOf(publicHost, scheme),
+    prefix: forwarded?.prefix ?? '',
     requestId,
   }
 }
 
-/** What every log and shell takes as a word; the ids of most clouds are among them. */
-const HARMLESS_ID = /^[\w.:;=+/-]{1,128}$/
+/** Pattern for request ids that are safe to log. It accepts the ids of most cloud providers. */
+const SAFE_REQUEST_ID = /^[\w.:;=+/-]{1,128}$/
 
 /**
- * The addresses from the client to `peer`. What precedes the last untrusted one was made up by the
- * client, and frameworks take the first address for the client's.
+ * Returns the addresses from the client to `peer`. Drops everything before the last untrusted
+ * address, because the client could have forged it, and frameworks treat the first address as the
+ * client's.
  */
-function trustedPart(
-  before: readonly string[],
+function trustedChain(
+  chain: readonly string[],
   peer: string,
   proxies: TrustedProxies,
 ): readonly string[] {
   const addresses = [peer]
-  for (const address of before.toReversed()) {
+  for (const address of chain.toReversed()) {
     if (isIP(address) === 0) break
     addresses.unshift(address)
     if (!proxies.has(address)) break
@@ -102,6 +108,6 @@ function portOf(host: string, scheme: Client['scheme']): string {
   return /:(\d+)$/.exec(host)?.[1] ?? (scheme === 'https' ? '443' : '80')
 }
 
-function text(value: string | string[] | undefined): string | undefined {
+function firstValue(value: string | string[] | undefined): string | undefined {
   return typeof value === 'object' ? value[0] : value
 }

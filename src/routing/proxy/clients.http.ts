@@ -4,74 +4,74 @@ import { Socket } from 'node:net'
 import { IdleTimer } from '../upstream/idle-timer.tcp.ts'
 
 /**
- * The most further requests that a client may send before it has its answer; they wait, and take
- * some kilobytes each.
+ * Maximum number of pipelined requests that may wait on a connection. Each uses a few kilobytes.
  */
 const PIPELINED_MAX = 100
 
 /**
- * A client that is still sending when it has its answer may continue for this long. If the
- * connection was closed at once, its system would drop the answer.
+ * Time for which a client may keep sending after its response. If the connection were closed
+ * immediately, the client's operating system would discard the response.
  */
 const LINGER_MS = 30_000
 
-/** Longer than load balancers in front keep idle connections, which may be 600 s. */
-const STILL_MS = 620_000
+/** Idle timeout. It exceeds the idle timeouts of front load balancers, which can be 600 s. */
+const IDLE_TIMEOUT_MS = 620_000
 const SWEEP_MS = 10_000
 
-/** How often closing connections are checked for being idle. */
-const CLOSING_MS = 20
+/** Interval at which connections are checked for idleness during shutdown. */
+const SHUTDOWN_POLL_MS = 20
 
 /**
- * A client that sends requests back to back has sent the next by then, and its response closes the
- * connection.
+ * Idle time after which a connection is closed during shutdown. A busy client sends its next
+ * request sooner, and the response to that request closes the connection.
  */
-const QUIET_MS = 1_000
+const SHUTDOWN_IDLE_MS = 1_000
 
 type Connection = {
   readonly idleTimer: IdleTimer
-  /** The last one that has been begun. */
+  /** Response to the most recently started request. */
   response: ServerResponse | undefined
   pipelined: number
 }
 
 /**
- * The connections of clients: each has one request served at a time, and ends between two of them.
+ * Tracks client connections. Serves one request at a time on each, and closes idle connections
+ * between requests.
  */
 export class Clients {
   readonly #connections = new Map<Socket, Connection>()
   readonly #sweeper = setInterval(() => {
     for (const [socket, { idleTimer, response }] of this.#connections) {
-      if (idleTimer.tick(SWEEP_MS) >= STILL_MS && !isTunnel(response)) socket.destroy()
+      if (idleTimer.tick(SWEEP_MS) >= IDLE_TIMEOUT_MS && !isTunnel(response)) socket.destroy()
     }
   }, SWEEP_MS).unref()
   #isClosing = false
 
-  /** Takes the connections of this server as well. */
+  /** Starts tracking the connections of `server`. */
   watch(server: Server | SecureServer): void {
     server.on(server instanceof SecureServer ? 'secureConnection' : 'connection', (socket) => {
       const idleTimer = new IdleTimer(socket)
       this.#connections.set(socket, { idleTimer, response: undefined, pipelined: 0 })
       socket.once('close', () => this.#connections.delete(socket))
     })
-    // The server calls it when it is closed, and would cut off requests that are on their way.
+    // Node calls this method when the server closes, which would cut off requests in transit.
     server.closeIdleConnections = () => {}
-    // After a refused connection, makes room for the next.
+    // A connection was dropped at the connection limit, so make room for the next one.
     server.on('drop', () => this.#closeIdle(0))
   }
 
-  /** For a socket that goes on inside TLS, where it is watched as another one. */
+  /** Stops tracking a socket that is upgraded to TLS. The TLS socket is tracked separately. */
   forget(socket: Socket): void {
     this.#connections.delete(socket)
   }
 
   /**
-   * Calls `serve` when all earlier requests of the connection are answered, so that one client
-   * cannot have many requests handled at a time.
+   * Calls `serve` once all earlier requests on the connection have been responded to, so that one
+   * connection cannot have many requests in progress.
    */
   take(request: IncomingMessage, response: ServerResponse, serve: () => void): void {
     const connection = this.#connections.get(request.socket)
-    // Closed meanwhile.
+    // The connection has already closed.
     if (connection === undefined) return
     const { headers } = request
     if ('content-length' in headers || 'transfer-encoding' in headers) {
@@ -79,7 +79,7 @@ export class Clients {
       response.on('close', () => linger(request))
     }
     if (this.#isClosing) response.shouldKeepAlive = false
-    // Node gives a response its socket when it is its turn.
+    // Node assigns the socket to a pipelined response only when its turn comes.
     if (response.socket === null) {
       connection.pipelined++
       if (connection.pipelined > PIPELINED_MAX) request.socket.destroy()
@@ -95,12 +95,12 @@ export class Clients {
   }
 
   /**
-   * Answers a request that cannot be parsed with `text`, and ends its connection. False when the
-   * connection is cut off within a request that was taken, which is logged on its own.
+   * Sends `text` in response to an unparsable request, and closes the connection. Returns false if
+   * this interrupts a request in progress, which is logged separately.
    */
   refuse(socket: Socket, text: string): boolean {
     const response = this.#connections.get(socket)?.response
-    if (response !== undefined && !(response.writableFinished && response.req.complete)) {
+    if (response !== undefined && isInProgress(response)) {
       if (socket.writable && !response.headersSent) socket.write(text, 'latin1')
       socket.destroy()
       return false
@@ -112,37 +112,39 @@ export class Clients {
   }
 
   /**
-   * Ends every connection after its current or next request, or when none comes; resolves when the
-   * last one has ended.
+   * Closes each connection after its current or next request, or once it is idle. Resolves when all
+   * connections are closed.
    */
   async close(): Promise<void> {
     this.#isClosing = true
     clearInterval(this.#sweeper)
     while (this.#connections.size > 0) {
-      this.#closeIdle(QUIET_MS)
-      await new Promise((resolve) => setTimeout(resolve, CLOSING_MS))
+      this.#closeIdle(SHUTDOWN_IDLE_MS)
+      await new Promise((resolve) => setTimeout(resolve, SHUTDOWN_POLL_MS))
     }
   }
 
-  #closeIdle(quietMs: number): void {
+  #closeIdle(idleMs: number): void {
     for (const [socket, { response, idleTimer }] of this.#connections) {
       const isIdle = response === undefined || response.writableFinished
-      if (isIdle && (quietMs === 0 || idleTimer.tick(CLOSING_MS) >= quietMs)) socket.destroy()
+      if (!isIdle) continue
+      if (idleMs === 0 || idleTimer.tick(SHUTDOWN_POLL_MS) >= idleMs) socket.destroy()
     }
   }
 }
 
 /**
- * Then the response has given its socket away without having ended; who speaks over it may be
- * silent for long.
+ * Reports whether the connection was upgraded, in which case the response has given up its socket
+ * without finishing. A tunnel may stay idle for a long time.
  */
 function isTunnel(response: ServerResponse | undefined): boolean {
   return response !== undefined && response.socket === null && !response.writableFinished
 }
 
 /**
- * After the answer to `Connection: close`, Node's server calls `destroySoon`. With a body still
- * arriving that resets the connection, and a client that is busy sending never reads the answer.
+ * Delays closing the connection until the request body has arrived. After responding to
+ * `Connection: close`, Node calls `destroySoon`. If the body is still arriving, that resets the
+ * connection, and a client that is busy sending never reads the response.
  */
 function closeAfterBody(request: IncomingMessage): void {
   if (request.complete) return
@@ -157,7 +159,14 @@ function closeAfterBody(request: IncomingMessage): void {
   }
 }
 
+function isInProgress(response: ServerResponse): boolean {
+  return !response.writableFinished || !response.req.complete
+}
+
+/** Closes the connection if the request body is still incomplete after `LINGER_MS`. */
 function linger(request: IncomingMessage): void {
   if (request.complete) return
-  setTimeout(() => request.complete || request.socket.destroy(), LINGER_MS).unref()
+  setTimeout(() => {
+    if (!request.complete) request.socket.destroy()
+  }, LINGER_MS).unref()
 }

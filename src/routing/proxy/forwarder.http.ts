@@ -24,12 +24,12 @@ import {
 } from './upstream-request.http.ts'
 
 /**
- * Another router may learn of an instance on this node before this one does, usually by
- * milliseconds. Its request waits this long for the routes, since it cannot repeat a POST.
+ * Time for which a request from another router waits for a route update. That router may learn of
+ * an instance on this node first, usually by milliseconds, and it cannot retry a POST.
  */
-const LATE_ROUTES_MS = 1_000
+const ROUTE_UPDATE_WAIT_MS = 1_000
 
-/** Brings requests to the programs of their routes. */
+/** Forwards requests to the programs that serve their routes. */
 export class Forwarder {
   readonly #balancer: Balancer
   readonly #random: () => number
@@ -42,12 +42,12 @@ export class Forwarder {
     this.#random = random
   }
 
-  /** Instances with requests under way. */
+  /** Instances with requests in flight. */
   get busy(): readonly string[] {
     return this.#balancer.busy
   }
 
-  /** How many programs get no requests since they fail. */
+  /** Number of programs that are ejected from load balancing because they keep failing. */
   get ejected(): number {
     return this.#balancer.ejected
   }
@@ -56,7 +56,7 @@ export class Forwarder {
     return this.#balancer.answered
   }
 
-  /** Replaces the routes; requests under way are not affected. */
+  /** Replaces the routes. Requests in flight are not affected. */
   use({ routes, hop }: RouteTable, finder: RouteFinder): void {
     this.#hop = hop
     this.#finder = finder
@@ -68,7 +68,7 @@ export class Forwarder {
     this.#balancer.close()
   }
 
-  /** Tries one program after the other until one takes the request. */
+  /** Forwards a request, trying one program after another until one accepts it. */
   async forward(incoming: Incoming, target: RequestTarget, match: Match): Promise<void> {
     const { request, response } = incoming
     const { route } = match
@@ -83,24 +83,24 @@ export class Forwarder {
       refuseFor(call.error, response, route.slice, bodyBytesMax)
       return
     }
-    if (route.timeoutMs !== undefined) limitTime(incoming, route.slice, route.timeoutMs)
+    if (route.timeoutMs !== undefined) startTimeout(incoming, route.slice, route.timeoutMs)
     const tried: Upstream[] = []
-    const way = this.#wayOf(incoming, route)
-    const next = () => this.#balancer.choose(route, tried, way)
+    const hints = this.#hintsOf(incoming, route)
+    const nextProgram = () => this.#balancer.choose(route, tried, hints)
     const budget = this.#balancer.budgetOf(route)
     budget?.count()
-    let mayRepeat = isRepeatable(incoming)
-    const takeRepeat = () => {
-      const isGranted = mayRepeat && budget?.take() === true
-      // The request itself may be what the program fails at.
-      mayRepeat = false
+    let mayRetry = isRetryable(incoming)
+    const acquireRetry = () => {
+      const isGranted = mayRetry && budget?.take() === true
+      // Retry at most once, since the request itself may be what makes programs fail.
+      mayRetry = false
       return isGranted
     }
-    let program = next()
-    if (program === undefined && way.isFromRouter) {
-      await this.#routesChanged.until(() => next() !== undefined, LATE_ROUTES_MS)
+    let program = nextProgram()
+    if (program === undefined && hints.isFromRouter) {
+      await this.#routesChanged.until(() => nextProgram() !== undefined, ROUTE_UPDATE_WAIT_MS)
       if (response.destroyed || response.headersSent) return
-      program = next()
+      program = nextProgram()
     }
     while (program !== undefined) {
       const { upstream, isRouter, isCanary } = program
@@ -110,50 +110,55 @@ export class Forwarder {
         call === undefined || isRouter
           ? upstreamRequestOf(incoming, target, isRouter ? { hop, isCanary } : match)
           : upstreamRequestOfCall(incoming, call.value)
-      // Another instance would not have the session, so one failure does not move a client.
-      const isSticky = program.instances.includes(way.stickyInstance ?? '')
-      const goesOn = () => !isSticky && next() !== undefined && takeRepeat()
+      // Another instance would not have the session, so one failure does not move a sticky client.
+      const isSticky = program.instances.includes(hints.stickyInstance ?? '')
+      const retryElsewhere = () => !isSticky && nextProgram() !== undefined && acquireRetry()
       const editHeaders = isRouter
         ? undefined
-        : this.#editor(incoming, target, match, program, isSticky)
+        : this.#headerEditor(incoming, target, match, program, isSticky)
       const outcome = await upstream.forward({
         ...upstreamRequest,
         bodyBytesMax,
-        goesOn,
+        goesOn: retryElsewhere,
         editHeaders,
       })
       if (outcome === 'answered') return
-      if (outcome === 'not-taken' || outcome === 'refused') program = next()
-      // A kept connection may be closed at any moment, so the same program is asked again when
-      // there is no other.
-      else if (outcome === 'no-answer' && takeRepeat())
-        program = isSticky ? program : (next() ?? program)
-      else {
+      if (outcome === 'not-taken' || outcome === 'refused') {
+        program = nextProgram()
+      } else if (outcome === 'no-answer' && acquireRetry()) {
+        // A keep-alive connection can close at any time, so retry the same program if the client
+        // is sticky or there is no alternative.
+        if (!isSticky) program = nextProgram() ?? program
+      } else {
         refuseFor(outcome, response, route.slice, bodyBytesMax)
         return
       }
     }
-    refuseUnserved(
-      response,
-      route,
-      tried.some(({ isRouter }) => isRouter),
-    )
+    const triedOtherNode = tried.some(({ isRouter }) => isRouter)
+    refuseUnserved(response, route, triedOtherNode)
   }
 
-  /** The version is drawn for each request, by the first router that it comes to. */
-  #wayOf({ request, client }: Incoming, route: Route): Way {
+  /**
+   * Returns the routing hints for a request. The first router that receives it decides at random
+   * whether it goes to the canary.
+   */
+  #hintsOf({ request, client }: Incoming, route: Route): Way {
     const { canary, isSticky } = route
+    const isForCanary = client.isRouter
+      ? request.headers[FOR_CANARY] !== undefined
+      : canary !== undefined && this.#random() * 100 < canary.percent
     return {
       isFromRouter: client.isRouter,
-      isForCanary: client.isRouter
-        ? request.headers[FOR_CANARY] !== undefined
-        : canary !== undefined && this.#random() * 100 < canary.percent,
+      isForCanary,
       stickyInstance: isSticky && stickyInstanceOf(request.headers.cookie, route),
     }
   }
 
-  /** What changes the headers of an instance's answer. `hasCookie`: the client's names it. */
-  #editor(
+  /**
+   * Returns a function that rewrites an instance's response headers. `hasCookie` is true if the
+   * client's sticky cookie already names that instance.
+   */
+  #headerEditor(
     { client }: Incoming,
     { path }: RequestTarget,
     { route, prefix }: Match,
@@ -165,15 +170,19 @@ export class Forwarder {
         const routeOf = (other: string) => this.#finder.find('GET', other, client.host)?.route
         rewriteHeaders(headers, { client, route, prefix, path, port: upstream.port, routeOf })
       }
-      if (route.isSticky && !hasCookie && (status >= 200 || status === 101)) {
+      const isFinal = status >= 200 || status === 101
+      if (route.isSticky && !hasCookie && isFinal) {
         headers.push('Set-Cookie', stickyCookie(route, instances[0] ?? '', client))
       }
     }
   }
 }
 
-/** RFC 9110 §9.2.2: a proxy never repeats others. A body is gone when it was sent. */
-function isRepeatable({ request, body }: Incoming): boolean {
+/**
+ * Reports whether a request may be retried. A proxy must not retry non-idempotent methods (RFC 9110
+ * §9.2.2), and a streamed body cannot be sent twice.
+ */
+function isRetryable({ request, body }: Incoming): boolean {
   return body === undefined && IDEMPOTENT.has(request.method ?? '')
 }
 
@@ -184,14 +193,18 @@ function bodyBytesMaxOf({ call, bodyBytesMax = Number.POSITIVE_INFINITY }: Route
 }
 
 /**
- * Answers for the slice when its answer has not begun in time. That takes the request away from the
- * program.
+ * Responds with 504 if the slice has not started its response in time, which also cancels the
+ * request to the program.
  */
-function limitTime({ request, response, body }: Incoming, slice: string, timeoutMs: number): void {
+function startTimeout(
+  { request, response, body }: Incoming,
+  slice: string,
+  timeoutMs: number,
+): void {
   let timer: NodeJS.Timeout | undefined
   const start = () => {
     timer = setTimeout(() => {
-      // After an upgrade the connection is no longer the response's.
+      // After an upgrade, the response does not own the connection.
       if (response.socket === null) return
       refuse(response, 504, `${slice} did not respond within ${timeoutMs} ms.`)
     }, timeoutMs)

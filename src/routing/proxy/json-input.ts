@@ -1,39 +1,40 @@
 import { CALL_BYTES_MAX } from '../../slice/calls/index.ts'
 
 /**
- * Watches a client's body on its way into the input of a method. As a part of an object it has to
- * be a single value, or the client could add members of its own. The rest of JSON's rules is left
- * to the program.
+ * Validates a client's body while it streams into a method's input. A body that is embedded in a
+ * JSON object must be a single value, or the client could inject extra members. All other JSON
+ * validation is left to the program.
  */
 export class JsonInput {
   readonly isPart: boolean
-  #left = CALL_BYTES_MAX
+  #remainingBytes = CALL_BYTES_MAX
   #depth = 0
-  #isBegun = false
+  #hasStarted = false
   #isInString = false
   #isEscaped = false
 
-  constructor(isPart: boolean) {
-    this.isPart = isPart
+  constructor(isEmbedded: boolean) {
+    this.isPart = isEmbedded
   }
 
-  /** The bytes to pass on, which are a view of `bytes`, or why there are none. */
+  /** Checks the next piece of the body. Returns a view of `bytes` to forward, or an error code. */
   take<Bytes extends Uint8Array>(bytes: Bytes): Bytes | 'no-json' | 'too-large' {
-    this.#left -= bytes.length
-    if (this.#left < 0) return 'too-large'
+    this.#remainingBytes -= bytes.length
+    if (this.#remainingBytes < 0) return 'too-large'
     if (!this.isPart) return bytes
-    const isMarked = !this.#isBegun && BYTE_ORDER_MARK.every((byte, at) => bytes[at] === byte)
-    const text = isMarked ? (bytes.subarray(BYTE_ORDER_MARK.length) as Bytes) : bytes
-    this.#isBegun ||= bytes.length > 0
-    return this.#isValue(text) ? text : 'no-json'
+    const hasByteOrderMark =
+      !this.#hasStarted && BYTE_ORDER_MARK.every((byte, at) => bytes[at] === byte)
+    const text = hasByteOrderMark ? (bytes.subarray(BYTE_ORDER_MARK.length) as Bytes) : bytes
+    this.#hasStarted ||= bytes.length > 0
+    return this.#scan(text) ? text : 'no-json'
   }
 
-  /** Whether what has come can be all. */
+  /** Whether the body may end after the bytes received so far. */
   get isWhole(): boolean {
-    return !this.isPart || (this.#isBegun && this.#depth === 0 && !this.#isInString)
+    return !this.isPart || (this.#hasStarted && this.#depth === 0 && !this.#isInString)
   }
 
-  #isValue(text: Uint8Array): boolean {
+  #scan(text: Uint8Array): boolean {
     for (let at = 0; at < text.length; at++) {
       const byte = text[at] as number
       if (this.#isInString) {
@@ -46,7 +47,7 @@ export class JsonInput {
       if (role === PLAIN) continue
       if (role === STRING) this.#isInString = true
       else if (role === OPEN) this.#depth++
-      // Unknown signs too: some parsers take comments.
+      // Reject unknown characters too, because some parsers accept comments.
       else if (role === undefined || this.#depth === 0) return false
       else if (role === CLOSE) this.#depth--
     }
@@ -58,12 +59,16 @@ const BYTE_ORDER_MARK = [0xef, 0xbb, 0xbf]
 const BACKSLASH = 0x5c
 const QUOTE = 0x22
 
-const [PLAIN, STRING, OPEN, CLOSE, SEPARATOR] = [1, 2, 3, 4, 5]
+const PLAIN = 1
+const STRING = 2
+const OPEN = 3
+const CLOSE = 4
+const SEPARATOR = 5
 
-/** What each byte outside of a string does; undefined for those that JSON does not have there. */
+/** Role of each byte outside a string. Undefined for bytes that JSON does not allow there. */
 const ROLES: readonly (number | undefined)[] = Array.from({ length: 256 }, (_, byte) => {
-  const sign = String.fromCharCode(byte)
-  if (/[\s\w.+-]/.test(sign) && byte < 0x7f) return PLAIN
+  const character = String.fromCharCode(byte)
+  if (/[\s\w.+-]/.test(character) && byte < 0x7f) return PLAIN
   return {
     '"': STRING,
     '{': OPEN,
@@ -72,5 +77,5 @@ const ROLES: readonly (number | undefined)[] = Array.from({ length: 256 }, (_, b
     ']': CLOSE,
     ',': SEPARATOR,
     ':': SEPARATOR,
-  }[sign]
+  }[character]
 })

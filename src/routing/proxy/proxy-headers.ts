@@ -1,21 +1,27 @@
 import { isHost } from './request-fault.ts'
 
-/** What a proxy in front says of the request that it got. Undefined: nothing, or nothing valid. */
+/**
+ * Details of the original request, as reported by a front proxy. A field is undefined if its header
+ * is missing or invalid.
+ */
 export type ProxyHeaders = {
-  /** The client's address first, then those of earlier proxies; without ports, not validated. */
+  /**
+   * Client address, followed by earlier proxies. Ports are removed; addresses are not validated.
+   */
   readonly addresses: readonly string[]
   readonly scheme: 'http' | 'https' | undefined
   readonly host: string | undefined
   readonly port: string | undefined
-  /** What it has removed from the path: empty, or with a slash in front and none behind. */
+  /** Path prefix that the proxy stripped. Empty, or with a leading slash and no trailing slash. */
   readonly prefix: string
 }
 
 type Headers = Readonly<Record<string, string | string[] | undefined>>
 
 /**
- * Reads `X-Forwarded-…`, or else `Forwarded` (RFC 7239). A proxy passes on the kind that it does
- * not write as the client sent it, so the two are never mixed.
+ * Reads the `X-Forwarded-…` headers, or `Forwarded` (RFC 7239) if they are missing. The two formats
+ * are never mixed, because a proxy passes on the one that it does not set exactly as the client
+ * sent it.
  */
 export function readProxyHeaders(headers: Headers): ProxyHeaders {
   const addresses = headers['x-forwarded-for'] || headers['x-real-ip']
@@ -44,7 +50,10 @@ function readForwarded(value: string | string[], prefix: string): ProxyHeaders {
   }
 }
 
-/** `for="[2001:db8::7]:4711";proto=https`. No valid value has a comma or a semicolon. */
+/**
+ * Parses a `Forwarded` element, such as `for="[2001:db8::7]:4711";proto=https`. No valid value
+ * contains a comma or a semicolon.
+ */
 function parametersOf(element: string): ReadonlyMap<string, string> {
   const parameters = new Map<string, string>()
   for (const pair of element.split(';')) {
@@ -64,14 +73,17 @@ function listOf(value: string | string[] | undefined): readonly string[] {
     .filter((item) => item !== '')
 }
 
-/** Some proxies add the client's port, and sockets for IPv6 write IPv4 in their own notation. */
+/**
+ * Returns the bare IP address. Removes the port that some proxies add, and the `::ffff:` prefix
+ * that IPv6 sockets put before IPv4 addresses.
+ */
 export function addressOf(node: string): string {
   if (!node.includes(':')) return node
   const [, inBrackets, beforePort] = /^(?:\[(.*)\](?::\w+)?|([\d.]+):\w+)$/.exec(node) ?? []
   return (inBrackets ?? beforePort ?? node).replace(/^::ffff:(?=\d+\.)/i, '')
 }
 
-/** Traefik says `ws` or `wss` for a WebSocket. */
+/** Parses a forwarded scheme. Traefik sends `ws` or `wss` for WebSockets. */
 function schemeOf(value: string | undefined): ProxyHeaders['scheme'] {
   if (value === undefined) return undefined
   if (/^(?:https|wss)$/i.test(value)) return 'https'
@@ -86,10 +98,13 @@ function portOf(value: string | undefined): string | undefined {
   return value && /^[1-9]\d{0,4}$/.test(value) && Number(value) <= 65_535 ? value : undefined
 }
 
-/** The prefix becomes part of redirects and cookies: no `//`, `\`, `;` or dot segments. */
+/**
+ * Pattern for a safe prefix. Prefixes end up in redirects and cookies, so they must not contain
+ * `//`, `\`, `;` or dot segments.
+ */
 const PREFIX = /^(?:\/(?!(?:\.|%2e){1,2}(?:\/|$))[\w.~%!$&'()*+=:@-]+)*$/i
 
-/** Each of several proxies may have removed a part. */
+/** Joins the listed prefixes, since each proxy in a chain may have stripped one. */
 function prefixOf(value: string | string[] | undefined): string {
   if (value === undefined) return ''
   const prefix = listOf(value)

@@ -1,29 +1,29 @@
 import type { Route } from '../../slice/route-table/index.ts'
 
-/** Where a program is, as its client sees it and as it sees itself. */
+/** Mapping between a program's public URLs and the URLs that the program itself sees. */
 export type Mount = {
   readonly client: {
     readonly scheme: string
     readonly host: string
     readonly publicHost: string
     readonly publicPort: string
-    /** What a proxy in front has removed from the path. */
+    /** Path prefix that a front proxy has stripped. */
     readonly prefix: string
   }
   readonly route: Route
-  /** What the router has removed from the path. */
+  /** Path prefix that the router has stripped. */
   readonly prefix: string
-  /** The path of the request, with `prefix`. */
+  /** Request path, including `prefix`. */
   readonly path: string
   /** The port of the instance. */
   readonly port: number
-  /** The route that a GET of this path on the same host would take. */
+  /** Returns the route that a GET for `path` on the same host would match. */
   readonly routeOf: (path: string) => Route | undefined
 }
 
 /**
- * Rewrites the URLs and cookie paths in a response's headers (names and values in turn), in place,
- * so that they lead back to a program that knows nothing of proxies.
+ * Rewrites the URLs and cookie paths in response headers in place, so that they work for a program
+ * that is unaware of proxies. `headers` has alternating names and values.
  */
 export function rewriteHeaders(headers: string[], mount: Mount): void {
   for (let at = 0; at < headers.length; at += 2) {
@@ -42,26 +42,28 @@ const REWRITERS = new Map([
   ['set-cookie', publicCookie],
 ])
 
-/** Most headers are ruled out by the length of their name. */
+/** Lengths of the rewritten header names, used to skip most other headers cheaply. */
 const NAME_LENGTHS = new Set([...REWRITERS.keys()].map(({ length }) => length))
 
-/** RFC 3986, appendix B. */
-const REFERENCE = /^(?:([a-z][a-z\d+.-]*):)?(?:\/\/([^/?#]*))?([^?#]*)(.*)$/is
+/** Pattern for a URI reference, from RFC 3986, appendix B. */
+const URI_REFERENCE = /^(?:([a-z][a-z\d+.-]*):)?(?:\/\/([^/?#]*))?([^?#]*)(.*)$/is
 
 function publicUrl(url: string, mount: Mount): string {
-  const [, scheme, authority, path = '', rest = ''] = REFERENCE.exec(url) ?? []
+  const [, scheme, authority, path = '', rest = ''] = URI_REFERENCE.exec(url) ?? []
   if (authority !== undefined) {
     const origin = publicOrigin(scheme?.toLowerCase(), authority, mount)
     return origin === undefined ? url : origin + publicPath(path || '/', mount) + rest
   }
   if (scheme !== undefined || path === '') return url
   if (path.startsWith('/')) return publicPath(path, mount) + rest
-  // The client would resolve it against `/shop`, which the program has seen as `/`.
+  // A client at `/shop` would resolve a relative URL against `/`, outside the program's prefix.
   const isAtPrefix = mount.path === mount.prefix
   return isAtPrefix ? `${mount.client.prefix}${mount.prefix}/${url.replace(/^\.\//, '')}` : url
 }
 
-/** Undefined for the origin of another server. */
+/**
+ * Returns the public form of one of the program's own origins, or undefined for any other origin.
+ */
 function publicOrigin(
   scheme: string | undefined,
   authority: string,
@@ -69,22 +71,26 @@ function publicOrigin(
 ): string | undefined {
   if (scheme !== undefined && scheme !== 'http' && scheme !== 'https') return undefined
   const publicAuthority = publicAuthorityOf(client)
-  const own = [publicAuthority, client.publicHost, client.host]
-  for (const name of LOOPBACK) own.push(`${name}:${port}`)
-  if (!own.map(normalAuthority).includes(normalAuthority(authority))) return undefined
-  // The program insists on TLS, which the client's own origin lacks.
+  const ownAuthorities = [publicAuthority, client.publicHost, client.host]
+  for (const name of LOOPBACK) ownAuthorities.push(`${name}:${port}`)
+  if (!ownAuthorities.map(normalizeAuthority).includes(normalizeAuthority(authority)))
+    return undefined
+  // The program redirects a plain HTTP client to HTTPS, so keep that scheme.
   if (scheme === 'https' && client.scheme === 'http') return `https://${authority}`
   return `${client.scheme}://${publicAuthority}`
 }
 
 const LOOPBACK = ['127.0.0.1', 'localhost', '0.0.0.0', '[::1]']
 
-/** Programs add the default port of the scheme that they assume. */
-function normalAuthority(authority: string): string {
+/**
+ * Normalizes an authority. Drops ports 80 and 443, since programs add the default port of whichever
+ * scheme they assume.
+ */
+function normalizeAuthority(authority: string): string {
   return authority.toLowerCase().replace(/:(?:80|443)$/, '')
 }
 
-/** Host and port as in the client's URL. */
+/** Returns the host and port as they appear in the client's URL. */
 export function publicAuthorityOf({
   scheme,
   publicHost,
@@ -94,16 +100,22 @@ export function publicAuthorityOf({
   return publicPort === (scheme === 'https' ? '443' : '80') ? name : `${name}:${publicPort}`
 }
 
-/** A program that reads `X-Forwarded-Prefix` has added the prefix itself. */
+/**
+ * Adds the stripped prefixes to `path`, unless it already has them. A program that reads
+ * `X-Forwarded-Prefix` adds them itself.
+ */
 function publicPath(path: string, mount: Mount): string {
   const { client, prefix } = mount
   if (client.prefix !== '' && isWithin(path, client.prefix)) return path
-  if (isWithin(path, prefix) || isOfOtherRoute(path, mount)) return client.prefix + path
+  if (isWithin(path, prefix) || matchesRoute(path, mount)) return client.prefix + path
   return client.prefix + prefix + path
 }
 
-/** The `/*` of another blueprint takes every path, so it does not show that this one was meant. */
-function isOfOtherRoute(path: string, { route, routeOf }: Mount): boolean {
+/**
+ * Reports whether `path` already matches a route without the prefix. Another blueprint's `/*` route
+ * does not count, because it matches every path.
+ */
+function matchesRoute(path: string, { route, routeOf }: Mount): boolean {
   const other = routeOf(path)
   return other !== undefined && (other.path !== '/*' || other.blueprint === route.blueprint)
 }
@@ -113,7 +125,7 @@ function isWithin(path: string, prefix: string): boolean {
   return path.startsWith(prefix) && '/;'.includes(path[prefix.length] ?? '/')
 }
 
-/** `5; url=/login` */
+/** Rewrites the URL in a `Refresh` value, such as `5; url=/login`. */
 function publicRefresh(value: string, mount: Mount): string {
   const [, before, url = '', after = ''] = REFRESH.exec(value) ?? []
   return before === undefined ? value : before + publicUrl(url, mount) + after
@@ -121,7 +133,10 @@ function publicRefresh(value: string, mount: Mount): string {
 
 const REFRESH = /^([\d.]+\s*[;,]\s*(?:url\s*=\s*)?['"]?)(.*?)(['"]?)$/is
 
-/** `</orders?page=2>; rel="next", …`, where quoted text may have angle brackets too. */
+/**
+ * Rewrites the URLs in a `Link` value, such as `</orders?page=2>; rel="next"`. Skips quoted text,
+ * which may also contain angle brackets.
+ */
 function publicLinks(value: string, mount: Mount): string {
   return value.replace(/"(?:[^"\\]|\\.)*"|<([^<>]*)>/g, (whole, url?: string) =>
     url === undefined ? whole : `<${publicUrl(url, mount)}>`,
@@ -130,16 +145,16 @@ function publicLinks(value: string, mount: Mount): string {
 
 function publicCookie(cookie: string, mount: Mount): string {
   const root = mount.client.prefix + mount.prefix
-  // Browsers refuse a `__Host-` cookie whose path is not `/`.
+  // Browsers reject a `__Host-` cookie whose path is not `/`.
   if (root === '' || /^__Host-/i.test(cookie)) return cookie
   if (cookie.search(COOKIE_PATH) < 0) {
-    // The default path of a cookie from `/shop` is `/` (RFC 6265 §5.1.4).
+    // A cookie set at `/shop` would get the default path `/` (RFC 6265 §5.1.4).
     return mount.path === mount.prefix ? `${cookie}; Path=${root}` : cookie
   }
-  return cookie.replace(COOKIE_PATH, (_, attribute: string, given: string) => {
-    const path = publicPath(given, mount)
-    // `/shop` covers `/shop` itself, which `/shop/` does not.
-    return attribute + (given === '/' && path !== '/' ? path.slice(0, -1) : path)
+  return cookie.replace(COOKIE_PATH, (_, attribute: string, cookiePath: string) => {
+    const path = publicPath(cookiePath, mount)
+    // Drop the trailing slash: the cookie path `/shop/` would not match `/shop` itself.
+    return attribute + (cookiePath === '/' && path !== '/' ? path.slice(0, -1) : path)
   })
 }
 

@@ -1,8 +1,8 @@
 import { CHALLENGES } from '../tls/acme-challenges.ts'
 
-/** A request without TLS. */
+/** A plain HTTP request. */
 type PlainRequest = {
-  /** As the client knows them. */
+  /** Host and port as they appear in the client's URL. */
   readonly publicHost: string
   readonly publicPort: string
   readonly prefix: string
@@ -10,31 +10,34 @@ type PlainRequest = {
   readonly query: string
 }
 
-/** The same with TLS; undefined for what has to work without it. `ports` are the router's own. */
+/**
+ * Returns the HTTPS URL for a request, or undefined for ACME challenges, which must work without
+ * TLS. `ports` are the router's own ports.
+ */
 export function redirectOf(
   { publicHost, publicPort, prefix, path, query }: PlainRequest,
   ports: { readonly http: number; readonly https: number },
 ): string | undefined {
   if (path.startsWith(CHALLENGES)) return undefined
-  // A client that knows another port comes through one that leads here, and the same is done for
-  // TLS.
+  // If the client used another port, it came through port forwarding. Assume that port 443 is
+  // forwarded too.
   const port = Number(publicPort) === ports.http ? ports.https : 443
-  return `https://${withoutPort(publicHost)}${port === 443 ? '' : `:${port}`}${prefix}${path}${query}`
+  const portSuffix = port === 443 ? '' : `:${port}`
+  return `https://${withoutPort(publicHost)}${portSuffix}${prefix}${path}${query}`
 }
 
 /**
- * Whether a browser asks for a page at `/shop`, whose relative links work only from `/shop/`. The
- * program cannot redirect it: it sees `/` both times.
+ * Reports whether a browser requests a page at `/shop`, whose relative links work only from
+ * `/shop/`. The program cannot redirect the browser, because it sees `/` in both cases.
  */
 export function lacksSlash(method: string, path: string, prefix: string, accept = ''): boolean {
   if (path !== prefix || (method !== 'GET' && method !== 'HEAD')) return false
   return /\btext\/html\b/i.test(accept) && !accept.startsWith(JAVA_ACCEPT)
 }
 
-/** The default `Accept` of `HttpURLConnection`. */
+/** Start of the default `Accept` header of Java's `HttpURLConnection`, which is not a browser. */
 const JAVA_ACCEPT = 'text/html, image/gif, image/jpeg, *'
 
-/** Without the port. */
 export function withoutPort(host: string): string {
   return host.replace(/:\d+$/, '')
 }

@@ -21,8 +21,8 @@ const TITLES = {
 }
 
 /**
- * Answers for the router itself, unless an answer has begun or the client has disconnected. The
- * request has the id by which the logs know it.
+ * Sends an error or redirect from the router itself, unless a response has started or the client
+ * has disconnected. Echoes the request's `x-request-id` header, which identifies it in the logs.
  */
 export function refuse(
   response: ServerResponse,
@@ -41,12 +41,12 @@ export function refuse(
   response.end(text)
 }
 
-/** The body of an answer of the router itself (RFC 9457). */
+/** Returns the problem details body (RFC 9457) for a response from the router itself. */
 export function problemOf(status: keyof typeof TITLES, detail: string): string {
   return JSON.stringify({ type: 'about:blank', title: TITLES[status], status, detail })
 }
 
-/** Answers for a program that has failed. */
+/** Sends the error response for invalid call input or a failed program. */
 export function refuseFor(
   outcome: Exclude<ForwardOutcome, 'answered' | 'not-taken' | 'refused'> | CallRefusal,
   response: ServerResponse,
@@ -54,35 +54,41 @@ export function refuseFor(
   bodyBytesMax: number,
 ): void {
   const refusal = INPUT_REFUSALS[outcome]
-  if (refusal !== undefined) refuse(response, 400, refusal)
-  else if (outcome === 'too-large')
+  if (refusal !== undefined) {
+    refuse(response, 400, refusal)
+  } else if (outcome === 'too-large') {
     refuse(response, 413, `The body is larger than ${showBytes(bodyBytesMax)}.`)
-  else if (outcome === 'silence')
+  } else if (outcome === 'silence') {
     refuse(response, 504, `${slice} did not respond within five minutes.`)
-  else if (outcome === 'nonsense') refuse(response, 502, `${slice} did not respond in HTTP/1.`)
-  else {
+  } else if (outcome === 'nonsense') {
+    refuse(response, 502, `${slice} did not respond in HTTP/1.`)
+  } else {
     const hint = 'The request may have been processed.'
     refuse(response, 502, `${slice} closed the connection without a response. ${hint}`)
   }
 }
 
-const UNREACHED = 'The request could not be forwarded to another node; see aether cluster status.'
+const NODE_UNREACHABLE =
+  'The request could not be forwarded to another node; see aether cluster status.'
 
-/** Answers when no program has taken the request, nor with `isElsewhere` another node's router. */
+/**
+ * Responds with 503 when no program accepted the request. `triedOtherNode` is true if forwarding to
+ * another node's router failed too.
+ */
 export function refuseUnserved(
   response: ServerResponse,
   { blueprint, slice }: Route,
-  isElsewhere: boolean,
+  triedOtherNode: boolean,
 ): void {
   const unserved =
     blueprint === ''
       ? `No local server is responding on ${slice}.`
       : `No instance of ${slice} is available. See: aether blueprint status ${shellWord(blueprint)}`
-  const detail = isElsewhere ? `${UNREACHED} ${unserved}` : unserved
+  const detail = triedOtherNode ? `${NODE_UNREACHABLE} ${unserved}` : unserved
   refuse(response, 503, detail, { 'Retry-After': '1' })
 }
 
-/** Why a client's request cannot become a call. */
+/** Error messages for requests that cannot be turned into a method call. */
 const INPUT_REFUSALS: Readonly<Partial<Record<string, string>>> = {
   path: 'The path is not valid percent-encoded UTF-8.',
   'content-type': 'The body must be JSON, sent with "Content-Type: application/json".',

@@ -27,39 +27,40 @@ import { refuse } from './refusal.http.ts'
 import { faultOf, HEAD_BYTES_MAX } from './request-fault.ts'
 import type { Expectation } from './response.http.ts'
 
-/** A client that has not sent its head by then is slow on purpose. */
-const HEADERS_MS = 60_000
-/** A client that has not agreed on keys by then holds a connection for nothing. */
-const HANDSHAKE_MS = 10_000
+/** Timeout for receiving a request head. A client that takes longer is slow on purpose. */
+const HEADERS_TIMEOUT_MS = 60_000
+/** TLS handshake timeout, so that stalled clients do not hold connections. */
+const HANDSHAKE_TIMEOUT_MS = 10_000
 /**
- * Each takes some tens of kilobytes with the connection to its program; the router may use 512 MB.
+ * Connection limit. Each client connection, with its upstream connection, uses tens of kilobytes,
+ * and the router may use 512 MB.
  */
 const CONNECTIONS_MAX = 10_000
 
 const OPTIONS = {
   noDelay: true,
   maxHeaderSize: HEAD_BYTES_MAX,
-  headersTimeout: HEADERS_MS,
+  headersTimeout: HEADERS_TIMEOUT_MS,
   requestTimeout: 0,
-  // Node would refuse it without a reason or a log line; `faultOf` gives both.
+  // Node would reject a missing `Host` without a reason or a log line. `findRequestFault` provides
+  // both.
   requireHostHeader: false,
   optimizeEmptyRequests: true,
-  // Node would set and clear it with each request; `Clients` closes idle connections.
+  // Node would set and clear this timer for each request. `ClientConnections` closes idle
+  // connections instead.
   keepAliveTimeout: 0,
   shouldUpgradeCallback: (request: IncomingMessage) =>
-    asksForWebSocket(request) || asksForLink(request),
+    isWebSocketUpgrade(request) || isLinkUpgrade(request),
 }
 
-/**
- * Forwards requests to the instances of slices, and their answers back, in pieces as they arrive.
- */
+/** Reverse proxy that streams requests to slice instances, and their responses back to clients. */
 export class HttpRouter {
   readonly links: RouterLinks
-  /** The connections of other routers that have proved their key. */
-  readonly #ofRouters = new WeakSet<Socket>()
+  /** Authenticated connections from other routers. */
+  readonly #routerSockets = new WeakSet<Socket>()
   readonly #clients = new Clients()
   readonly #forwarder: Forwarder
-  readonly #server = this.#prepared(createServer(OPTIONS))
+  readonly #server = this.#configure(createServer(OPTIONS))
   #secureServer: SecureServer | undefined
   readonly #stats = new RequestStats()
   readonly #accessLog = new AccessLog()
@@ -70,13 +71,13 @@ export class HttpRouter {
   #challenge: Match | undefined
   #certificates = new HostCertificates([])
   #proxies = new TrustedProxies()
-  /** Requests that came before the routes. */
-  #early: (() => void)[] | undefined
+  /** Requests that are queued until the first routes arrive. */
+  #queued: (() => void)[] | undefined
 
-  /** `random` gives numbers from 0 to 1, for the choice of versions and instances. */
+  /** `random` returns numbers from 0 to 1, and is used to choose versions and instances. */
   constructor(log?: Log, random: () => number = Math.random, reports: LinksOptions = {}) {
     this.links = new RouterLinks((socket) => {
-      this.#ofRouters.add(socket)
+      this.#routerSockets.add(socket)
       this.#server.emit('connection', socket)
     }, reports)
     this.#forwarder = new Forwarder(log, random, this.links)
@@ -90,50 +91,52 @@ export class HttpRouter {
     return this.#edge.version
   }
 
-  /** Instances with requests under way. */
+  /** Instances with requests in flight. */
   get busy(): readonly string[] {
     return this.#forwarder.busy
   }
 
-  /** What has passed; `run` is for the caller to add. */
+  /** Traffic counters. The caller adds the `run` id. */
   get traffic(): Omit<TrafficReport, 'run'> {
     const { ejected, answered } = this.#forwarder
     return { ejected, answered, traffic: this.#stats.traffic }
   }
 
-  /** Resolves with the port; rejects with the system's error when it cannot be listened on. */
+  /** Starts listening, and resolves with the port. Rejects with the system error on failure. */
   async listen(host: string, port: number): Promise<number> {
     this.#ports.http = await listen(this.#server, { host, port })
     return this.#ports.http
   }
 
   /**
-   * Listens on a socket that was inherited as this file; another router may do so too. Clients may
-   * be there already, and wait until the routes are known.
+   * Listens on an inherited socket, which another router may share. Clients may already be
+   * connecting, so requests are queued until the routes are known.
    */
   async listenOn(fd: number): Promise<number> {
-    this.#early = []
+    this.#queued = []
     this.#ports.http = await listen(this.#server, { fd })
     return this.#ports.http
   }
 
-  /** The same for TLS, when the certificates are known. */
-  async listenWithTls(place: ListenOptions & { readonly fd?: number }): Promise<number> {
+  /**
+   * Starts the TLS listener, and resolves with its port. Call it once the certificates are known.
+   */
+  async listenWithTls(address: ListenOptions & { readonly fd?: number }): Promise<number> {
     const find = (host: string, socket: TLSSocket) => this.#certificates.find(host, socket)
     const server = createSecureServer({
       ...OPTIONS,
-      handshakeTimeout: HANDSHAKE_MS,
+      handshakeTimeout: HANDSHAKE_TIMEOUT_MS,
       SNICallback(this: TLSSocket, host, done) {
         done(null, find(host, this))
       },
     })
-    this.#secureServer = this.#prepared(server)
+    this.#secureServer = this.#configure(server)
     server.setSecureContext(this.#certificates.first ?? {})
-    this.#ports.https = await listen(server, place)
+    this.#ports.https = await listen(server, address)
     return this.#ports.https
   }
 
-  /** Replaces the routes; requests under way are not affected. */
+  /** Replaces the routes. Requests in flight are not affected. */
   use(table: RouteTable & { readonly edge?: Edge }): void {
     this.#table = table
     this.#finder = new RouteFinder(table.routes)
@@ -141,12 +144,12 @@ export class HttpRouter {
     const routes = [...table.routes, ...(this.#challenge ? [this.#challenge.route] : [])]
     this.#forwarder.use({ ...table, routes }, this.#finder)
     this.#stats.use(routes)
-    const early = this.#early
-    this.#early = undefined
-    for (const serve of early ?? []) serve()
+    const queued = this.#queued
+    this.#queued = undefined
+    for (const serve of queued ?? []) serve()
   }
 
-  /** Takes no new connections; resolves when the requests under way have ended. */
+  /** Stops accepting connections, and resolves when the requests in flight have finished. */
   async close(): Promise<void> {
     this.#server.close()
     this.#secureServer?.close()
@@ -167,43 +170,45 @@ export class HttpRouter {
     this.#secureServer?.setSecureContext(this.#certificates.first ?? {})
   }
 
-  #prepared<S extends Server | SecureServer>(server: S): S {
+  #configure<S extends Server | SecureServer>(server: S): S {
     server.maxConnections = CONNECTIONS_MAX
-    // Node would leave out those beyond, whatever they say of the body. `faultOf` refuses them.
+    // With a limit, Node would silently drop excess headers, even those that frame the body.
+    // `findRequestFault` rejects such requests instead.
     server.maxHeadersCount = 0
     this.#clients.watch(server)
-    server.on('request', (request, response) => this.#take(request, response))
-    server.on('checkContinue', (request, response) => this.#take(request, response, 'continue'))
-    server.on('checkExpectation', (request, response) => this.#take(request, response))
-    server.on('clientError', (error, socket) => this.#refuseUnreadable(error, socket as Socket))
+    server.on('request', (request, response) => this.#enqueue(request, response))
+    server.on('checkContinue', (request, response) => this.#enqueue(request, response, 'continue'))
+    server.on('checkExpectation', (request, response) => this.#enqueue(request, response))
+    server.on('clientError', (error, socket) => this.#refuseUnparsable(error, socket as Socket))
     server.on('upgrade', (request, socket: Socket, first) => {
       socket.on('error', () => {})
       socket.unshift(first)
-      if (asksForLink(request)) return this.#acceptLink(socket)
+      if (isLinkUpgrade(request)) return this.#acceptLink(socket)
       const response = new ServerResponse(request)
       response.shouldKeepAlive = false
       response.assignSocket(socket)
       response.on('finish', () => socket.destroySoon())
-      this.#take(request, response, 'upgrade')
+      this.#enqueue(request, response, 'upgrade')
     })
     return server
   }
 
   #acceptLink(socket: Socket): void {
-    if (this.#early !== undefined) this.#early.push(() => this.#acceptLink(socket))
-    else {
-      this.#clients.forget(socket)
-      this.links.acceptUpgrade(socket)
+    if (this.#queued !== undefined) {
+      this.#queued.push(() => this.#acceptLink(socket))
+      return
     }
+    this.#clients.forget(socket)
+    this.links.acceptUpgrade(socket)
   }
 
-  #take(request: IncomingMessage, response: ServerResponse, expects?: Expectation): void {
+  #enqueue(request: IncomingMessage, response: ServerResponse, expects?: Expectation): void {
     this.#clients.take(request, response, () => this.#serve(request, response, expects))
   }
 
   #serve(request: IncomingMessage, response: ServerResponse, expects?: Expectation): void {
-    if (this.#early !== undefined) {
-      this.#early.push(() => {
+    if (this.#queued !== undefined) {
+      this.#queued.push(() => {
         // The client may have disconnected.
         if (!response.destroyed) this.#serve(request, response, expects)
       })
@@ -211,51 +216,56 @@ export class HttpRouter {
     }
     const target = parseTarget(request.url ?? '')
     if (target?.host !== undefined) request.headers.host = target.host
-    const mayBeRouter = this.links.allowsClear || this.#ofRouters.has(request.socket)
+    const mayBeRouter = this.links.allowsClear || this.#routerSockets.has(request.socket)
     const client = clientOf(request, mayBeRouter ? this.#table.hop : '', this.#proxies)
-    // For refusals too.
+    // Store the id on the request, so that the router's own error responses include it too.
     request.headers['x-request-id'] = client.requestId
     const { method = '', headers } = request
     const match = target && this.#find(method, target.path, headers.host)
-    const incoming = { request, response, client, body: bodyOf(request), expects, programs: [] }
+    const body = bodyFramingOf(request)
+    const incoming = { request, response, client, body, expects, programs: [] }
     this.#stats.begin(incoming, match?.route)
     const fault = faultOf(request.httpVersion, request.rawHeaders, headers, client.isRouter)
-    const secure = target && this.#redirect(client, target)
-    if (target === undefined)
+    const httpsUrl = target && this.#httpsUrlOf(client, target)
+    if (target === undefined) {
       refuse(response, 400, 'The target of the request is not a valid path.')
-    else if (fault !== undefined) refuse(response, ...fault)
-    // Unlike 301 and 302 it has the client repeat the method and the body.
-    else if (secure !== undefined)
-      refuse(response, 308, `Redirecting to ${secure}.`, { Location: secure })
-    else if (match === undefined) this.#refuseUnknown(response, target.path, headers.host)
-    else if (
+    } else if (fault !== undefined) {
+      refuse(response, ...fault)
+    } else if (httpsUrl !== undefined) {
+      // Unlike 301 and 302, a 308 makes the client repeat the method and the body.
+      refuse(response, 308, `Redirecting to ${httpsUrl}.`, { Location: httpsUrl })
+    } else if (match === undefined) {
+      this.#refuseUnrouted(response, target.path, headers.host)
+    } else if (
       expects !== 'upgrade' &&
       lacksSlash(method, target.path, match.prefix, headers.accept)
     ) {
       const page = `${client.prefix}${match.prefix}/${target.query}`
       refuse(response, 302, `Redirecting to ${page}.`, { Location: page })
-    } else void this.#forwarder.forward(incoming, target, match)
-  }
-
-  #refuseUnreadable(error: ClientError, socket: Socket): void {
-    // The parser reports each further packet of a request that was refused.
-    if (socket.writableEnded && error.code?.startsWith('HPE_')) return
-    const unreadable = unreadableRequestOf(error)
-    // Browsers open connections that they never use.
-    if (unreadable === undefined || socket.bytesRead === 0) socket.destroy()
-    else if (this.#clients.refuse(socket, unreadable.response)) {
-      this.#stats.refused(unreadable, socket)
+    } else {
+      void this.#forwarder.forward(incoming, target, match)
     }
   }
 
-  /** Challenges come before the routes of their host. */
+  #refuseUnparsable(error: ClientError, socket: Socket): void {
+    // The parser emits another error for each further packet of a rejected request.
+    if (socket.writableEnded && error.code?.startsWith('HPE_')) return
+    const unparsable = unreadableRequestOf(error)
+    // Browsers open connections that they never use.
+    if (unparsable === undefined || socket.bytesRead === 0) socket.destroy()
+    else if (this.#clients.refuse(socket, unparsable.response)) {
+      this.#stats.refused(unparsable, socket)
+    }
+  }
+
+  /** Finds the route for a request. ACME challenges take precedence over the host's routes. */
   #find(method: string, path: string, host: string | undefined): Match | undefined {
     if (this.#challenge !== undefined && path.startsWith(CHALLENGES)) return this.#challenge
     return this.#finder.find(method, path, host)
   }
 
-  /** Only hosts with a certificate can be reached with TLS. */
-  #redirect({ isRouter, ...client }: Client, target: RequestTarget): string | undefined {
+  /** Returns the HTTPS URL to redirect to, if any. Only hosts with a certificate are redirected. */
+  #httpsUrlOf({ isRouter, ...client }: Client, target: RequestTarget): string | undefined {
     const { http, https } = this.#ports
     if (https === undefined || isRouter || client.scheme === 'https') return undefined
     if (!this.#edge.redirects) return undefined
@@ -263,7 +273,7 @@ export class HttpRouter {
     return redirectOf({ ...client, ...target }, { http, https })
   }
 
-  #refuseUnknown(response: ServerResponse, path: string, host: string | undefined): void {
+  #refuseUnrouted(response: ServerResponse, path: string, host: string | undefined): void {
     const methods = this.#finder.methodsOf(path, host)
     if (methods.length === 0) {
       refuse(response, 404, `No route matches ${path}.`)
@@ -276,29 +286,32 @@ export class HttpRouter {
 
 function listen(
   server: Server | SecureServer,
-  place: ListenOptions & { readonly fd?: number },
+  address: ListenOptions & { readonly fd?: number },
 ): Promise<number> {
   return new Promise((resolve, reject) => {
     server.once('error', reject)
-    server.listen(place, () => {
+    server.listen(address, () => {
       server.off('error', reject)
       resolve((server.address() as AddressInfo).port)
     })
   })
 }
 
-/** Other protocols, such as HTTP/2 without TLS, are offers that a server may ignore. */
-function asksForWebSocket(request: IncomingMessage): boolean {
+/**
+ * Reports whether the request is a WebSocket handshake. Upgrades to other protocols, such as
+ * cleartext HTTP/2, are offers that a server may ignore.
+ */
+function isWebSocketUpgrade(request: IncomingMessage): boolean {
   // Java 11 to 18 send `Content-Length: 0` with the handshake.
   const isOffered = /(?:^|,)\s*websocket\s*(?:,|$)/i.test(request.headers.upgrade ?? '')
-  return isOffered && bodyOf(request) === undefined
+  return isOffered && bodyFramingOf(request) === undefined
 }
 
-function asksForLink({ method, headers }: IncomingMessage): boolean {
+function isLinkUpgrade({ method, headers }: IncomingMessage): boolean {
   return method === 'OPTIONS' && headers.upgrade === LINK_PROTOCOL
 }
 
-function bodyOf({ headers }: IncomingMessage): 'as-is' | 'chunked' | undefined {
+function bodyFramingOf({ headers }: IncomingMessage): 'as-is' | 'chunked' | undefined {
   if (headers['transfer-encoding'] !== undefined) return 'chunked'
   return Number(headers['content-length'] ?? 0) > 0 ? 'as-is' : undefined
 }

@@ -1,21 +1,25 @@
-/** Session affinity by a cookie. */
+/** Cookie-based session affinity. */
 import type { Route } from '../../slice/route-table/index.ts'
 
-/** One for each slice, whatever the route. Names of blueprints and slices have no `_`. */
+/**
+ * Returns the cookie name, which all routes to a slice share. It is unambiguous, because blueprint
+ * and slice names cannot contain `_`.
+ */
 function cookieName({ blueprint, slice }: Route): string {
   return `aether_${blueprint}_${slice}`
 }
 
-/** The instance that the header `Cookie` names for the route's slice. */
+/** Returns the instance that the `Cookie` header names for the route's slice, if any. */
 export function stickyInstanceOf(cookies: string | undefined, route: Route): string | undefined {
-  const start = `${cookieName(route)}=`
+  const namePrefix = `${cookieName(route)}=`
   const pairs = cookies?.split(';').map((pair) => pair.trim())
-  return pairs?.find((pair) => pair.startsWith(start))?.slice(start.length)
+  return pairs?.find((pair) => pair.startsWith(namePrefix))?.slice(namePrefix.length)
 }
 
 /**
- * The value of `Set-Cookie` that keeps a client on `instance` until its browser closes. With TLS
- * it also comes with requests from other sites, such as the POST that ends a single sign-on.
+ * Returns the `Set-Cookie` value that pins a client to `instance` for the browser session. Over TLS
+ * the cookie is also sent with cross-site requests, such as the POST that completes a single
+ * sign-on.
  */
 export function stickyCookie(
   route: Route,

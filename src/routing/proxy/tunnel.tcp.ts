@@ -2,13 +2,15 @@ import type { ServerResponse } from 'node:http'
 import { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 
-/** Finds out that the other side is gone, since either may be silent for as long as it likes. */
-const PROBE_MS = 60_000
+/**
+ * TCP keep-alive delay. Either side may stay idle indefinitely, so probes must detect dead peers.
+ */
+const KEEP_ALIVE_MS = 60_000
 
 /**
- * The program has agreed to speak another protocol, such as WebSocket: from here on both sides send
- * what they like, until one closes. Returns what passes the program's bytes on; they are the
- * caller's again when it returns.
+ * Connects the client to the program after a protocol upgrade, such as to WebSocket, until either
+ * side closes. Returns a function that forwards the program's bytes to the client. That function
+ * copies the bytes, so the caller may reuse its buffer.
  */
 export function tunnel(
   response: ServerResponse,
@@ -18,7 +20,7 @@ export function tunnel(
   const client = response.socket as Socket
   response.detachSocket(client)
   for (const socket of [client, program]) {
-    if (socket instanceof Socket) socket.setTimeout(0).setKeepAlive(true, PROBE_MS)
+    if (socket instanceof Socket) socket.setTimeout(0).setKeepAlive(true, KEEP_ALIVE_MS)
   }
   client.write(head, 'latin1')
   client.on('data', (bytes: Buffer) => {

@@ -6,37 +6,41 @@ import { type CallRefusal, type CallRequest, callRequest } from './call-request.
 import { JsonInput } from './json-input.ts'
 import type { Expectation, UpstreamRequest } from './response.http.ts'
 
-/** A request as it has come. */
+/** A request as it was received from the client. */
 export type Incoming = Omit<UpstreamRequest, 'head' | 'input'> & {
-  /** The names of the programs that were asked so far. */
+  /** Names of the programs that have been tried so far. */
   readonly programs: string[]
 }
 
-/** Tells the next router that the request is for the canary. */
+/** Header that tells the next router to send the request to the canary. */
 export const FOR_CANARY = 'aether-canary'
 
 /**
- * For an instance, without the prefix of its route; or for the router of another node, as it is.
+ * Builds the request to forward. An instance gets the path without the route prefix, and another
+ * node's router gets the path unchanged.
  */
 export function upstreamRequestOf(
   incoming: Incoming,
   { path, query }: RequestTarget,
-  way: { readonly prefix: string } | { readonly hop: string; readonly isCanary: boolean },
+  destination: { readonly prefix: string } | { readonly hop: string; readonly isCanary: boolean },
 ): UpstreamRequest {
   const { request, client, expects } = incoming
   const { method = '' } = request
-  // Servers and older routers take even `Content-Length: 0` for a body, and refuse to upgrade.
+  // Servers and older routers treat even `Content-Length: 0` as a body, and reject the upgrade.
   const rawHeaders = expects === 'upgrade' ? withoutBody(request.rawHeaders) : request.rawHeaders
-  const added = expects === undefined ? [] : [...EXPECTED[expects]]
-  const prefix = 'prefix' in way ? way.prefix : ''
-  if ('hop' in way) added.push('Aether-Hop', way.hop, ...(way.isCanary ? [FOR_CANARY, '1'] : []))
-  const removed = client.prefix + prefix
-  if (removed !== '') added.push('X-Forwarded-Prefix', removed)
+  const added = expects === undefined ? [] : [...EXPECTATION_HEADERS[expects]]
+  const prefix = 'prefix' in destination ? destination.prefix : ''
+  if ('hop' in destination) {
+    added.push('Aether-Hop', destination.hop)
+    if (destination.isCanary) added.push(FOR_CANARY, '1')
+  }
+  const strippedPrefix = client.prefix + prefix
+  if (strippedPrefix !== '') added.push('X-Forwarded-Prefix', strippedPrefix)
   const target = pathAfter(prefix, path) + query
   return { ...incoming, head: requestHead({ method, target, rawHeaders, client, added }) }
 }
 
-/** The call of a method for a request to `route`. */
+/** Builds the method call for a request to `route`. */
 export function callOf(
   { request, body }: Incoming,
   { path, query }: RequestTarget,
@@ -54,8 +58,8 @@ export function callOf(
 export function upstreamRequestOfCall(incoming: Incoming, call: CallRequest): UpstreamRequest {
   const { request, response, client, expects } = incoming
   const { target, headers, start, body } = call
-  const isAwaited = expects === 'continue' && body !== undefined
-  const added = isAwaited ? [...EXPECTED.continue, ...headers] : [...headers]
+  const expectsContinue = expects === 'continue' && body !== undefined
+  const added = expectsContinue ? [...EXPECTATION_HEADERS.continue, ...headers] : [...headers]
   if (client.prefix !== '') added.push('X-Forwarded-Prefix', client.prefix)
   const rawHeaders = withoutBody(request.rawHeaders)
   return {
@@ -65,11 +69,11 @@ export function upstreamRequestOfCall(incoming: Incoming, call: CallRequest): Up
     client,
     body: body?.framing,
     input: body && new JsonInput(body.isPart),
-    expects: isAwaited ? expects : undefined,
+    expects: expectsContinue ? expects : undefined,
   }
 }
 
-const EXPECTED: Readonly<Record<Expectation, readonly string[]>> = {
+const EXPECTATION_HEADERS: Readonly<Record<Expectation, readonly string[]>> = {
   continue: ['Expect', '100-continue'],
   upgrade: ['Connection', 'Upgrade', 'Upgrade', 'websocket'],
 }
