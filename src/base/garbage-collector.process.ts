@@ -1,6 +1,6 @@
 import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
-import { trimMalloc } from './malloc-trim.process.ts'
+import { trimMalloc } from './malloc.process.ts'
 
 /**
  * Interval of the idle check. Not a multiple of a second, so that some checks fall between periodic

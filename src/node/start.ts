@@ -5,6 +5,7 @@ import type { Logger } from 'pino'
 import { EXIT_RESTART } from '../base/exit-code.ts'
 import { AetherError } from '../base/fault.ts'
 import { countBuffersAsHeap, releaseMemoryWhenIdle } from '../base/garbage-collector.process.ts'
+import { limitMallocReserve } from '../base/malloc.process.ts'
 import { keepNextTickFast } from '../base/next-tick.driver.ts'
 import { retainModules } from '../base/retained-modules.disk.ts'
 import { errorMessage } from '../base/text.ts'
@@ -113,6 +114,7 @@ export async function startNode(options: StartOptions): Promise<{ stopped: Promi
     return { stopped: startOnceEnrolled(config.value, systemd, options) }
   }
   countBuffersAsHeap()
+  limitMallocReserve()
   keepNextTickFast()
   releaseMemoryWhenIdle({ isHeapSmall: true })
   // Only this user may read the data, even if the data directory is accessible to others.
