@@ -1,37 +1,47 @@
 package dev.aether.slice;
 
-/** The services of the platform, as slices, plain clients and unit tests reach them. */
+/** The platform services that are available to slices, standalone clients and unit tests. */
 public interface Aether {
-  /** Calls other slices, in whatever language they are written. */
+  /** Returns an invoker for calling other slices, which may be written in any language. */
   SliceInvoker invoker();
 
-  /** Short for {@link SliceInvoker#service(String, Class)}. */
+  /** Returns a typed client for a slice. Short for {@link SliceInvoker#service(String, Class)}. */
   default <T> T service(String name, Class<T> type) {
     return invoker().service(name, type);
   }
 
   /**
-   * A map that all instances of the blueprint share. Names have lowercase letters, digits and -.
+   * Returns a durable map that all instances of the blueprint share. Map names consist of lowercase
+   * letters, digits and dashes.
    *
-   * @throws IllegalArgumentException when values of this type could not be read back
+   * @throws IllegalArgumentException if values of this type could not be read back from JSON
    */
   <V> DurableMap<V> map(String name, Class<V> valueType);
 
-  /** The caches of the blueprint, which requires {@code caching}. */
+  /** Returns the blueprint's caches. The blueprint must require {@code caching}. */
   CacheService caches();
 
-  /** Reads from {@code public}, and deploys to {@code releases} or {@code snapshots}. */
+  /**
+   * Returns a repository client that reads from {@code public}, and deploys to {@code releases} or
+   * {@code snapshots}.
+   */
   ArtifactRepository artifacts();
 
-  /** Reads from and deploys to the repository of this name. */
+  /** Returns a repository client that reads from and deploys to the named repository. */
   ArtifactRepository artifacts(String repository);
 
-  /** A queue of the blueprint, which requires {@code messaging}. It is created on first use. */
+  /**
+   * Returns a queue, which is created on first use. The blueprint must require {@code messaging}.
+   */
   <T> MessageQueue<T> queue(String name, Class<T> type);
 
-  /** A topic of the blueprint, which requires {@code messaging}. It is created on first use. */
+  /**
+   * Returns a topic, which is created on first use. The blueprint must require {@code messaging}.
+   */
   <T> Topic<T> topic(String name, Class<T> type);
 
-  /** A stream of the blueprint, which requires {@code messaging}. It is created on first use. */
+  /**
+   * Returns a stream, which is created on first use. The blueprint must require {@code messaging}.
+   */
   <T> EventStream<T> stream(String name, Class<T> type);
 }

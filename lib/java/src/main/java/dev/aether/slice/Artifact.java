@@ -6,18 +6,21 @@ import java.util.regex.Pattern;
 /**
  * The coordinates of a file in a Maven repository.
  *
- * @param groupId such as {@code com.acme}
- * @param artifactId such as {@code shop}
- * @param extension such as {@code jar}
- * @param classifier empty for the main file
- * @param version a SNAPSHOT stands for its newest build
+ * @param groupId the group ID, such as {@code com.acme}
+ * @param artifactId the artifact ID, such as {@code shop}
+ * @param extension the file extension, such as {@code jar}
+ * @param classifier the classifier, or empty for the main file
+ * @param version the version; a SNAPSHOT version refers to its newest build
  */
 public record Artifact(
     String groupId, String artifactId, String extension, String classifier, String version) {
 
   private static final Pattern PART = Pattern.compile("[^\\s:/\\\\.][^\\s:/\\\\]*");
 
-  /** Refuses parts that are empty, or have a slash, a colon or white space. */
+  /**
+   * Rejects parts that are empty, start with a dot, or contain a slash, backslash, colon or white
+   * space. Only the classifier may be empty.
+   */
   public Artifact {
     for (String part : List.of(groupId, artifactId, extension, version)) {
       check(part);
@@ -27,7 +30,7 @@ public record Artifact(
     }
   }
 
-  /** Reads {@code groupId:artifactId[:extension[:classifier]]:version}. */
+  /** Parses {@code groupId:artifactId[:extension[:classifier]]:version}. */
   public static Artifact parse(String coordinates) {
     String[] parts = coordinates.split(":", -1);
     if (parts.length < 3 || parts.length > 5) {
@@ -39,7 +42,7 @@ public record Artifact(
     return new Artifact(parts[0], parts[1], extension, classifier, parts[parts.length - 1]);
   }
 
-  /** As {@link #parse} reads it. */
+  /** Returns the coordinates in the format that {@link #parse} accepts. */
   @Override
   public String toString() {
     String kind = classifier.isEmpty() ? extension : extension + ":" + classifier;

@@ -3,17 +3,20 @@ package dev.aether.slice;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** The Maven repository of the cluster, with the rights that the blueprint or token has there. */
+/** A client for the cluster's Maven repository, with the permissions of the blueprint or token. */
 public interface ArtifactRepository {
-  /** Stores a file. A release is never replaced; sending the same bytes again is no error. */
+  /** Stores a file. A release is never replaced, but deploying identical bytes again succeeds. */
   CompletableFuture<Void> deploy(Artifact artifact, byte[] content);
 
-  /** The bytes of a file. Fails with {@link CallException.Kind#UNKNOWN} when there is none. */
+  /**
+   * Returns the content of a file. Fails with {@link CallException.Kind#UNKNOWN} if the file does
+   * not exist.
+   */
   CompletableFuture<byte[]> resolve(Artifact artifact);
 
-  /** The versions of which any file was deployed, ascending. */
+  /** Returns the versions that have at least one deployed file, in ascending order. */
   CompletableFuture<List<String>> versions(String groupId, String artifactId);
 
-  /** Whether there is such a file. */
+  /** Reports whether the file exists. */
   CompletableFuture<Boolean> exists(Artifact artifact);
 }

@@ -4,21 +4,21 @@ import dev.aether.slice.internal.TypedBinding;
 import java.io.IOException;
 
 /**
- * Makes the input of a handler from a request.
+ * Converts a request into the input of a route handler.
  *
- * @param <I> the input
+ * @param <I> the input type
  */
 @FunctionalInterface
 public interface Binding<I> {
-  /** Throws an {@link HttpException} to refuse the request. */
+  /** Returns the handler's input. Throw an {@link HttpException} to reject the request. */
   I from(Request request) throws IOException;
 
-  /** The part {@code {name}} of the path. */
+  /** Returns a binding for the path parameter {@code {name}}. */
   static Binding<String> param(String name) {
     return request -> request.param(name);
   }
 
-  /** See {@link Request#params(Class)}. */
+  /** Returns a binding for the path and query parameters. See {@link Request#params(Class)}. */
   static <I> Binding<I> params(Class<I> type) {
     return new TypedBinding<>(type, false);
   }

@@ -5,22 +5,22 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A cache that all instances of a blueprint share. Entries may go at any time.
+ * A cache that all instances of a blueprint share. Entries may be evicted at any time.
  *
- * @param <K> the type of its keys
- * @param <V> the type of its values
+ * @param <K> the key type
+ * @param <V> the value type
  */
 public interface Cache<K, V> {
-  /** The value of a key. */
+  /** Returns the value of a key, or empty if the key is not cached. */
   CompletableFuture<Optional<V>> get(K key);
 
-  /** Stores a value with the default time to live of the cache. */
+  /** Stores a value with the cache's default time to live. */
   CompletableFuture<Void> put(K key, V value);
 
   /** Stores a value that expires after {@code ttl}. */
   CompletableFuture<Void> putWithTtl(K key, V value, Duration ttl);
 
-  /** False when there was no entry. */
+  /** Removes an entry. The result is false if the entry did not exist. */
   CompletableFuture<Boolean> remove(K key);
 
   /** Removes all entries. */

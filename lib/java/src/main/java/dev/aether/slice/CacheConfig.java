@@ -4,14 +4,14 @@ import java.time.Duration;
 import java.util.Objects;
 
 /**
- * How a cache keeps its entries. Its size and partitioning are set in {@code [caches]} of the
- * blueprint.
+ * The storage settings of a cache. Its size and partitioning are set in the blueprint's {@code
+ * [caches]} section.
  *
- * @param replicas on how many nodes each entry is
- * @param writeQuorum how many of them have a write before it is complete
- * @param defaultTtl for entries that are put without one; with zero or null they stay
- * @param eviction which entry goes when there is no room
- * @param engine whether the entries are also kept in files
+ * @param replicas the number of nodes that store each entry
+ * @param writeQuorum the number of replicas that must store a write before it completes
+ * @param defaultTtl the time to live for entries stored without one; zero or null for no expiry
+ * @param eviction the policy that chooses an entry to evict when the cache is full
+ * @param engine whether the entries are also stored on disk
  */
 public record CacheConfig(
     int replicas,
@@ -20,10 +20,13 @@ public record CacheConfig(
     EvictionPolicy eviction,
     CacheEngine engine) {
 
-  /** Two replicas, a write quorum of one, no expiry and LRU, unless the blueprint sets others. */
+  /**
+   * The defaults: two replicas, a write quorum of one, no expiry and LRU eviction. The blueprint
+   * may override them.
+   */
   public static final CacheConfig DEFAULT = new CacheConfig(2, 1, null, EvictionPolicy.LRU);
 
-  /** Refuses a quorum that the replicas cannot reach. */
+  /** Rejects a write quorum outside 1 to {@code replicas}, and a negative time to live. */
   public CacheConfig {
     if (writeQuorum < 1 || writeQuorum > replicas) {
       throw new IllegalArgumentException(
@@ -47,7 +50,7 @@ public record CacheConfig(
     return new CacheConfig(replicas, writeQuorum, defaultTtl, eviction, newEngine);
   }
 
-  /** The same with another time to live. */
+  /** Returns a copy with another default time to live. */
   public CacheConfig withDefaultTtl(Duration ttl) {
     return new CacheConfig(replicas, writeQuorum, ttl, eviction, engine);
   }

@@ -1,9 +1,12 @@
 package dev.aether.slice;
 
-/** Where a cache keeps its entries. */
+/** The storage engine of a cache. */
 public enum CacheEngine {
-  /** In memory only, unless {@code [caches]} of the blueprint makes the cache persistent. */
+  /**
+   * Keeps entries only in memory, unless the blueprint's {@code [caches]} section makes the cache
+   * persistent.
+   */
   MEMORY,
-  /** Also in files, so that the entries survive a restart of all nodes. */
+  /** Also stores entries on disk, so that they survive a restart of all nodes. */
   PERSISTENT
 }

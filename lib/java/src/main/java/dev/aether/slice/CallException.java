@@ -4,27 +4,27 @@ import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
 
-/** Why a call, or an operation on a map, cache, repository or queue has no result. */
+/** The failure of a call, or of an operation on a map, cache, repository or queue. */
 public final class CallException extends RuntimeException {
   private static final long serialVersionUID = 1;
 
-  /** What has happened, and so whether the method has run. */
+  /** The kind of failure, which also indicates whether the method ran. */
   public enum Kind {
-    /** The input is not accepted. Nothing has run. */
+    /** The input was rejected. The method did not run. */
     REFUSED_INPUT(400),
-    /** The token does not allow it. Nothing has run. */
+    /** The token does not have the required permission. The method did not run. */
     FORBIDDEN(403),
-    /** There is no such service, method or artifact. */
+    /** The service, method or artifact does not exist. */
     UNKNOWN(404),
-    /** The method has run and failed; its log says why. */
+    /** The method ran and failed. The log of the called slice has the cause. */
     FAILED(500),
-    /** The instance or the connection was lost. It may have run. */
+    /** The instance or the connection was lost. The method may have run. */
     OUTCOME_UNKNOWN(502),
-    /** Too much is under way. Nothing has run. */
+    /** Too many calls are in progress. The method did not run. */
     OVERLOADED(503),
-    /** No instance is healthy. Nothing has run. */
+    /** No instance is healthy. The method did not run. */
     NO_INSTANCE(503),
-    /** There was no answer in time. It may have run, or still do so. */
+    /** No response arrived in time. The method may have run, or may still run. */
     TIMEOUT(504);
 
     private final int status;
@@ -33,27 +33,29 @@ public final class CallException extends RuntimeException {
       this.status = status;
     }
 
-    /** The HTTP status that stands for it. */
+    /** Returns the corresponding HTTP status. */
     public int status() {
       return status;
     }
 
-    /** As the protocol and other languages write it: {@code refused-input}. */
+    /** Returns the name used by the protocol and other languages, such as {@code refused-input}. */
     public String id() {
       return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
   }
 
-  /** What has happened. */
+  /** The kind of failure. */
   private final Kind kind;
 
-  /** What was called; null for an exception of the slice's own. */
+  /** The name of the call target, or null if the slice created the exception itself. */
   private final String source;
 
   /** The message without the source. */
   private final String detail;
 
-  /** An answer for the caller of your method or route, who gets the kind and the message. */
+  /**
+   * Creates an error for the caller of your method or route, who receives the kind and the message.
+   */
   public CallException(Kind kind, String message) {
     super(message);
     this.kind = Objects.requireNonNull(kind);
@@ -61,7 +63,10 @@ public final class CallException extends RuntimeException {
     this.detail = message;
   }
 
-  /** The failure of something that was called. Callers of your own method learn nothing of it. */
+  /**
+   * Creates the failure of a call to {@code source}. If your own method throws this exception, its
+   * kind and message are hidden from your callers.
+   */
   public CallException(Kind kind, String source, String detail) {
     super(source + ": " + detail);
     this.kind = Objects.requireNonNull(kind);
@@ -69,17 +74,20 @@ public final class CallException extends RuntimeException {
     this.detail = detail;
   }
 
-  /** What has happened. */
+  /** Returns the kind of failure. */
   public Kind kind() {
     return kind;
   }
 
-  /** The reason as the callee has given it: the message without the {@link #source()}. */
+  /** Returns the reason that the callee gave: the message without the {@link #source()}. */
   public String detail() {
     return detail;
   }
 
-  /** What was called, such as {@code inventory.reserve}; empty for an exception of your own. */
+  /**
+   * Returns the call target, such as {@code inventory.reserve}, or empty if you created the
+   * exception without one.
+   */
   public Optional<String> source() {
     return Optional.ofNullable(source);
   }

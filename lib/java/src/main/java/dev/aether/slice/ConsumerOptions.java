@@ -4,22 +4,22 @@ import java.time.Duration;
 import java.util.Objects;
 
 /**
- * How messages are consumed.
+ * The settings of a message consumer.
  *
- * @param concurrency how many threads handle messages
- * @param prefetch how many messages each of them takes at a time
- * @param maxAttempts after so many failures a message of a queue or topic is a dead letter; that of
- *     a stream comes again until it is handled
- * @param backoff the wait before the second attempt, which grows with further ones
- * @param delivery whether a failed message is delivered again at all
+ * @param concurrency the number of threads that handle messages
+ * @param prefetch the number of messages that each thread receives at a time
+ * @param maxAttempts the number of failures after which a queue or topic message becomes a dead
+ *     letter; a stream message is redelivered until it is handled
+ * @param backoff the delay before the second attempt, which grows with each further attempt
+ * @param delivery the delivery guarantee, which decides whether a failed message is redelivered
  */
 public record ConsumerOptions(
     int concurrency, int prefetch, int maxAttempts, Duration backoff, Delivery delivery) {
-  /** One thread, 16 messages at a time, five attempts, one second. */
+  /** The defaults: one thread, a prefetch of 16, five attempts and a backoff of one second. */
   public static final ConsumerOptions DEFAULT =
       new ConsumerOptions(1, 16, 5, Duration.ofSeconds(1));
 
-  /** Refuses numbers below 1, and a prefetch above 1,000. */
+  /** Rejects numbers below 1, and a prefetch above 1,000. */
   public ConsumerOptions {
     if (concurrency < 1 || maxAttempts < 1 || prefetch < 1 || prefetch > 1_000) {
       throw new IllegalArgumentException(
@@ -39,12 +39,12 @@ public record ConsumerOptions(
     return new ConsumerOptions(concurrency, prefetch, maxAttempts, backoff, guarantee);
   }
 
-  /** The same with another number of threads. */
+  /** Returns a copy with another number of threads. */
   public ConsumerOptions withConcurrency(int threads) {
     return new ConsumerOptions(threads, prefetch, maxAttempts, backoff, delivery);
   }
 
-  /** The same with other attempts. */
+  /** Returns a copy with another attempt limit and initial backoff. */
   public ConsumerOptions withRetries(int attempts, Duration firstBackoff) {
     return new ConsumerOptions(concurrency, prefetch, attempts, firstBackoff, delivery);
   }

@@ -4,13 +4,14 @@ import dev.aether.slice.internal.CurrentCall;
 import java.time.Duration;
 import java.util.Optional;
 
-/** The deadline of the call that is being answered. */
+/** The deadline of the call that the current thread is handling. */
 public final class Deadline {
   private Deadline() {}
 
   /**
-   * How long the caller still waits. It is known in an exported method and in what that chains to
-   * the futures of this library, until the method has answered.
+   * Returns how much longer the caller will wait. The deadline is available in an exported method,
+   * and in callbacks that the method chains to this library's futures, until the method has
+   * responded. Otherwise the result is empty.
    */
   public static Optional<Duration> remaining() {
     return CurrentCall.remaining();

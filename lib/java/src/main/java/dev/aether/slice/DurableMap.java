@@ -5,45 +5,53 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
 /**
- * A map that outlives instances and nodes. A write is complete when a majority of the nodes that
- * keep it has it on disk, and reads see every such write. Keys have at most 1,024 bytes, values 256
- * KiB of JSON. A write throws an {@link IllegalArgumentException} for a value that could not be
- * read back.
+ * A map that survives the loss of instances and nodes. A write completes when a majority of its
+ * replicas have it on disk, and reads see every completed write. Keys are limited to 1,024 bytes,
+ * and values to 256 KiB of JSON. A write throws an {@link IllegalArgumentException} if the value
+ * could not be read back from JSON.
  *
- * @param <V> the type of its values
+ * @param <V> the value type
  */
 public interface DurableMap<V> {
   /**
-   * A value with its key, and the version that conditional writes name.
+   * A value with its key and version.
    *
-   * @param <V> the type of the value
-   * @param key its key
-   * @param value its value
-   * @param version changes with each write
+   * @param <V> the value type
+   * @param key the key
+   * @param value the value
+   * @param version the version for conditional writes, which changes with each write
    */
   record Entry<V>(String key, V value, String version) {}
 
-  /** The value of a key. */
+  /** Returns the value of a key, or empty if the key is absent. */
   CompletableFuture<Optional<V>> get(String key);
 
-  /** The value of a key, with its version. */
+  /** Returns the value of a key with its version, or empty if the key is absent. */
   CompletableFuture<Optional<Entry<V>>> entry(String key);
 
-  /** Writes, and gives the new version. */
+  /** Writes a value, and returns the new version. */
   CompletableFuture<String> put(String key, V value);
 
-  /** Writes only if the key has no value. Gives the new version, or nothing. */
+  /**
+   * Writes a value only if the key is absent. Returns the new version, or empty if the key exists.
+   */
   CompletableFuture<Optional<String>> putIfAbsent(String key, V value);
 
-  /** Writes only if this is still the version. Gives the new one, or nothing. */
+  /**
+   * Writes a value only if {@code version} is the current version. Returns the new version, or
+   * empty if nothing was written.
+   */
   CompletableFuture<Optional<String>> replace(String key, String version, V value);
 
   /** Removes the value, if there is one. */
   CompletableFuture<Void> remove(String key);
 
-  /** Removes the value only if this is still its version. */
+  /** Removes the value only if {@code version} is current, and reports whether it was removed. */
   CompletableFuture<Boolean> remove(String key, String version);
 
-  /** The entries whose keys begin with a prefix, ascending. The stream waits for each page. */
+  /**
+   * Returns the entries whose keys begin with a prefix, in ascending key order. The stream blocks
+   * while it fetches each page.
+   */
   Stream<Entry<V>> list(String prefix);
 }

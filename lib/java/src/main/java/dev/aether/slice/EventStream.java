@@ -4,41 +4,44 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A log that can be read again from any offset. Kafka clients see it as a topic.
+ * An event log that can be replayed from any offset. Kafka clients see it as a topic.
  *
- * @param <T> the type of its values
+ * @param <T> the value type
  */
 public interface EventStream<T> {
   /**
-   * Where an event is.
+   * The position of an event in the stream.
    *
-   * @param partition its partition
-   * @param offset its position in that
+   * @param partition the partition that holds the event
+   * @param offset the event's offset in the partition
    */
   record Position(int partition, long offset) {}
 
-  /** Complete when a majority of the nodes has the event on disk. */
+  /** Appends an event. The future completes when a majority of the nodes have it on disk. */
   default CompletableFuture<Position> append(T value) {
     return append(null, value);
   }
 
-  /** Events with the same key are in the same partition, and so keep their order. */
+  /**
+   * Appends an event with a key. Events with the same key go to the same partition, and so keep
+   * their order.
+   */
   CompletableFuture<Position> append(String key, T value);
 
-  /** Up to {@code max} events of a partition, from an offset on. */
+  /** Reads up to {@code max} events from a partition, starting at {@code fromOffset}. */
   CompletableFuture<List<Message<T>>> read(int partition, long fromOffset, int max);
 
-  /** Handles events with the default options. */
+  /** Starts a consumer with the default options. */
   default Subscription consume(String group, Message.Handler<T> handler) {
     return consume(group, ConsumerOptions.DEFAULT, handler);
   }
 
   /**
-   * Handles the events of each partition in their order. The consumers of a group share the
-   * partitions; a new group begins with the earliest event.
+   * Starts a consumer that handles the events of each partition in order. The consumers of a group
+   * share the partitions. A new group starts at the earliest event.
    */
   Subscription consume(String group, ConsumerOptions options, Message.Handler<T> handler);
 
-  /** Has a group go on at this position. */
+  /** Moves a consumer group, so that it continues at the given position. */
   CompletableFuture<Void> seek(String group, Position position);
 }

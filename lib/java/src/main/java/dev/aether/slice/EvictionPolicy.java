@@ -1,11 +1,11 @@
 package dev.aether.slice;
 
-/** Which entry of a cache goes when there is no room. */
+/** The policy that chooses which entry to evict when a cache is full. */
 public enum EvictionPolicy {
-  /** The one that was not used for longest. */
+  /** Evicts the least recently used entry. */
   LRU,
-  /** The one that is used least. */
+  /** Evicts the least frequently used entry. */
   LFU,
-  /** None: the cache takes nothing more. */
+  /** Evicts nothing. A full cache rejects new entries. */
   NONE
 }

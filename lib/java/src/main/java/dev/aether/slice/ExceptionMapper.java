@@ -1,7 +1,7 @@
 package dev.aether.slice;
 
 /**
- * Makes a response of an exception; see {@link HttpRouting#mapException}.
+ * Converts an exception into a response. See {@link HttpRouting#mapException}.
  *
  * <pre>{@code
  * context.http().mapException(CallException.class, (failure, request) -> {
@@ -10,10 +10,10 @@ package dev.aether.slice;
  * });
  * }</pre>
  *
- * @param <E> the exception
+ * @param <E> the exception type
  */
 @FunctionalInterface
 public interface ExceptionMapper<E extends Exception> {
-  /** What it throws is answered as if there were no mappers. */
+  /** Returns the response. An exception thrown here is handled as if there were no mappers. */
   Response toResponse(E exception, Request request) throws Exception;
 }

@@ -1,19 +1,22 @@
 package dev.aether.slice;
 
-/** Refuses a request: {@code throw new HttpException(409, "the order was sent already")}. */
+/** Rejects a request: {@code throw new HttpException(409, "the order was sent already")}. */
 public final class HttpException extends RuntimeException {
   private static final long serialVersionUID = 1;
 
   /** The status of the response. */
   private final int status;
 
-  /** The client gets the message as the {@code detail} of a problem (RFC 9457). */
+  /**
+   * Creates an exception whose message the client receives as the {@code detail} of a problem
+   * response (RFC 9457).
+   */
   public HttpException(int status, String message) {
     super(message);
     this.status = Response.status(status).status();
   }
 
-  /** The status of the response. */
+  /** Returns the status of the response. */
   public int status() {
     return status;
   }

@@ -1,30 +1,32 @@
 package dev.aether.slice;
 
-/** The routes of a slice. All its instances should have the same ones. */
+/** The HTTP routes of a slice. All instances of a slice should register the same routes. */
 public interface HttpRouting {
   /**
-   * Routes requests to this slice. Those of {@link Slice#start} count from when it has returned,
-   * and the slice does not start if another one has them. Later this returns when they count.
+   * Routes requests to this slice. Routes registered during {@link Slice#start} take effect when
+   * that method returns, and the slice fails to start if another slice already has them. After
+   * startup, this method blocks until the routes have taken effect.
    *
-   * @throws CallException when the node refuses them
+   * @throws CallException if the node rejects the routes
    */
   void register(Route... routes);
 
-  /** Takes routes back, by their method, host and path. */
+  /** Removes routes, which are matched by method, host and path. */
   void unregister(Route... routes);
 
   /**
-   * Adds a filter to all routes of the slice, whenever they are registered. Filters run in the
-   * order in which they were added, and before those of a single route.
+   * Adds a filter to all current and future routes of the slice. Filters run in the order in which
+   * they were added, and before the filters of an individual route.
    */
   void filter(RouteFilter filter);
 
   /**
-   * Decides the response when a handler, binding or filter of the slice throws this type. The
-   * mapper of the nearest superclass is taken. An {@link HttpException} and a {@link CallException}
-   * of the slice's own are answers already, and reach only a mapper for exactly their class.
+   * Sets the response for exceptions of this type from the slice's handlers, bindings and filters.
+   * The mapper of the nearest superclass applies. An {@link HttpException}, or a {@link
+   * CallException} that the slice created itself, already describes a response, so only a mapper
+   * for its exact class applies.
    *
-   * @throws IllegalArgumentException when the type has a mapper already
+   * @throws IllegalArgumentException if the type already has a mapper
    */
   <E extends Exception> void mapException(Class<E> type, ExceptionMapper<? super E> mapper);
 }

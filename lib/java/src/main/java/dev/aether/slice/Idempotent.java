@@ -7,8 +7,8 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * Marks an exported method whose second run with the same input does no harm. Only then a call is
- * repeated when its answer was lost.
+ * Marks an exported method that is safe to run twice with the same input. Only calls to such
+ * methods are retried when their response is lost.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)

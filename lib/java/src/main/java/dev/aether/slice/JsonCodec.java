@@ -5,42 +5,45 @@ import java.lang.reflect.Type;
 import java.util.Objects;
 
 /**
- * Converts the values of calls, routes, maps, caches and messages to and from JSON in UTF-8. A
- * slice chooses Jackson, or any other library, with {@link Slice#jsonCodec()}:
+ * Converts the values of calls, routes, maps, caches and messages to and from UTF-8 JSON. A slice
+ * can use Jackson, or any other library, by overriding {@link Slice#jsonCodec()}:
  *
  * <pre>{@code
  * JsonCodec.of(
  *     mapper::writeValueAsBytes, (json, type) -> mapper.readValue(json, mapper.constructType(type)))
  * }</pre>
  *
- * @param writer is called by many threads at once
- * @param reader is called by many threads at once
+ * @param writer the serializer, which must be thread-safe
+ * @param reader the deserializer, which must be thread-safe
  */
 public record JsonCodec(Writer writer, Reader reader) {
-  /** The library's own, for records and plain classes, without annotations and subtypes. */
+  /** The built-in codec. It supports records and plain classes, but not annotations or subtypes. */
   public static final JsonCodec BUILT_IN = of(Json::bytes, Json::read);
 
-  /** Makes JSON of a value. */
+  /** Serializes values to JSON. */
   @FunctionalInterface
   public interface Writer {
-    /** {@code value} may be null. */
+    /** Returns the JSON of {@code value}, which may be null. */
     byte[] write(Object value) throws Exception;
   }
 
-  /** Makes a value of JSON. */
+  /** Deserializes values from JSON. */
   @FunctionalInterface
   public interface Reader {
-    /** Whoever has sent the JSON gets the first line of an exception's message. */
+    /**
+     * Parses JSON as the given type. If this throws, the sender of the JSON receives the first line
+     * of the exception's message.
+     */
     Object read(byte[] json, Type type) throws Exception;
   }
 
-  /** Refuses null. */
+  /** Rejects a null writer or reader. */
   public JsonCodec {
     Objects.requireNonNull(writer, "writer");
     Objects.requireNonNull(reader, "reader");
   }
 
-  /** A codec of two functions. */
+  /** Creates a codec from two functions. */
   public static JsonCodec of(Writer writer, Reader reader) {
     return new JsonCodec(writer, reader);
   }

@@ -5,16 +5,16 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * A message as it is received.
+ * A received message.
  *
- * @param <T> the type of its value
- * @param value null for a deletion in a compacted stream
- * @param key chooses the partition of a stream
- * @param headers as they were sent
- * @param partition 0 in queues and topics
- * @param offset its position in the partition
- * @param timestamp when it was sent
- * @param attempt 1 for the first delivery
+ * @param <T> the value type
+ * @param value the value, or null for a deletion in a compacted stream
+ * @param key the key, which determines the partition in a stream
+ * @param headers the headers that the sender set
+ * @param partition the partition, which is always 0 in queues and topics
+ * @param offset the message's offset in the partition
+ * @param timestamp the time when the message was sent
+ * @param attempt the delivery attempt, starting at 1
  */
 public record Message<T>(
     T value,
@@ -26,25 +26,31 @@ public record Message<T>(
     int attempt) {
 
   /**
-   * Handles messages. Returning acknowledges one; after an exception it comes again. So may one
-   * that was handled, if its instance dies.
+   * Handles messages. A message is acknowledged when the handler returns, and redelivered when it
+   * throws. A handled message may also be redelivered if the instance crashes.
    *
-   * @param <T> the type of their values
+   * @param <T> the value type
    */
   @FunctionalInterface
   public interface Handler<T> {
-    /** Returns when the work is done: join the futures that belong to it. */
+    /**
+     * Handles one message. Join any futures before returning, because returning acknowledges the
+     * message.
+     */
     void handle(Message<T> message) throws Exception;
   }
 
   /**
-   * Answers the requests of a queue.
+   * Replies to the requests in a queue.
    *
-   * @param <T> the type of their values
+   * @param <T> the request value type
    */
   @FunctionalInterface
   public interface Responder<T> {
-    /** Gives the reply, or a future of it. A {@link CallException} tells the requester a reason. */
+    /**
+     * Returns the reply, or a future of it. Throw a {@link CallException} to send the requester an
+     * error message.
+     */
     Object respond(Message<T> request) throws Exception;
   }
 }

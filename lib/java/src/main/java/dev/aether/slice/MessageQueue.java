@@ -6,47 +6,52 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A queue: each message goes to one of its consumers, at least once.
+ * A queue that delivers each message to one of its consumers, at least once.
  *
- * @param <T> the type of its values
+ * @param <T> the value type
  */
 public interface MessageQueue<T> {
-  /** Complete when a majority of the nodes has the message on disk. */
+  /** Sends a message. The future completes when a majority of the nodes have it on disk. */
   default CompletableFuture<Void> send(T value) {
     return send(value, Map.of());
   }
 
-  /** The same with headers. */
+  /** Sends a message with headers, like {@link #send(Object)}. */
   CompletableFuture<Void> send(T value, Map<String, String> headers);
 
-  /** Sends up to 1,000 messages in one write, in their order. */
+  /** Sends up to 1,000 messages in one write, preserving their order. */
   CompletableFuture<Void> sendAll(List<T> values);
 
-  /** Complete before the message is written, so a failure may lose it. */
+  /** Sends a message without waiting for it to be written, so a failure may lose it. */
   CompletableFuture<Void> sendAndForget(T value);
 
-  /** Sends a message and waits for the reply of whoever {@link #respond}s. */
+  /**
+   * Sends a message, and returns the reply of a consumer that was started with {@link #respond}.
+   */
   <R> CompletableFuture<R> request(T value, Class<R> replyType, Duration timeout);
 
-  /** Handles messages with the default options. */
+  /** Starts a consumer with the default options. */
   default Subscription consume(Message.Handler<T> handler) {
     return consume(ConsumerOptions.DEFAULT, handler);
   }
 
-  /** Handles messages. */
+  /** Starts a consumer. */
   Subscription consume(ConsumerOptions options, Message.Handler<T> handler);
 
-  /** Answers requests with the default options. */
+  /** Starts a consumer that replies to requests, with the default options. */
   default Subscription respond(Message.Responder<T> responder) {
     return respond(ConsumerOptions.DEFAULT, responder);
   }
 
-  /** Answers requests. One that fails is not tried again: its requester learns of it. */
+  /**
+   * Starts a consumer that replies to requests. A failed request is not retried; the requester
+   * receives the error.
+   */
   Subscription respond(ConsumerOptions options, Message.Responder<T> responder);
 
-  /** The first 100 messages whose attempts have all failed. */
+  /** Returns the first 100 dead letters: messages for which every attempt failed. */
   CompletableFuture<List<Message<T>>> deadLetters();
 
-  /** Puts the dead letters back into the queue, and gives their number. */
+  /** Moves the dead letters back into the queue, and returns their number. */
   CompletableFuture<Long> redrive();
 }

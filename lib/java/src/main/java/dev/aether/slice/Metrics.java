@@ -3,17 +3,17 @@ package dev.aether.slice;
 import java.util.Map;
 
 /**
- * Numbers for the node's {@code /metrics}, under names in Prometheus's form such as {@code
- * orders_total}. An instance has at most 1,000 combinations of name and labels.
+ * Metrics that the node publishes at {@code /metrics}. Names follow the Prometheus format, such as
+ * {@code orders_total}. An instance can have at most 1,000 combinations of name and labels.
  */
 public interface Metrics {
-  /** A number that only grows. The same name gives the same counter. */
+  /** Returns the counter with this name, and creates it if necessary. */
   Counter counter(String name, String help);
 
-  /** A number that goes up and down. The same name gives the same gauge. */
+  /** Returns the gauge with this name, and creates it if necessary. */
   Gauge gauge(String name, String help);
 
-  /** A number that only grows. */
+  /** A metric that only increases. */
   interface Counter {
     /** Adds to the value that has these labels. */
     void add(double amount, Map<String, String> labels);
@@ -24,12 +24,12 @@ public interface Metrics {
     }
   }
 
-  /** A number that goes up and down. */
+  /** A metric that can increase and decrease. */
   interface Gauge {
-    /** Replaces the value that has these labels. */
+    /** Sets the value that has these labels. */
     void set(double value, Map<String, String> labels);
 
-    /** Replaces the value without labels. */
+    /** Sets the value without labels. */
     default void set(double value) {
       set(value, Map.of());
     }

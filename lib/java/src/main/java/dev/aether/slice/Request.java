@@ -7,47 +7,51 @@ import java.util.Optional;
 
 /** An HTTP request to a {@link Route}. Its body can be read once. */
 public interface Request {
-  /** In capitals. */
+  /** Returns the HTTP method in uppercase. */
   String method();
 
-  /** As it was sent, without the query. */
+  /** Returns the path as the client sent it, without the query. */
   String path();
 
-  /** The decoded part {@code {name}} of the path; {@code *} is the rest of a prefix. */
+  /**
+   * Returns the decoded path parameter {@code {name}}. The name {@code *} returns the part of the
+   * path that a trailing wildcard matched.
+   */
   String param(String name);
 
-  /** All values of a parameter of the query, decoded. */
+  /** Returns all values of a query parameter, decoded. */
   List<String> query(String name);
 
   /**
-   * The parts of the path and the query as a record, whose components may be numbers, booleans,
-   * enums, optional or lists.
+   * Returns the path and query parameters as a record, whose components may be strings, numbers,
+   * booleans, enums, optionals or lists.
    *
-   * @throws HttpException 400, which names the field
+   * @throws HttpException with status 400 and the field name, if a parameter is invalid
    */
   <T> T params(Class<T> type);
 
-  /** The first header of this name, in any letter case. */
+  /** Returns the first header with this name, ignoring case. */
   Optional<String> header(String name);
 
-  /** The first cookie of this name. */
+  /** Returns the first cookie with this name. */
   Optional<String> cookie(String name);
 
-  /** What a {@link RouteFilter} has passed on, such as the user: the last value of this type. */
+  /** Returns the last value of this type that a {@link RouteFilter} passed on, such as the user. */
   default <T> Optional<T> attribute(Class<T> type) {
     return Optional.empty();
   }
 
-  /** The body as it comes. */
+  /** Returns the body as a stream. */
   InputStream body();
 
-  /** The body as UTF-8. */
+  /** Reads the body as UTF-8 text. */
   String text() throws IOException;
 
   /**
-   * The JSON of the body.
+   * Reads the body as JSON.
    *
-   * @throws HttpException 400, which names the field; 413 or 415
+   * @throws HttpException with status 400 and the field name if the JSON is invalid, 413 if the
+   *     body is too large, or 415 if the content type is not JSON
    */
   <T> T json(Class<T> type) throws IOException;
 }

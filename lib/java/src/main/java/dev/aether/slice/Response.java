@@ -14,17 +14,18 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What a handler returns when it needs a status, headers, or a body that is not JSON. Immutable.
+ * An immutable HTTP response. A handler returns one to set the status, headers, or a body that is
+ * not JSON.
  */
 public final class Response {
-  /** Writes a body piece by piece. */
+  /** Writes a body incrementally. */
   @FunctionalInterface
   public interface BodyWriter {
-    /** What is flushed goes to the client at once. */
+    /** Writes the body. Flushed output is sent to the client immediately. */
     void writeTo(OutputStream out) throws Exception;
   }
 
-  /** A value whose codec is not known yet. */
+  /** A body that is serialized later, when the slice's codec is known. */
   private record JsonBody(Object value) implements BodyWriter {
     @Override
     public void writeTo(OutputStream out) throws IOException {
@@ -45,7 +46,7 @@ public final class Response {
     this.length = length;
   }
 
-  /** A response without headers and body. */
+  /** Creates a response without headers or body. */
   public static Response status(int status) {
     if (status < 200 || status > 599) {
       throw new IllegalArgumentException("a status must be from 200 to 599, not " + status);
@@ -53,12 +54,12 @@ public final class Response {
     return new Response(status, List.of(), out -> {}, 0);
   }
 
-  /** A response that says what is wrong, as in RFC 9457. */
+  /** Creates an error response in the problem details format (RFC 9457). */
   public static Response problem(int status, String detail) {
     return Problem.of(status, detail);
   }
 
-  /** With one more header. A name may be given several times. */
+  /** Returns a copy with an additional header. A header name may be repeated. */
   public Response header(String name, String value) {
     HttpHead.checkHeader(name, value);
     var more = new ArrayList<>(headers);
@@ -66,13 +67,19 @@ public final class Response {
     return new Response(status, Collections.unmodifiableList(more), body, length);
   }
 
-  /** With a value as JSON, which the slice's {@link JsonCodec} writes when the handler returns. */
+  /**
+   * Returns a copy with a JSON body. The slice's {@link JsonCodec} serializes the value when the
+   * handler returns.
+   */
   public Response json(Object value) {
     return new Response(status, headers, new JsonBody(value), 0)
         .header("Content-Type", "application/json");
   }
 
-  /** With the value of {@link #json} written by this codec. Other responses stay as they are. */
+  /**
+   * Returns a copy in which the value passed to {@link #json} is serialized with this codec. Other
+   * responses are returned unchanged.
+   */
   public Response encoded(JsonCodec codec) {
     if (!(body instanceof JsonBody json)) {
       return this;
@@ -81,38 +88,38 @@ public final class Response {
     return new Response(status, headers, out -> out.write(bytes), bytes.length);
   }
 
-  /** With a text in UTF-8. */
+  /** Returns a copy with a UTF-8 text body. */
   public Response text(String text) {
     return bytes("text/plain; charset=utf-8", text.getBytes(UTF_8));
   }
 
-  /** With these bytes, which must not change afterwards. */
+  /** Returns a copy with a binary body. The array must not be modified afterwards. */
   public Response bytes(String contentType, byte[] bytes) {
     return new Response(status, headers, out -> out.write(bytes), bytes.length)
         .header("Content-Type", contentType);
   }
 
-  /** With a body of unknown length, such as server-sent events. */
+  /** Returns a copy with a body of unknown length, such as server-sent events. */
   public Response stream(String contentType, BodyWriter writer) {
     return new Response(status, headers, writer, -1).header("Content-Type", contentType);
   }
 
-  /** The status code. */
+  /** Returns the status code. */
   public int status() {
     return status;
   }
 
-  /** Names and values, in their order. */
+  /** Returns the header names and values, in the order in which they were added. */
   public List<Map.Entry<String, String>> headers() {
     return headers;
   }
 
-  /** Writes the body. */
+  /** Returns the writer of the body. */
   public BodyWriter body() {
     return body;
   }
 
-  /** The size of the body in bytes; -1 for a stream. */
+  /** Returns the body size in bytes, or -1 for a streamed body. */
   public long length() {
     return encoded(JsonCodec.BUILT_IN).length;
   }

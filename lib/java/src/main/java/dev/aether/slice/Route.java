@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Answers requests from outside.
+ * An HTTP route, which handles requests from external clients.
  *
  * <pre>{@code
  * Route.post("/api/orders").handler(this::placeOrder).binding(Order.class)
@@ -17,15 +17,16 @@ import java.util.Locale;
  * Route.get("/api/time").respond(request -> Instant.now())
  * }</pre>
  *
- * <p>In a path {@code {name}} stands for one part, and {@code /files/*} is {@code /files} with all
- * below it. The most specific route gets a request.
+ * <p>In a path, {@code {name}} matches one segment, and {@code /files/*} matches {@code /files} and
+ * everything below it. A request goes to the most specific route.
  *
- * @param method null for any
- * @param path begins with a slash
- * @param host null for any
- * @param timeout null for none
- * @param maxBodyBytes null for 4 MiB of JSON or text, and streams of any size
- * @param handler answers the requests
+ * @param method the HTTP method, or null for any method
+ * @param path the path pattern, which begins with a slash
+ * @param host the host name, or null for any host
+ * @param timeout the time limit, or null for none
+ * @param maxBodyBytes the body size limit; if null, JSON and text are limited to 4 MiB, and streams
+ *     are unlimited
+ * @param handler the request handler
  */
 public record Route(
     String method,
@@ -36,19 +37,20 @@ public record Route(
     Handler<Request> handler) {
 
   /**
-   * What it returns is sent as JSON, a {@link Response} as it is, null as 204, an empty {@code
-   * Optional} as 404, and a {@code CompletableFuture} when it is complete. It may block. To refuse,
-   * throw an {@link HttpException}; of other exceptions the client learns only that there was one.
+   * Handles the requests to a route, and may block. Its result is sent as JSON, with these
+   * exceptions: a {@link Response} is sent unchanged, null becomes 204, an empty {@code Optional}
+   * becomes 404, and a {@code CompletableFuture} is awaited first. Throw an {@link HttpException}
+   * to reject a request. Other exceptions produce a generic error response.
    *
-   * @param <I> what the {@link Binding} makes of the request
+   * @param <I> the input type, which the {@link Binding} creates from the request
    */
   @FunctionalInterface
   public interface Handler<I> {
-    /** Answers one request. */
+    /** Handles one request. */
     Object handle(I input) throws Exception;
   }
 
-  /** Begins a route for GET, which answers HEAD too. */
+  /** Begins a route for GET, which also handles HEAD. */
   public static Builder get(String path) {
     return new Builder("GET", path);
   }
@@ -102,31 +104,37 @@ public record Route(
       this.path = path;
     }
 
-    /** Only requests to {@code shop.example}, or to all names below it: {@code *.shop.example}. */
+    /**
+     * Restricts the route to one host, such as {@code shop.example}, or to all of its subdomains,
+     * such as {@code *.shop.example}.
+     */
     public Builder host(String host) {
       this.host = IDN.toASCII(host).toLowerCase(Locale.ROOT);
       return this;
     }
 
-    /** After this time the client gets 504. */
+    /** Sets the time after which the client receives status 504. */
     public Builder timeout(Duration timeout) {
       this.timeout = timeout;
       return this;
     }
 
-    /** A larger body is refused with 413. */
+    /** Sets the body size limit. A larger body is rejected with status 413. */
     public Builder maxBodyBytes(long maxBodyBytes) {
       this.maxBodyBytes = maxBodyBytes;
       return this;
     }
 
-    /** Adds a filter to this route alone. It runs after those of {@link HttpRouting#filter}. */
+    /**
+     * Adds a filter to this route only. It runs after the filters added with {@link
+     * HttpRouting#filter}.
+     */
     public Builder filter(RouteFilter filter) {
       filters.add(filter);
       return this;
     }
 
-    /** A method that takes an input, whose binding follows. */
+    /** Sets a handler that takes a typed input. Complete the route by choosing a binding. */
     public <I> Unbound<I> handler(Handler<I> handler) {
       return new Unbound<>(this, handler);
     }
@@ -143,9 +151,9 @@ public record Route(
   }
 
   /**
-   * A route that has a handler, and no binding yet.
+   * A route that has a handler, but no binding yet.
    *
-   * @param <I> the input of the handler
+   * @param <I> the handler's input type
    */
   public static final class Unbound<I> {
     private final Builder builder;
@@ -156,12 +164,15 @@ public record Route(
       this.handler = handler;
     }
 
-    /** The input is the JSON of the body. What does not fit the type is refused with 400. */
+    /**
+     * Completes the route with the JSON body as the handler's input. A body that does not match the
+     * type is rejected with status 400.
+     */
     public Route binding(Class<? extends I> bodyType) {
       return binding(new TypedBinding<>(bodyType, true));
     }
 
-    /** The input is what the binding makes of the request. */
+    /** Completes the route with a binding that converts the request into the handler's input. */
     public Route binding(Binding<? extends I> binding) {
       return builder.complete(binding, handler);
     }

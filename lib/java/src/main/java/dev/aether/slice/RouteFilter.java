@@ -1,8 +1,8 @@
 package dev.aether.slice;
 
 /**
- * Runs around the handler of a route, before its body is read: for authentication, logging, or
- * headers on every response.
+ * A filter that wraps a route handler, and runs before the request body is read. Use filters for
+ * authentication, logging, or adding headers to every response.
  *
  * <pre>{@code
  * context.http().filter((request, chain) -> {
@@ -14,17 +14,21 @@ package dev.aether.slice;
  */
 @FunctionalInterface
 public interface RouteFilter {
-  /** The filters after this one, and the handler. */
+  /** The remaining filters and the handler. */
   @FunctionalInterface
   interface Chain {
     /**
-     * Waits for their response. Their exceptions have become responses too.
+     * Runs the rest of the chain, and returns its response. Exceptions in the chain are converted
+     * to responses.
      *
-     * @param attributes what they find with {@link Request#attribute(Class)}
+     * @param attributes values that the chain can read with {@link Request#attribute(Class)}
      */
     Response proceed(Object... attributes);
   }
 
-  /** Answers by itself, throws, or returns what it makes of the chain's response. It may block. */
+  /**
+   * Handles a request, and may block. A filter can return its own response, throw, or call the
+   * chain and return its response, optionally modified.
+   */
   Response filter(Request request, Chain chain) throws Exception;
 }

@@ -1,7 +1,7 @@
 package dev.aether.slice;
 
 /**
- * A program that Aether runs. The manifest of its jar names the class as {@code Slice-Class}; it
+ * A program that Aether runs. The jar manifest names the class in {@code Slice-Class}. The class
  * needs a constructor without parameters.
  *
  * <pre>{@code
@@ -13,15 +13,19 @@ package dev.aether.slice;
  * }</pre>
  */
 public interface Slice {
-  /** Exports methods and registers routes. No call or request arrives before this has returned. */
+  /** Exports methods and registers routes. No call or request arrives until this method returns. */
   void start(SliceContext context) throws Exception;
 
   /**
-   * Called when calls and requests are answered and consumers have ended. The process then ends.
+   * Releases the slice's resources. It is called after calls and requests have been drained and
+   * consumers have stopped. The process then exits.
    */
   default void stop() throws Exception {}
 
-  /** Converts all values of the slice to and from JSON. It is asked for once, before the start. */
+  /**
+   * Returns the codec that converts the slice's values to and from JSON. It is called once, before
+   * {@link #start}.
+   */
   default JsonCodec jsonCodec() {
     return JsonCodec.BUILT_IN;
   }

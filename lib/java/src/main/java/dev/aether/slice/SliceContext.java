@@ -1,34 +1,36 @@
 package dev.aether.slice;
 
-/** Everything that the platform gives to a slice. */
+/** The interface through which a slice uses the platform. */
 public interface SliceContext extends Aether {
   /**
-   * Which slice this is.
+   * The identity of a slice.
    *
-   * @param name the name under which others call it
-   * @param artifact {@code groupId:artifactId:version}
-   * @param digest the SHA-256 of its jar
+   * @param name the name that other slices use to call it
+   * @param artifact the coordinates, as {@code groupId:artifactId:version}
+   * @param digest the SHA-256 of the slice's jar
    */
   record Identity(String name, String artifact, String digest) {}
 
-  /** Which slice this is. */
+  /** Returns the identity of this slice. */
   Identity identity();
 
-  /** The slice's {@code config} in the blueprint, as a record or as {@code Map.class}. */
+  /** Returns the slice's {@code config} from the blueprint, as a record or a {@code Map}. */
   <T> T configuration(Class<T> type);
 
   /**
-   * Lets other slices call the methods of an interface, as {@link SliceInvoker} describes them.
-   * Each call runs on a thread of a pool and may block. To give the caller a reason, throw a {@link
-   * CallException}; of other exceptions it learns only that the method has failed.
+   * Lets other slices call the methods of an interface, which must follow the rules in {@link
+   * SliceInvoker}. Each call runs on a pooled thread and may block. Throw a {@link CallException}
+   * to send the caller an error message. For other exceptions, the caller learns only that the
+   * method failed.
    *
-   * @throws IllegalArgumentException when a method has several parameters, or its name is taken
+   * @throws IllegalArgumentException if a method has several parameters, or its name is already
+   *     exported
    */
   <T> void export(Class<T> type, T implementation);
 
-  /** Registers routes; the blueprint requires {@code http-routing}. */
+  /** Returns the slice's route registry. The blueprint must require {@code http-routing}. */
   HttpRouting http();
 
-  /** Counters and gauges for the node's {@code /metrics}. */
+  /** Returns the counters and gauges that the node publishes at {@code /metrics}. */
   Metrics metrics();
 }

@@ -9,7 +9,7 @@ import java.lang.reflect.Constructor;
 public final class SliceHost {
   private SliceHost() {}
 
-  /** Runs the slice whose class is the first argument, until the process is asked to end. */
+  /** Runs the slice class named by the first argument, until the process is told to stop. */
   public static void main(String[] args) {
     if (args.length == 0 || System.getenv("AETHER_URL") == null || System.getenv("PORT") == null) {
       System.err.println("A slice must be started by Aether. Run it with: aether slice dev");
@@ -21,7 +21,7 @@ public final class SliceHost {
       System.err.println(refused.getMessage());
       System.exit(1);
     } catch (Exception | LinkageError failure) {
-      // Threads that the slice has started would keep the process alive.
+      // Exit explicitly, because threads that the slice started would keep the process alive.
       failure.printStackTrace();
       System.exit(1);
     }

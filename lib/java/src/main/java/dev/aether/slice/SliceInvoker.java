@@ -4,18 +4,18 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Calls the methods of slices. A name means the slice of the own blueprint, then a service of the
- * platform, then a slice of another blueprint in the same environment; {@code shop/inventory} is
- * exactly that one.
+ * Calls the methods of slices. A name is resolved in this order: a slice in the caller's blueprint,
+ * a platform service, then a slice of another blueprint in the same environment. A qualified name
+ * such as {@code shop/inventory} selects the blueprint explicitly.
  */
 public interface SliceInvoker {
-  /** How long a call waits unless it is told otherwise. */
+  /** The timeout of calls that do not specify one. */
   Duration DEFAULT_TIMEOUT = Duration.ofSeconds(10);
 
   /**
-   * The methods of a slice behind a plain interface. Each has at most one parameter. It returns a
-   * {@code CompletableFuture}, or any other type, in which case it waits and throws {@link
-   * CallException}. Default methods run in the caller.
+   * Returns a proxy that calls a slice through a plain interface. Each method takes at most one
+   * parameter. A method that returns a {@code CompletableFuture} is asynchronous. Any other method
+   * blocks, and throws {@link CallException} on failure. Default methods run in the caller.
    *
    * <pre>{@code
    * interface Inventory {
@@ -27,9 +27,14 @@ public interface SliceInvoker {
     return service(name, type, DEFAULT_TIMEOUT);
   }
 
-  /** The same with another timeout. No call waits beyond the {@link Deadline} of its own caller. */
+  /**
+   * Returns a proxy like {@link #service(String, Class)}, with a custom timeout. A call never waits
+   * beyond the current {@link Deadline}.
+   */
   <T> T service(String name, Class<T> type, Duration timeout);
 
-  /** One call without an interface. {@code input} is null for a method that takes none. */
+  /**
+   * Makes one call without an interface. {@code input} is null for a method without a parameter.
+   */
   <R> CompletableFuture<R> invoke(String service, String method, Object input, Class<R> resultType);
 }

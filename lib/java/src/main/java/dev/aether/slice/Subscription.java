@@ -1,8 +1,8 @@
 package dev.aether.slice;
 
-/** A running consumer. It ends by itself when its slice stops or its client is closed. */
+/** A running consumer. It stops automatically when its slice stops or its client is closed. */
 public interface Subscription extends AutoCloseable {
-  /** Takes no more messages, and waits a few seconds for those that it has. */
+  /** Stops receiving messages, and waits a few seconds for received messages to be handled. */
   @Override
   void close();
 }

@@ -4,29 +4,34 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A topic: each subscription gets every message that is published after it was created.
+ * A publish-subscribe topic. Each subscription receives every message that is published after the
+ * subscription was created.
  *
- * @param <T> the type of its values
+ * @param <T> the value type
  */
 public interface Topic<T> {
-  /** Complete when a majority of the nodes has the message on disk. */
+  /** Publishes a message. The future completes when a majority of the nodes have it on disk. */
   default CompletableFuture<Void> publish(T value) {
     return publish(value, Map.of());
   }
 
-  /** The same with headers. */
+  /** Publishes a message with headers, like {@link #publish(Object)}. */
   CompletableFuture<Void> publish(T value, Map<String, String> headers);
 
-  /** A subscription of this instance alone, which ends with it. It exists when this returns. */
+  /**
+   * Creates a temporary subscription that belongs to this instance, and is deleted after the
+   * instance stops. The subscription exists when this method returns.
+   */
   Subscription subscribe(Message.Handler<T> handler);
 
-  /** A durable subscription with the default options. */
+  /** Creates or joins a durable subscription with the default options. */
   default Subscription subscribe(String name, Message.Handler<T> handler) {
     return subscribe(name, ConsumerOptions.DEFAULT, handler);
   }
 
   /**
-   * A durable subscription, whose messages are shared by all who use its name, and wait for them.
+   * Creates or joins a durable subscription. Consumers that use the same name share its messages,
+   * which are retained while no consumer is running.
    */
   Subscription subscribe(String name, ConsumerOptions options, Message.Handler<T> handler);
 }

@@ -5,7 +5,7 @@ import dev.aether.slice.ArtifactRepository;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** Runs the operations of a repository in the background. */
+/** Runs the blocking operations of an artifact store in the background. */
 record Artifacts(Platform.ArtifactStore store) implements ArtifactRepository {
   static final String SOURCE = "artifact-repo";
 

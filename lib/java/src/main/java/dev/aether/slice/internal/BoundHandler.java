@@ -6,7 +6,7 @@ import dev.aether.slice.Route;
 import dev.aether.slice.RouteFilter;
 import java.util.List;
 
-/** The handler of a route, with its binding and its own filters. */
+/** A route handler with its binding and its route-specific filters. */
 public record BoundHandler<I>(
     List<RouteFilter> filters, Binding<? extends I> binding, Route.Handler<I> handler)
     implements Route.Handler<Request> {

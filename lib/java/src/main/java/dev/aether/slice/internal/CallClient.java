@@ -11,11 +11,11 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
 /**
- * Makes the calls of an instance: straight to another instance on this machine, so that neither a
- * busy node nor its restart disturbs them; all others through the node.
+ * Sends an instance's outgoing calls. Calls to instances on the same machine are direct, so that a
+ * busy or restarting node does not affect them. All other calls go through the node.
  */
 final class CallClient {
-  /** A restarted node listens again after less than a second. */
+  /** Retry delay. It is short because a restarted node listens again in less than a second. */
   private static final int RETRY_MS = 50;
 
   private static final int PAUSE_MS_MAX = 1_000;
@@ -34,7 +34,10 @@ final class CallClient {
     this.node = node;
   }
 
-  /** {@code listener} runs whenever the node is back, and may have forgotten this instance. */
+  /**
+   * Sets a listener that runs after each reconnection, since a restarted node may have lost this
+   * instance's state.
+   */
   void onReconnect(Runnable listener) {
     reconnected = listener;
     start();
@@ -87,7 +90,10 @@ final class CallClient {
     }
   }
 
-  /** The index of the less loaded of two at random, which avoids a rush to the idlest one. */
+  /**
+   * Returns the index of the less loaded of two randomly chosen links. Always choosing the least
+   * loaded link would send every caller to the same instance.
+   */
   private static int lessLoaded(List<Link> links) {
     int first = ThreadLocalRandom.current().nextInt(links.size());
     int second = (first + 1) % links.size();
@@ -116,7 +122,10 @@ final class CallClient {
     }
   }
 
-  /** Reconnects without waiting for a call, since the node reports which instances there are. */
+  /**
+   * Keeps a connection to the node open even when there are no calls, because the node uses it to
+   * report the local instances.
+   */
   private void stayConnected() {
     int pauseMs = RETRY_MS;
     while (!isClosed) {

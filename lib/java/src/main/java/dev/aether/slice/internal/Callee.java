@@ -15,9 +15,11 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/** The exported methods of one slice, as its callers reach them: from JSON to JSON. */
+/** Dispatches calls to the exported methods of one slice. Inputs and results are JSON. */
 public final class Callee {
-  /** Each call under way takes some kilobytes. More would only wait for each other. */
+  /**
+   * Limit on concurrent calls. Each call takes a few kilobytes, and more calls would only queue.
+   */
   private static final int UNDER_WAY_MAX = 4_096;
 
   private record Export(Signature signature, Object target, boolean isIdempotent) {}
@@ -45,7 +47,7 @@ public final class Callee {
     }
   }
 
-  /** The annotation may be on the interface or on its implementation. */
+  /** Reports whether the interface method or its implementation is marked {@link Idempotent}. */
   private static boolean isIdempotent(Method method, Object target) {
     try {
       Method own = target.getClass().getMethod(method.getName(), method.getParameterTypes());
@@ -60,7 +62,7 @@ public final class Callee {
     return exports.keySet().stream().filter(method -> exports.get(method).isIdempotent()).toList();
   }
 
-  /** For callers that have no timer of their own. */
+  /** Runs a method and enforces the deadline, for callers that have no timer of their own. */
   public CompletableFuture<Outcome> callInTime(String method, byte[] input, long endNanos) {
     var answered = new CompletableFuture<Outcome>();
     call(method, input, endNanos, it -> answered.complete(it.asOf(endNanos)));

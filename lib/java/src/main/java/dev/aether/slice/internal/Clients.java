@@ -62,7 +62,7 @@ public class Clients implements AetherClient {
     return new TypedStream<>(new Destination<>(messaging, json, "stream", name, type));
   }
 
-  /** Returns when the messages that are being handled are done. */
+  /** Stops all consumers, and waits up to the drain time for messages in progress. */
   public void endConsumers() {
     messaging.endConsumers();
   }

@@ -13,14 +13,14 @@ import java.nio.channels.SocketChannel;
 
 /** A TCP connection with buffered streams. */
 final class Connection implements AutoCloseable {
-  /** On one machine it takes a millisecond, elsewhere some round trips. */
+  /** Connect timeout. Connecting takes a millisecond locally, and a few round trips remotely. */
   private static final int CONNECT_MS = 5_000;
 
   final InputStream in;
   final OutputStream out;
   private final Socket socket;
 
-  /** Below the TLS, if there is any. */
+  /** The raw TCP socket beneath {@code socket}. Without TLS, both are the same object. */
   private final Socket plain;
 
   Connection(Socket plain, Socket socket) throws IOException {
@@ -31,7 +31,10 @@ final class Connection implements AutoCloseable {
     this.out = new BufferedOutputStream(socket.getOutputStream());
   }
 
-  /** {@code isOwnNode}: the certificate is not checked, as it is for the names that clients use. */
+  /**
+   * Opens a connection. If {@code isOwnNode} is true, the certificate of a loopback peer is not
+   * verified, because it is issued for the host names that external clients use.
+   */
   static Connection open(URI url, boolean isOwnNode) throws IOException {
     boolean isSecure = "https".equals(url.getScheme()) || "rediss".equals(url.getScheme());
     int port = url.getPort() >= 0 ? url.getPort() : isSecure ? 443 : 80;
@@ -46,12 +49,12 @@ final class Connection implements AutoCloseable {
     }
   }
 
-  /** How long each read may wait; zero for ever. */
+  /** Sets the timeout of each read. Zero means no timeout. */
   void readTimeout(int ms) throws IOException {
     socket.setSoTimeout(ms);
   }
 
-  /** Whether an idle connection of {@link #open} is still there. It never waits. */
+  /** Reports, without blocking, whether an idle connection from {@link #open} is still alive. */
   boolean isUsable() {
     SocketChannel channel = plain.getChannel();
     try {
@@ -64,7 +67,7 @@ final class Connection implements AutoCloseable {
     }
   }
 
-  /** Lets the other side read all that was sent, although it is still sending. */
+  /** Closes only the output, so that a peer that is still sending can read all that was sent. */
   void shutdownOutput() throws IOException {
     plain.shutdownOutput();
   }
@@ -74,7 +77,7 @@ final class Connection implements AutoCloseable {
     try {
       plain.close();
     } catch (IOException ignored) {
-      // It is of no use either way.
+      // The connection is unusable whether or not closing succeeded.
     }
   }
 }

@@ -12,23 +12,26 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
-/** Receives messages, handles them, and acknowledges them or has them come again. */
+/** Receives and handles messages, then acknowledges them or requests their redelivery. */
 final class ConsumerLoop {
-  /** A receive that is cut off would hold its messages back, so ending waits for it. */
+  /**
+   * Long-poll duration. Shutdown waits for a pending poll, because aborting it would delay the
+   * messages that it received.
+   */
   private static final Duration POLL = Duration.ofSeconds(1);
 
-  /** After this the messages of an instance that has died go to another one. */
+  /** Time after which unacknowledged messages, such as a crashed instance's, are redelivered. */
   private static final int ACK_TIMEOUT_MS = 30_000;
 
   private static final int RETRY_MS = 500;
 
-  /** What is consumed. */
+  /** The kind of source that is consumed. */
   enum Mode {
-    /** A queue or durable subscription: each message succeeds or fails by itself. */
+    /** A queue or durable subscription. Each message succeeds or fails independently. */
     SHARED,
-    /** The same, for a subscription that the service deletes when nobody receives any more. */
+    /** Like {@link #SHARED}, but the service deletes the subscription when it has no receivers. */
     TEMPORARY,
-    /** A group of a stream: a failure holds back the messages after it. */
+    /** A consumer group of a stream. A failed message blocks the messages after it. */
     ORDERED
   }
 
@@ -148,7 +151,7 @@ final class ConsumerLoop {
     }
   }
 
-  /** Null when the message was handled. */
+  /** Handles a message. Returns the error text, or null on success. */
   private String errorOf(Messaging.Received message) {
     try {
       work.handle(message);
@@ -158,7 +161,7 @@ final class ConsumerLoop {
       Log.failure("the consumer of " + path, failure);
       return failure.toString();
     } finally {
-      // An interrupt that a handler leaves behind would close the next connection.
+      // Clear any interrupt that the handler left, because it would close the next connection.
       Thread.interrupted();
     }
   }

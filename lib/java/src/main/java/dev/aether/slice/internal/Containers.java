@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** The collections and maps that JSON is read into. */
+/** Creates the collections and maps that JSON is deserialized into. */
 final class Containers {
   private static final List<Class<?>> CLASSES =
       List.of(
@@ -25,7 +25,7 @@ final class Containers {
 
   private Containers() {}
 
-  /** The class that is made for a declared collection or map; null when there is none. */
+  /** Returns the implementation of a declared collection or map type, or null if unsupported. */
   static Class<?> classFor(Class<?> declared) {
     for (Class<?> made : CLASSES) {
       if (declared.isAssignableFrom(made)) {
@@ -35,7 +35,7 @@ final class Containers {
     return null;
   }
 
-  /** Whether it compares its items or keys, and so takes no null. */
+  /** Reports whether the class sorts its items or keys, and so does not accept null. */
   static boolean isSorted(Class<?> made) {
     return made != ArrayList.class && made != LinkedHashSet.class && made != LinkedHashMap.class;
   }

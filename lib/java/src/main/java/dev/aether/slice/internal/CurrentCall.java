@@ -3,9 +3,12 @@ package dev.aether.slice.internal;
 import java.time.Duration;
 import java.util.Optional;
 
-/** The call that a thread works for. Work that outlasts the answer has none. */
+/**
+ * The incoming call that a thread is handling. Work that continues after the response has no
+ * current call.
+ */
 public final class CurrentCall {
-  /** Longer timeouts count as this one, 24 days, as in the protocol. */
+  /** The protocol's maximum timeout, about 24 days. Longer timeouts are reduced to it. */
   private static final Duration TIMEOUT_MAX = Duration.ofMillis(Integer.MAX_VALUE);
 
   private static final ThreadLocal<CurrentCall> CURRENT = new ThreadLocal<>();
@@ -17,7 +20,7 @@ public final class CurrentCall {
     this.endNanos = endNanos;
   }
 
-  /** Null when there is none. */
+  /** Returns the current thread's call, or null if there is none. */
   static CurrentCall get() {
     CurrentCall call = CURRENT.get();
     return call == null || call.isAnswered ? null : call;
@@ -27,7 +30,10 @@ public final class CurrentCall {
     return Optional.ofNullable(get()).map(it -> Duration.ofMillis(Threads.msUntil(it.endNanos)));
   }
 
-  /** When a wait that begins now has to end, by {@link System#nanoTime}. */
+  /**
+   * Returns the {@link System#nanoTime} deadline of a wait that starts now. It is never later than
+   * the current call's deadline.
+   */
   static long endOf(Duration timeout) {
     long own =
         System.nanoTime() + (timeout.compareTo(TIMEOUT_MAX) > 0 ? TIMEOUT_MAX : timeout).toNanos();

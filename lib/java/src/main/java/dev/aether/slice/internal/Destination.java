@@ -14,7 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 
-/** What queues, topics and streams have in common: a path, and typed values. */
+/** The logic shared by queues, topics and streams: a request path and typed values. */
 final class Destination<T> {
   private static final Pattern NAME = Pattern.compile("[A-Za-z0-9._-]{1,200}");
 
@@ -46,12 +46,12 @@ final class Destination<T> {
     return new Messaging.Sent(text, key, Map.copyOf(headers));
   }
 
-  /** The answer to a request, which has a type of its own. */
+  /** Serializes the reply to a request. Its type may differ from the destination's value type. */
   Messaging.Sent reply(Object value) {
     return new Messaging.Sent(new String(json.write(value), UTF_8), null, Map.of());
   }
 
-  /** Asks in the background; {@code action} is below the path. */
+  /** Sends a request in the background. {@code action} is appended to the destination's path. */
   <R> CompletableFuture<R> ask(
       String action, Map<String, Object> request, Function<Messaging.Answer, R> read) {
     return Threads.async(source, () -> read.apply(messaging.ask(path + action, request)));
@@ -81,7 +81,7 @@ final class Destination<T> {
     return text == null ? null : json.stored(source, text.getBytes(UTF_8), valueType);
   }
 
-  /** Starts a consumer at {@code consumer} below the path. */
+  /** Starts a consumer. {@code consumer} is appended to the destination's path. */
   Subscription consume(
       String consumer,
       ConsumerLoop.Mode mode,

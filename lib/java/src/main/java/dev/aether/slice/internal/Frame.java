@@ -11,9 +11,9 @@ import java.nio.ByteBuffer;
 /**
  * A frame of the call protocol, version 1.
  *
- * @param number chosen by the caller; the answer repeats it
- * @param detail of a call, for how many milliseconds the caller waits; of an answer, 1 when the
- *     call may be repeated
+ * @param number the call ID, which the caller chooses and the response repeats
+ * @param detail in a call, the caller's timeout in milliseconds; in a response, 1 if the call may
+ *     be retried
  */
 record Frame(int kind, long number, long detail, String name, byte[] body) {
   static final int CALL = 1;

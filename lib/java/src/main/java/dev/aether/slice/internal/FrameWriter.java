@@ -4,9 +4,9 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Sends frames without making their senders wait for a slow receiver. */
+/** Sends frames without blocking their senders on a slow receiver. */
 final class FrameWriter {
-  /** What the buffers of a socket take at once, many times over. */
+  /** Size limit for direct writes. It is far below a socket's buffer size, so they do not block. */
   private static final int DIRECT_BYTES_MAX = 1_024;
 
   private final Connection connection;
@@ -23,8 +23,8 @@ final class FrameWriter {
   }
 
   /**
-   * A small frame that {@code isAlone} is written by this thread, which saves waking another one.
-   * Otherwise frames gather, and leave with one write.
+   * Sends a frame. If {@code isAlone} is true, the calling thread writes a small frame directly,
+   * which avoids waking another thread. Otherwise frames are queued and written in batches.
    */
   void send(Frame frame, boolean isAlone) {
     byte[] bytes = frame.encode();
@@ -72,7 +72,7 @@ final class FrameWriter {
       }
       connection.out.flush();
     } catch (IOException lost) {
-      // The reader of the connection notices, and ends the calls under way.
+      // Closing makes the connection's reader fail the calls in progress.
       connection.close();
     }
   }

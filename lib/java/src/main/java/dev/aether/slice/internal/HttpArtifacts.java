@@ -9,12 +9,12 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * A repository of the node. Files travel by Maven's protocol, which has no limit of size.
+ * A repository on the node. Files are transferred with Maven's protocol, which has no size limit.
  *
- * @param repository null for the usual ones
+ * @param repository the repository name, or null for the default repositories
  */
 record HttpArtifacts(NodePlatform platform, String repository) implements Platform.ArtifactStore {
-  /** A proxy repository may have to fetch the file first. */
+  /** Transfer timeout. It is long because a proxy repository may have to fetch the file first. */
   private static final Duration TRANSFER = Duration.ofMinutes(2);
 
   @Override

@@ -9,9 +9,9 @@ import java.io.OutputStream;
 import java.net.ProtocolException;
 import java.util.List;
 
-/** The body of an HTTP message, which ends where its length or its last chunk says. */
+/** The body of an HTTP message, delimited by its Content-Length or by chunked encoding. */
 final class HttpBody extends InputStream {
-  /** A size with some extensions, or a trailer. */
+  /** Length limit for a chunk size line, including its extensions, or a trailer line. */
   private static final int LINE_LENGTH_MAX = 4_096;
 
   private final InputStream in;
@@ -23,7 +23,7 @@ final class HttpBody extends InputStream {
     this.in = in;
     List<String> coding = head.headers().getOrDefault("transfer-encoding", List.of());
     List<String> length = head.headers().getOrDefault("content-length", List.of());
-    // Whoever has passed it on may have taken the other one for the length.
+    // With several length headers, a proxy may have used a different one (request smuggling).
     if (coding.size() + length.size() > 1) {
       throw new ProtocolException("the length of the body is ambiguous");
     }
@@ -80,12 +80,12 @@ final class HttpBody extends InputStream {
         return Long.parseLong(text, radix);
       }
     } catch (NumberFormatException malformed) {
-      // Refused below.
+      // Fall through to the error below.
     }
     throw new ProtocolException("the length of the body is not a number");
   }
 
-  /** Sends what is written as chunks. Closing it does nothing. */
+  /** Returns a stream that writes its data to {@code out} as chunks. Closing it does nothing. */
   static OutputStream chunked(OutputStream out) {
     return new OutputStream() {
       @Override

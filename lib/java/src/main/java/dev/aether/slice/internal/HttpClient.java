@@ -15,16 +15,17 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Requests to a node or service, which may restart at any time. The JDK's clients are not used: one
- * repeats writes whose outcome is unknown, the other is slow to load, and neither can upgrade.
+ * An HTTP client for a node or service that may restart at any time. The JDK's clients are
+ * unsuitable: {@code HttpURLConnection} retries writes whose outcome is unknown, {@code
+ * java.net.http} is slow to load, and neither can upgrade a connection to a custom protocol.
  */
 final class HttpClient {
-  /** A node that restarts is back after a second or two. */
+  /** Default request timeout. It covers a node restart, which takes a second or two. */
   static final Duration WAIT = Duration.ofSeconds(10);
 
   private static final int RETRY_MS = 50;
 
-  /** A request; {@code source} names it in exceptions. */
+  /** A request. {@code source} names its target in exceptions. */
   record Ask(String source, String method, String path, Map<String, String> headers, byte[] body) {
     Ask(String source, String method, String path, byte[] body) {
       this(source, method, path, Map.of(), body);
@@ -33,7 +34,7 @@ final class HttpClient {
 
   /** A complete response. */
   record Answer(int status, HttpHead head, byte[] body) {
-    /** The exception for an answer that was not expected. */
+    /** Returns the exception for an unexpected response. */
     CallException failure(String source) {
       Map<?, ?> problem = problem();
       CallException.Kind byStatus =
@@ -61,7 +62,7 @@ final class HttpClient {
     }
   }
 
-  /** A connection with the head of its response, after which the new protocol begins on 101. */
+  /** The response to an upgrade request. With status 101, the connection uses the new protocol. */
   record Upgrade(Connection connection, int status, HttpHead head) {}
 
   private final URI url;
@@ -79,7 +80,7 @@ final class HttpClient {
     HttpHead.checkHeader("Authorization", this.token);
   }
 
-  /** Percent-encodes a part of a path or query. */
+  /** Percent-encodes a path segment or query value. */
   static String encode(String text) {
     return URLEncoder.encode(text, UTF_8).replace("+", "%20");
   }
@@ -88,7 +89,10 @@ final class HttpClient {
     return ask(ask, CurrentCall.endOf(WAIT));
   }
 
-  /** Only what was not sent, was answered with 503, or only reads is sent again. */
+  /**
+   * Sends a request. Retries until the deadline, but only if the request was not sent, received
+   * status 503, or is a GET.
+   */
   Answer ask(Ask ask, long endNanos) {
     while (true) {
       boolean isLastTry = Threads.msUntil(endNanos) <= RETRY_MS;
@@ -140,7 +144,7 @@ final class HttpClient {
     return new Answer(status, head, body);
   }
 
-  /** Asks for frames. The connection is closed unless the status is 101. */
+  /** Requests an upgrade to the call protocol. Closes the connection unless the status is 101. */
   Upgrade upgrade(String method, String path) throws IOException {
     Connection connection = Connection.open(url, isOwnNode);
     try {

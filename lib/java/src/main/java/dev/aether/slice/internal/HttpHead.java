@@ -14,10 +14,10 @@ import java.util.Map;
  * The first line and the headers of an HTTP/1.1 message (RFC 9112).
  *
  * @param line the three parts of the first line
- * @param headers by their names in lowercase
+ * @param headers the header values by lowercase name
  */
 public record HttpHead(List<String> line, Map<String, List<String>> headers) {
-  /** Twice what the router lets through. */
+  /** Size limit for the first line and headers: well above the routing service's limit. */
   private static final int BYTES_MAX = 128 << 10;
 
   static HttpHead read(InputStream in) throws IOException {
@@ -40,7 +40,7 @@ public record HttpHead(List<String> line, Map<String, List<String>> headers) {
     return new HttpHead(List.of(parts[0], parts[1], parts.length > 2 ? parts[2] : ""), headers);
   }
 
-  /** Without its end. */
+  /** Reads a line, and returns it without its line terminator. */
   static String readLine(InputStream in, int lengthMax) throws IOException {
     var line = new StringBuilder();
     for (int next = in.read(); next != '\n'; next = in.read()) {
@@ -56,7 +56,7 @@ public record HttpHead(List<String> line, Map<String, List<String>> headers) {
     return line.substring(0, end > 0 && line.charAt(end - 1) == '\r' ? end - 1 : end);
   }
 
-  /** Null when there is none. */
+  /** Returns the first value of a header, or null if it is absent. */
   String header(String lowercaseName) {
     List<String> values = headers.get(lowercaseName);
     return values == null ? null : values.get(0);
@@ -66,7 +66,7 @@ public record HttpHead(List<String> line, Map<String, List<String>> headers) {
     return "close".equalsIgnoreCase(header("connection")) || line.contains("HTTP/1.0");
   }
 
-  /** Refuses what would end the header early, or cannot be sent. */
+  /** Rejects characters that would terminate the header early, or that cannot be encoded. */
   public static void checkHeader(String name, String value) {
     boolean isValid = isToken(name);
     for (char next : value.toCharArray()) {

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** A durable map of the node. */
+/** A durable map that is accessed through the node's HTTP API. */
 final class HttpMap implements Platform.MapStore {
   private final HttpClient node;
   private final String source;
@@ -45,7 +45,7 @@ final class HttpMap implements Platform.MapStore {
     if (answer.status() != 200) {
       throw answer.failure(source);
     }
-    // The parser's own tree, since binding to Object would round decimal numbers.
+    // Use the raw parse tree, because binding to Object would round decimal numbers.
     var listed = (Map<?, ?>) JsonParser.parse(new String(answer.body(), UTF_8));
     var entries = new ArrayList<DurableMap.Entry<byte[]>>();
     for (Object each : (List<?>) listed.get("entries")) {
@@ -57,7 +57,7 @@ final class HttpMap implements Platform.MapStore {
     return new Page(entries, (String) listed.get("next"));
   }
 
-  /** Empty for the status {@code absence}. */
+  /** Sends a request for one key. Returns empty if the response has the status {@code absence}. */
   private Optional<HttpClient.Answer> ask(
       String method, String key, String condition, byte[] value, int absence) {
     Map<String, String> headers = Map.of();

@@ -12,15 +12,18 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 
-/** Writes responses in HTTP/1.1. */
+/** Writes HTTP/1.1 responses. */
 final class HttpReply {
-  /** The server decides on these, whatever a handler says. */
+  /** Headers that only the server sets. A handler's values for them are ignored. */
   private static final Set<String> FRAMING =
       Set.of("content-length", "transfer-encoding", "connection");
 
   private HttpReply() {}
 
-  /** When the writer of a body fails this throws, so that the client sees it cut off. */
+  /**
+   * Writes a response. Throws if the body writer fails, so that the client sees a truncated
+   * response.
+   */
   static void write(OutputStream out, Response response, boolean isHead, boolean isLast)
       throws IOException {
     boolean hasBody = response.status() != 204 && response.status() != 304;

@@ -18,17 +18,21 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * The port of a slice: requests, calls over HTTP, and connections that go on in frames. The JDK's
- * server cannot upgrade a connection. Each connection has a thread, on which its handlers run.
+ * A slice's server, which accepts HTTP requests, calls over HTTP, and upgrades to the call
+ * protocol. The JDK's server cannot upgrade a connection. Each connection has its own thread, which
+ * runs its handlers.
  */
 final class HttpServer {
-  /** Each takes a thread and about 100 KB. The router has one for each request under way. */
+  /**
+   * Connection limit. Each connection takes a thread and about 100 KB, and the routing service uses
+   * one connection per request in progress.
+   */
   private static final int CONNECTIONS_MAX = 2_048;
 
-  /** Longer than the router and the node keep an idle connection. */
+  /** Idle timeout. It is longer than the idle timeouts of the routing service and the node. */
   private static final int IDLE_MS = 300_000;
 
-  /** How long, and how much of it, a client may go on sending a body that nobody has read. */
+  /** Time and size limits for discarding an unread request body before the connection closes. */
   private static final int LINGER_MS = 1_000;
 
   private static final int LINGER_BYTES_MAX = 16 << 20;
@@ -47,7 +51,7 @@ final class HttpServer {
     listener.bind(address, CONNECTIONS_MAX);
   }
 
-  /** Accepts connections until {@link #close}. */
+  /** Accepts connections until {@link #close} is called. */
   void run() {
     while (!listener.isClosed()) {
       try {
@@ -59,13 +63,13 @@ final class HttpServer {
           refuse(connection);
         }
       } catch (IOException failure) {
-        // Closed, or out of file descriptors for now.
+        // The listener is closed, or the process is temporarily out of file descriptors.
         Threads.sleep(10);
       }
     }
   }
 
-  /** Takes no more connections, and waits for what is under way. */
+  /** Stops accepting connections, and waits until the deadline for requests in progress. */
   void close(long endNanos) throws IOException {
     listener.close();
     links.forEach(ServedLink::leave);
@@ -97,13 +101,13 @@ final class HttpServer {
       connection.readTimeout(LINGER_MS);
       connection.in.skipNBytes(LINGER_BYTES_MAX);
     } catch (IOException ended) {
-      // The client has gone, which is how most connections end.
+      // The client disconnected, which is how most connections close.
     } finally {
       places.release();
     }
   }
 
-  /** Whether the connection can take another request. */
+  /** Serves one request, and reports whether the connection can be reused. */
   private boolean serve(Connection connection, HttpHead head) throws IOException {
     underWay.incrementAndGet();
     try {

@@ -4,16 +4,19 @@ import java.util.Deque;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.TimeUnit;
 
-/** Keeps connections between requests. There are at most as many as were in use at once. */
+/** A pool of idle connections. Its size never exceeds the peak number of connections in use. */
 final class IdleConnections {
-  /** Servers close idle connections after a while, and a request that meets this is lost. */
+  /**
+   * Idle time limit. Servers close idle connections eventually, and a request that races with the
+   * close is lost.
+   */
   private static final long IDLE_NANOS_MAX = TimeUnit.SECONDS.toNanos(4);
 
   private record Idle(Connection connection, long sinceNanos) {}
 
   private final Deque<Idle> idle = new ConcurrentLinkedDeque<>();
 
-  /** Null when there is none. */
+  /** Removes and returns a usable connection, or returns null if there is none. */
   Connection take() {
     for (Idle next = idle.pollFirst(); next != null; next = idle.pollFirst()) {
       if (System.nanoTime() - next.sinceNanos() < IDLE_NANOS_MAX && next.connection().isUsable()) {

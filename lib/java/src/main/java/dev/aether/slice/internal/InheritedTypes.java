@@ -10,8 +10,8 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * The types of the methods that an interface inherits from generic ones. A codec gets them without
- * type variables, since it does not know the interface.
+ * Resolves type variables in the methods that an interface inherits from generic interfaces. A
+ * codec needs resolved types, because it has no access to the interface.
  */
 final class InheritedTypes {
   private final Map<Type, Type> arguments = new HashMap<>();
@@ -33,7 +33,7 @@ final class InheritedTypes {
     }
   }
 
-  /** Returns {@code type} itself if it names no inherited type variable. */
+  /** Substitutes inherited type variables. Returns {@code type} itself if it contains none. */
   Type resolve(Type type) {
     if (type instanceof ParameterizedType generic) {
       List<Type> given = List.of(generic.getActualTypeArguments());

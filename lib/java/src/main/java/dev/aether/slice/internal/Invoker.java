@@ -54,7 +54,10 @@ final class Invoker implements SliceInvoker {
     return start(call, bytes -> json.read(bytes, resultType));
   }
 
-  /** {@link InvocationHandler#invokeDefault} refuses interfaces that are not public. */
+  /**
+   * Runs a default method. {@link InvocationHandler#invokeDefault} is not used because it rejects
+   * interfaces that are not public.
+   */
   private static Object runDefault(Object proxy, Method method, Object[] args) throws Throwable {
     Class<?> owner = method.getDeclaringClass();
     return MethodHandles.privateLookupIn(owner, MethodHandles.lookup())

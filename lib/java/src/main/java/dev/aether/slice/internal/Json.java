@@ -4,9 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.lang.reflect.Type;
 
-/** Converts between JSON and Java values. Bad input is an {@link IllegalArgumentException}. */
+/** Converts between JSON and Java values. Invalid input throws {@link IllegalArgumentException}. */
 public final class Json {
-  /** Deeper values are circular or hostile, and would overflow the stack. */
+  /** Nesting limit. Deeper values are circular or malicious, and would overflow the stack. */
   static final int DEPTH_MAX = 256;
 
   private Json() {}
@@ -19,7 +19,7 @@ public final class Json {
     return text(value).getBytes(UTF_8);
   }
 
-  /** No bytes stand for null. */
+  /** Parses JSON as the given type. Empty input is read as null. */
   public static Object read(byte[] json, Type type) {
     Object tree = json.length == 0 ? null : JsonParser.parse(new String(json, UTF_8));
     return JsonBinder.STRICT.bind(tree, type, "");
@@ -29,13 +29,14 @@ public final class Json {
     return cast(type, read(json, (Type) type));
   }
 
-  /** Converts a value as if it had been sent. */
+  /** Converts a value to another type by serializing and deserializing it. */
   public static <T> T convert(Object value, Class<T> type) {
     return read(bytes(value), type);
   }
 
   /**
-   * {@link Class#cast} refuses every value of a primitive type, which would be hard to understand.
+   * Casts a value, with a clear error for primitive types. {@link Class#cast} rejects every value
+   * for such a type with a confusing message.
    */
   static <T> T cast(Class<T> type, Object value) {
     if (type.isPrimitive()) {

@@ -19,16 +19,17 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * Makes Java values of what {@link JsonParser} gives. Messages begin with the path of the field.
+ * Converts the output of {@link JsonParser} into typed Java values. Error messages begin with the
+ * field path.
  */
 final class JsonBinder {
-  /** For JSON, where "7" is no number and 7 no string. */
+  /** The binder for JSON, which never converts between strings and numbers. */
   static final JsonBinder STRICT = new JsonBinder(false, Map.of());
 
-  /** For the parameters of a URL, which are all strings. */
+  /** The binder for URL parameters, which parses numbers and booleans from strings. */
   static final JsonBinder TEXTS = new JsonBinder(true, Map.of());
 
-  /** The argument of a type variable, with the binder in whose scope it was written. */
+  /** The type argument of a type variable, with the binder for the scope that declared it. */
   record Argument(Type type, JsonBinder scope) {}
 
   private final boolean isText;
@@ -39,7 +40,7 @@ final class JsonBinder {
     this.variables = variables;
   }
 
-  /** What a type variable or wildcard stands for here. Other types stand for themselves. */
+  /** Resolves a type variable or wildcard in this scope. Other types resolve to themselves. */
   Argument resolve(Type type) {
     if (type instanceof WildcardType wildcard) {
       return resolve(wildcard.getUpperBounds()[0]);
@@ -61,7 +62,7 @@ final class JsonBinder {
     }
     Argument resolved = resolve(type);
     JsonBinder scope = resolved.scope();
-    // A key is text also where its type was named outside of the map.
+    // Keep the text mode: a map key is a string even if its type comes from an outer scope.
     JsonBinder binder = scope.isText == isText ? scope : new JsonBinder(isText, scope.variables);
     return binder.bindResolved(json, resolved.type(), path);
   }
@@ -247,7 +248,7 @@ final class JsonBinder {
     }
   }
 
-  /** The scope of the fields of a class, with those that it inherits. */
+  /** Returns a binder that resolves the type variables of a class's own and inherited fields. */
   JsonBinder within(Type type) {
     var inner = new JsonBinder(isText, new HashMap<>());
     inner.addArguments(type, this);

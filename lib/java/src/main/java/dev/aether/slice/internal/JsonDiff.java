@@ -10,11 +10,11 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeSet;
 
-/** Compares the JSON of a value with that of its copy, for classes that have no {@code equals}. */
+/** Compares the JSON of a value with the JSON of its copy, for classes without {@code equals}. */
 final class JsonDiff {
   private JsonDiff() {}
 
-  /** Names a field that differs; null when none does. */
+  /** Describes the first field that differs, or returns null if there is no difference. */
   static String first(byte[] original, byte[] copy) {
     return Arrays.equals(original, copy) ? null : first(treeOf(original), treeOf(copy), "");
   }
@@ -40,7 +40,10 @@ final class JsonDiff {
     return comparable(JsonParser.parse(new String(json, UTF_8)));
   }
 
-  /** Neither the order of items counts, since a list may be a set, nor the spelling of a number. */
+  /**
+   * Normalizes a JSON tree for comparison. Number formatting is ignored, and so is item order,
+   * because an array may represent a set.
+   */
   private static Object comparable(Object tree) {
     if (tree instanceof Number number) {
       return new BigDecimal(number.toString()).stripTrailingZeros();

@@ -8,7 +8,7 @@ import java.util.Map;
 
 /** Parses JSON (RFC 8259) into maps, lists, strings, booleans, null and numbers. */
 final class JsonParser {
-  /** Arithmetic on numbers with more digits, or a larger exponent, takes seconds. */
+  /** Limit on a number's digits and exponent. Arithmetic on larger numbers can take seconds. */
   private static final int DIGITS_MAX = 1_000;
 
   private final String text;
@@ -185,7 +185,9 @@ final class JsonParser {
     }
   }
 
-  /** Zero at the end, which JSON allows nowhere. */
+  /**
+   * Returns the next character. At the end of the input it returns NUL, which is never valid JSON.
+   */
   private char peek() {
     return at < text.length() ? text.charAt(at) : 0;
   }

@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 
-/** Writes Java values as JSON. Fields that are null or an empty Optional are left out. */
+/** Writes Java values as JSON. Fields that are null or an empty Optional are omitted. */
 final class JsonWriter {
   private final StringBuilder out = new StringBuilder();
   private final Function<Object, String> textOf;
@@ -21,7 +21,10 @@ final class JsonWriter {
     return write(value, it -> TextTypes.format(it));
   }
 
-  /** Entries of caches are found by this text, so its times keep the form of their classes. */
+  /**
+   * Writes a cache key. Entries are looked up by this text, so date and time values keep their
+   * {@code toString} format.
+   */
   static String writeKey(Object key) {
     return write(key, Object::toString);
   }
@@ -55,7 +58,7 @@ final class JsonWriter {
     } else if (value instanceof Enum<?> constant) {
       string(constant.name());
     } else if (value instanceof ZonedDateTime time) {
-      // JavaScript cannot read the name of a zone.
+      // Write only the offset, because JavaScript cannot parse a zone name.
       string(textOf.apply(time.toOffsetDateTime()));
     } else if (!(value instanceof Record) && TextTypes.PARSERS.containsKey(value.getClass())) {
       string(textOf.apply(value));
@@ -112,7 +115,7 @@ final class JsonWriter {
       if (point == '"' || point == '\\') {
         out.append('\\').append((char) point);
       } else if (point < ' ' || (point >= 0xd800 && point <= 0xdfff)) {
-        // UTF-8 has no bytes for half of a surrogate pair.
+        // Escape control characters and lone surrogates, which UTF-8 cannot encode.
         out.append("\\u").append(Integer.toHexString(0x10000 | point), 1, 5);
       } else {
         out.appendCodePoint(point);

@@ -10,17 +10,17 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/** The caller's side of a connection that carries frames. */
+/** The caller's side of a connection that uses the call protocol. */
 final class Link {
   static final String PROTOCOL = "aether-call/1";
 
-  /** As the protocol says. */
+  /** The protocol's limit on calls in progress per connection. */
   private static final int CALLS_MAX = 8_192;
 
-  /** Several of the largest inputs. */
+  /** Limit on unsent bytes. It has room for several inputs of the maximum size. */
   static final long QUEUED_BYTES_MAX = 16 << 20;
 
-  /** How exactly timeouts are kept. One timer for all calls is cheaper than one for each. */
+  /** Interval between timeout checks. One timer for all calls is cheaper than a timer per call. */
   private static final int SWEEP_MS = 20;
 
   private record Waiting(String name, long endNanos, Consumer<Outcome> answer) {}
@@ -42,7 +42,7 @@ final class Link {
     }
   }
 
-  /** False when the other side is about to end, or is gone. */
+  /** Reports whether the link accepts calls. It does not once the peer is stopping or gone. */
   boolean isOpen() {
     return isOpen;
   }
@@ -51,7 +51,7 @@ final class Link {
     return waiting.size();
   }
 
-  /** False when the link is no longer open; then {@code answer} is not called. */
+  /** Sends a call. Returns false without calling {@code answer} if the link is closed. */
   boolean call(String name, byte[] input, long endNanos, Consumer<Outcome> answer) {
     if (waiting.size() >= CALLS_MAX || writer.queuedBytes() > QUEUED_BYTES_MAX) {
       answer.accept(Outcome.unsent(CallException.Kind.OVERLOADED, "too many calls are waiting"));
@@ -73,7 +73,9 @@ final class Link {
     return true;
   }
 
-  /** Reads until the connection ends. {@code ports} gets the bodies of those frames. */
+  /**
+   * Reads frames until the connection closes. Passes the bodies of PORTS frames to {@code ports}.
+   */
   void run(Consumer<byte[]> ports) {
     try (connection) {
       while (true) {
@@ -86,7 +88,7 @@ final class Link {
         }
       }
     } catch (IOException lost) {
-      // The calls under way learn of it below.
+      // The finally block fails the pending calls.
     } finally {
       finish();
       String reason = "the connection to the called slice was lost";
@@ -98,7 +100,7 @@ final class Link {
     }
   }
 
-  /** Makes no more calls. The connection is closed when those under way are answered. */
+  /** Stops accepting calls. The connection is closed when all pending calls have completed. */
   synchronized void finish() {
     isOpen = false;
     if (waiting.isEmpty()) {

@@ -4,9 +4,12 @@ import java.io.IOException;
 import java.net.URI;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/** An instance on this machine. Until there is a link to it, its calls go through the node. */
+/** An instance on this machine. Calls to it go through the node until a direct link is open. */
 final class LocalInstance {
-  /** An instance that refuses connections has crashed, and the node will soon say so. */
+  /**
+   * Reconnect delay. An instance that refuses connections has crashed, and the node will soon
+   * report that.
+   */
   private static final int RETRY_MS = 500;
 
   private final int port;
@@ -18,7 +21,9 @@ final class LocalInstance {
     this.port = port;
   }
 
-  /** Null when there is none yet; then one is made in the background. */
+  /**
+   * Returns the open link. If there is none, starts connecting in the background and returns null.
+   */
   Link link() {
     Link known = link;
     if (known != null && known.isOpen()) {
@@ -42,7 +47,7 @@ final class LocalInstance {
       var client = new HttpClient(URI.create("http://127.0.0.1:" + port), "", false);
       HttpClient.Upgrade upgrade = client.upgrade("OPTIONS", "*");
       if (upgrade.status() != 101) {
-        // It knows only HTTP, which the node speaks to it.
+        // The instance supports only HTTP, so calls to it continue to go through the node.
         return;
       }
       link = new Link(upgrade);

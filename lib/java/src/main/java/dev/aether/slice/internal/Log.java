@@ -1,8 +1,8 @@
 package dev.aether.slice.internal;
 
-/** What the library has to say goes to the standard error, which is the log of an instance. */
+/** Writes the library's log messages to standard error, which is the instance's log. */
 final class Log {
-  /** All that a caller learns of an exception that was not meant for it. */
+  /** The message that a caller receives in place of the details of an unexpected exception. */
   static final String HIDDEN = "the method failed; see the slice log for details";
 
   private Log() {}

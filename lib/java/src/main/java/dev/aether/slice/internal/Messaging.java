@@ -8,12 +8,12 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** The messaging service as one client uses it, with the consumers that it has started. */
+/** A client of the messaging service, which also tracks the consumers that it started. */
 final class Messaging {
-  /** A message as it is sent. {@code value} is JSON. */
+  /** An outgoing message. {@code value} is JSON. */
   record Sent(String value, String key, Map<String, String> headers) {}
 
-  /** A message as it is received. */
+  /** An incoming message. */
   record Received(
       String value,
       String key,
@@ -25,7 +25,7 @@ final class Messaging {
       Integer attempt,
       Object replyTo) {}
 
-  /** All that answers may have. */
+  /** The union of the fields of all responses. */
   record Answer(
       List<Received> messages,
       Received message,
@@ -43,7 +43,7 @@ final class Messaging {
     return ask(path, request, Duration.ZERO);
   }
 
-  /** For a request that the service answers after up to {@code wait}. */
+  /** Sends a request that the service may hold for up to {@code wait} before it responds. */
   Answer ask(String path, Map<String, Object> request, Duration wait) {
     return Json.read(platform.messaging(path, request, wait), Answer.class);
   }

@@ -9,7 +9,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /** The metrics of a slice. */
 public final class MetricValues implements Metrics {
-  /** As many as the node takes. */
+  /** The node's limit on metric values per instance. */
   private static final int VALUES_MAX = 1_000;
 
   private record Metric(String help, String type, Map<Map<String, String>, Double> values) {}
@@ -37,13 +37,13 @@ public final class MetricValues implements Metrics {
     };
   }
 
-  /** Zero when there is none. */
+  /** Returns the value of a metric, or zero if it has not been recorded. */
   public double value(String name, Map<String, String> labels) {
     Metric metric = metrics.get(name);
     return metric == null ? 0 : metric.values().getOrDefault(labels, 0.0);
   }
 
-  /** As the protocol has them. */
+  /** Returns all metrics in the format that the node expects. */
   List<Object> report() {
     var report = new ArrayList<Object>();
     metrics.forEach(
@@ -74,7 +74,10 @@ public final class MetricValues implements Metrics {
     return metric;
   }
 
-  /** Measuring must not fail the work that is measured, so what cannot be kept is dropped. */
+  /**
+   * Reports whether a value can be recorded. Non-finite values and labels over the limit are
+   * dropped without an exception, because recording a metric must not fail the measured work.
+   */
   private boolean admits(Metric metric, Map<String, String> labels, double value) {
     if (!Double.isFinite(value) || metric.values().containsKey(labels)) {
       return Double.isFinite(value);

@@ -9,9 +9,9 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 
-/** The platform behind a node. */
+/** The {@link Platform} implementation that connects to a node. */
 public final class NodePlatform implements Platform {
-  /** Messaging waits this long for another node to take over. */
+  /** Time that a messaging request waits for another node to take over. */
   private static final Duration FAILOVER = Duration.ofSeconds(15);
 
   /** The node's description of an instance. */
@@ -19,7 +19,7 @@ public final class NodePlatform implements Platform {
 
   final HttpClient node;
 
-  /** Null for a program that Aether does not run: its calls are plain requests. */
+  /** The call protocol client, or null if the node is remote and calls use plain HTTP. */
   final CallClient calls;
 
   private final Map<String, String> env;
@@ -27,7 +27,7 @@ public final class NodePlatform implements Platform {
   private final Map<List<Object>, RedisCache> caches = new ConcurrentHashMap<>();
   private Self self;
 
-  /** With the variables that an instance gets. */
+  /** Creates a platform from the environment variables that Aether passes to an instance. */
   public static NodePlatform of(Map<String, String> env) {
     if (!env.containsKey("AETHER_URL")) {
       throw new IllegalStateException(
@@ -78,7 +78,7 @@ public final class NodePlatform implements Platform {
     }
   }
 
-  /** A call as a plain request, which passes any proxy. */
+  /** Sends a call as a plain HTTP request, which works through any proxy. */
   Outcome post(String service, String method, byte[] input, long endNanos) {
     String name = HttpClient.encode(service).replace("%2F", "/") + "/" + HttpClient.encode(method);
     var headers = Map.of("Aether-Deadline-Ms", Integer.toString(Threads.msUntil(endNanos)));

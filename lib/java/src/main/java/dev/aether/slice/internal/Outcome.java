@@ -5,21 +5,20 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import dev.aether.slice.CallException;
 
 /**
- * The JSON of a result, or why there is none.
+ * The outcome of a call: a JSON result or a failure.
  *
- * @param failure null for a result
- * @param body the result, or the reason for the failure in UTF-8
- * @param mayRepeat whether the method is idempotent, or has not run
+ * @param failure the kind of failure, or null on success
+ * @param body the result, or the failure reason in UTF-8
+ * @param mayRepeat whether a retry is safe, because the method is idempotent or did not run
  */
 public record Outcome(CallException.Kind failure, byte[] body, boolean mayRepeat) {
-  /** The largest input or result of a call. */
+  /** Size limit for the input or result of a call. */
   static final int BYTES_MAX = 4 << 20;
 
-  /** A reason is read by people. */
+  /** Length limit for a failure reason. Reasons are meant for people, so longer ones are cut. */
   private static final int REASON_LENGTH_MAX = 16_384;
 
-  static final Outcome LATE =
-      failed(CallException.Kind.TIMEOUT, "the call timed out", false);
+  static final Outcome LATE = failed(CallException.Kind.TIMEOUT, "the call timed out", false);
 
   static Outcome failed(CallException.Kind kind, String reason, boolean mayRepeat) {
     String text = reason == null ? kind.id() : reason;
@@ -27,12 +26,15 @@ public record Outcome(CallException.Kind failure, byte[] body, boolean mayRepeat
     return new Outcome(kind, clipped.getBytes(UTF_8), mayRepeat);
   }
 
-  /** The failure of a call that has not run. */
+  /** Returns the failure of a call that did not run, and so is safe to retry. */
   public static Outcome unsent(CallException.Kind kind, String reason) {
     return failed(kind, reason, true);
   }
 
-  /** A kind that a later release has added counts as {@code fallback}. */
+  /**
+   * Returns the kind with this ID, or {@code fallback} if it is unknown, such as a kind from a
+   * newer release.
+   */
   static CallException.Kind kindOf(Object id, CallException.Kind fallback) {
     for (CallException.Kind kind : CallException.Kind.values()) {
       if (kind.id().equals(id)) {
@@ -46,12 +48,15 @@ public record Outcome(CallException.Kind failure, byte[] body, boolean mayRepeat
     return new String(body, UTF_8);
   }
 
-  /** A method fails when its own calls run out of time, maybe before the caller's timer notices. */
+  /**
+   * Converts a FAILED outcome to a timeout if the deadline has passed. A method fails when its
+   * nested calls time out, which can happen before the caller's timer fires.
+   */
   Outcome asOf(long endNanos) {
     return failure == CallException.Kind.FAILED && Threads.msUntil(endNanos) == 0 ? LATE : this;
   }
 
-  /** Whether another instance may be asked, and might do better. */
+  /** Reports whether a retry on another instance is safe and might succeed. */
   boolean isWorthAnother() {
     return mayRepeat
         && (failure == CallException.Kind.OVERLOADED

@@ -11,12 +11,13 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * What the typed clients are built on: a node, or the memory of a unit test. Values are JSON. All
- * operations but {@link #call} block, and throw {@link CallException}.
+ * The backend of the typed clients: a node, or an in-memory implementation for unit tests. Values
+ * are JSON. All operations except {@link #call} block, and throw {@link CallException} on failure.
  */
 public interface Platform {
   /**
-   * {@code answer} is called once, soon after {@code endNanos} at the latest. It must not block.
+   * Starts a call. {@code answer} is called once, at the latest shortly after {@code endNanos}, and
+   * must not block.
    */
   void call(String service, String method, byte[] input, long endNanos, Consumer<Outcome> answer);
 
@@ -24,19 +25,27 @@ public interface Platform {
 
   CacheStore cache(String name, CacheConfig config);
 
-  /** {@code repository} is null for the usual ones. */
+  /** Returns the store for a repository, or for the default repositories if the name is null. */
   ArtifactStore artifacts(String repository);
 
-  /** One request of the messaging service's HTTP interface; {@code path} is below {@code /v1}. */
+  /**
+   * Sends a request to the messaging service's HTTP API. {@code path} is relative to {@code /v1}.
+   */
   byte[] messaging(String path, Map<String, Object> request, Duration wait);
 
   void close();
 
-  /** One durable map. A condition is null for none, {@link #ABSENT}, or a version. */
+  /**
+   * A durable map. A write condition is null (unconditional), {@link #ABSENT}, or the expected
+   * version.
+   */
   interface MapStore {
     String ABSENT = "*";
 
-    /** {@code next} is the {@code after} of the next page, and null at the end. */
+    /**
+     * A page of entries. Pass {@code next} as {@code after} to get the next page. It is null on the
+     * last page.
+     */
     record Page(List<DurableMap.Entry<byte[]>> entries, String next) {}
 
     Optional<DurableMap.Entry<byte[]>> get(String key);
@@ -48,7 +57,7 @@ public interface Platform {
     Page list(String prefix, String after);
   }
 
-  /** One cache. A {@code ttlMs} of zero stands for that of the cache. */
+  /** A cache. A {@code ttlMs} of zero selects the cache's default time to live. */
   interface CacheStore {
     Optional<byte[]> get(String key);
 
@@ -59,7 +68,7 @@ public interface Platform {
     void clear();
   }
 
-  /** One repository. */
+  /** A Maven repository. */
   interface ArtifactStore {
     void deploy(Artifact artifact, byte[] content);
 

@@ -3,7 +3,7 @@ package dev.aether.slice.internal;
 import dev.aether.slice.CallException;
 import dev.aether.slice.Response;
 
-/** Responses that say what is wrong, as in RFC 9457. */
+/** Creates error responses in the problem details format (RFC 9457). */
 public final class Problem {
   private record Body(String type, String title, int status, String detail, String kind) {}
 
@@ -22,7 +22,7 @@ public final class Problem {
     return Response.status(status).bytes("application/problem+json", Json.bytes(body));
   }
 
-  /** A title is optional, so rare statuses have none. */
+  /** Returns the title for a status, or null for an uncommon status. The title is optional. */
   private static String titleOf(int status) {
     return switch (status) {
       case 400 -> "Bad Request";

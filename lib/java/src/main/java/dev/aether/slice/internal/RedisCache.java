@@ -14,9 +14,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** A cache of the service {@code caching}, over the Redis protocol (RESP2). */
+/** A cache in the {@code caching} service, accessed with the Redis protocol (RESP2). */
 final class RedisCache implements Platform.CacheStore {
-  /** As in the service; persistent caches rely on it, so it never changes. */
+  /**
+   * Partition count, which must match the service. Persistent caches depend on it, so it must never
+   * change.
+   */
   private static final int PARTITION_COUNT = 32;
 
   private static final int RETRY_MS = 50;
@@ -29,10 +32,13 @@ final class RedisCache implements Platform.CacheStore {
   private final String name;
   private final Object[] openRequest;
 
-  /** By the name that they have selected: that of the cache, or of a partition. */
+  /** Idle connections, keyed by the cache or partition name that they have selected. */
   private final Map<String, IdleConnections> idle = new ConcurrentHashMap<>();
 
-  /** The blueprint decides it, and the service refuses a client that is wrong about it. */
+  /**
+   * Whether the cache is partitioned. The blueprint decides this, and the client learns it from the
+   * service's PARTITIONED and UNPARTITIONED errors.
+   */
   private volatile boolean isPartitioned;
 
   RedisCache(URI url, String name, CacheConfig config, NodePlatform.Self self) {
@@ -41,11 +47,14 @@ final class RedisCache implements Platform.CacheStore {
     String[] coordinates = self.artifact().split(":");
     String slice = coordinates[0] + ":" + coordinates[1];
     this.openRequest = new Object[] {"aether.open", name, settingsOf(config), slice, self.digest()};
-    // Refused settings show now, and not at the first use.
+    // Send a request now, so that rejected settings fail here rather than on first use.
     ask("", "exists", "");
   }
 
-  /** Defaults are left out, so that they do not contradict the blueprint. */
+  /**
+   * Returns the settings as JSON. Defaults are omitted, so that they do not conflict with the
+   * blueprint.
+   */
   private static String settingsOf(CacheConfig config) {
     var settings = new LinkedHashMap<String, Object>();
     if (config.replicas() != CacheConfig.DEFAULT.replicas()) {
@@ -93,7 +102,10 @@ final class RedisCache implements Platform.CacheStore {
     }
   }
 
-  /** The 32-bit FNV-1a hash of the key's UTF-16 units, mixed, and cut to its highest bits. */
+  /**
+   * Returns a key's partition: the top bits of the 32-bit FNV-1a hash of its UTF-16 units, after
+   * multiplicative mixing.
+   */
   static int partitionOf(String key) {
     int hash = 0x811c9dc5;
     for (char unit : key.toCharArray()) {
@@ -106,7 +118,7 @@ final class RedisCache implements Platform.CacheStore {
     return askPartition(partitionOf(key), request);
   }
 
-  /** Only what has not run, or only reads, is sent again. */
+  /** Sends a request to a partition. Retries only reads and requests that did not run. */
   private Object askPartition(int partition, Object... request) {
     long endNanos = CurrentCall.endOf(HttpClient.WAIT);
     while (true) {
@@ -158,7 +170,9 @@ final class RedisCache implements Platform.CacheStore {
     }
   }
 
-  /** Null when the connection is ready. */
+  /**
+   * Authenticates a new connection and selects the cache. Returns the error, or null on success.
+   */
   private Refusal open(Connection connection, String selected) throws IOException {
     String[] user = url.getUserInfo().split(":", 2);
     Object[][] requests = {{"auth", user[0], user[1]}, openRequest, {"select", selected}};
@@ -170,7 +184,10 @@ final class RedisCache implements Platform.CacheStore {
     return null;
   }
 
-  /** Gives bytes, null, a {@link Refusal}, or the text of a status or number. */
+  /**
+   * Sends a request and returns the reply: bytes, null, a {@link Refusal}, or the text of a status
+   * or number.
+   */
   private static Object exchange(Connection connection, Object[] request) throws IOException {
     connection.out.write(("*" + request.length + "\r\n").getBytes(US_ASCII));
     for (Object argument : request) {

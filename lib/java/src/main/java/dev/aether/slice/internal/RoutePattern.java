@@ -12,12 +12,12 @@ import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The path of a route, ready to match those of requests. */
+/** A route compiled for matching requests. */
 final class RoutePattern {
-  /** The most specific route first, as the router decides. */
+  /** Orders routes from most to least specific, in the same way as the routing service. */
   static final Comparator<RoutePattern> PRECEDENCE = Comparator.comparing(it -> it.rank);
 
-  /** RFC 1035 §2.3.4 */
+  /** Maximum length of a host name (RFC 1035 §2.3.4). */
   private static final int HOST_LENGTH_MAX = 253;
 
   private static final Pattern PARAMETER = Pattern.compile("\\{[A-Za-z_][\\w-]*}");
@@ -26,7 +26,7 @@ final class RoutePattern {
   final Route route;
   final SliceRoutes owner;
 
-  /** Equal for routes that take the same requests. */
+  /** A key that is equal for routes that match the same requests. */
   final String key;
 
   private final List<String> names = new ArrayList<>();
@@ -66,7 +66,10 @@ final class RoutePattern {
     this.rank = hostRank(route.host()) + (path.endsWith("*") ? '1' : '0') + kinds + method;
   }
 
-  /** A host, then the longest wildcard, then any. */
+  /**
+   * Returns a sort key that orders exact hosts first, then wildcards from longest to shortest, then
+   * routes for any host.
+   */
   private static String hostRank(String host) {
     if (host == null) {
       return "c";
@@ -74,7 +77,7 @@ final class RoutePattern {
     return host.startsWith("*") ? "b" + (1_000 + HOST_LENGTH_MAX - host.length()) : "a";
   }
 
-  /** Clients percent-encode what is not ASCII. */
+  /** Percent-encodes the non-ASCII characters of a path segment, as clients do. */
   private static String asSent(String part) {
     var sent = new StringBuilder();
     for (byte next : part.getBytes(UTF_8)) {
@@ -91,13 +94,15 @@ final class RoutePattern {
             + " one segment, or \"/orders/*\" to match all subpaths");
   }
 
-  /** What answers GET answers HEAD (RFC 9110 §9.3.2). */
+  /**
+   * Reports whether the route accepts a method. A GET route also accepts HEAD (RFC 9110 §9.3.2).
+   */
   boolean takes(String method) {
     String own = route.method();
     return own == null || own.equals(method) || (method.equals("HEAD") && own.equals("GET"));
   }
 
-  /** The parameters, still encoded; null when the request is not for this route. */
+  /** Returns the path parameters, still percent-encoded, or null if the request does not match. */
   Map<String, String> match(String host, String path) {
     String own = route.host();
     if (own != null

@@ -22,7 +22,7 @@ import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** A request as its handler sees it. */
+/** The {@link Request} that is passed to the filters and handler of a matched route. */
 final class RoutedRequest implements Request {
   private static final Pattern JSON_TYPE =
       Pattern.compile("application/(?:[\\w.-]+\\+)?json\\s*(?:;.*)?", Pattern.CASE_INSENSITIVE);
@@ -30,7 +30,7 @@ final class RoutedRequest implements Request {
   final SliceRoutes owner;
   final Route route;
 
-  /** The client has had its 504, and the handler was interrupted. */
+  /** Whether the request timed out: the client got status 504, and the handler was interrupted. */
   volatile boolean isAbandoned;
 
   private final HttpHead head;
@@ -53,7 +53,10 @@ final class RoutedRequest implements Request {
     this.encoded = encoded;
   }
 
-  /** Refuses a malformed path. Filters run before this, so that they see that answer too. */
+  /**
+   * Rejects a malformed path. This runs inside the filters, so that they also see the error
+   * response.
+   */
   void checkPath() {
     encoded.keySet().forEach(this::param);
   }
@@ -184,7 +187,7 @@ final class RoutedRequest implements Request {
     }
   }
 
-  /** Refuses the request when more than the limit has been read. */
+  /** A stream that rejects the request with status 413 once the size limit is exceeded. */
   private static final class Limited extends InputStream {
     private final InputStream in;
     private final long bytesMax;

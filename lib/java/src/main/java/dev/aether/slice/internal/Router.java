@@ -12,7 +12,7 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Finds the route of a request. In a unit test several slices share one. */
+/** Dispatches requests to routes. In a unit test, several slices share one router. */
 public final class Router {
   private static final List<String> METHODS =
       List.of("GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS");
@@ -21,7 +21,10 @@ public final class Router {
   private volatile List<RoutePattern> patterns = List.of();
   private boolean hasStarted;
 
-  /** {@code publisher} takes each complete list to the node, and throws when it is refused. */
+  /**
+   * Creates a router. {@code publisher} sends the full route list to the node after each change,
+   * and throws if the node rejects it.
+   */
   public Router(Consumer<List<Route>> publisher) {
     this.publisher = publisher;
   }
@@ -46,7 +49,9 @@ public final class Router {
     use(patterns.stream().filter(known -> !keys.contains(known.key)).toList());
   }
 
-  /** Publishes what was registered so far as one list, and from then on each change. */
+  /**
+   * Publishes the routes registered so far as one list. Later changes are published immediately.
+   */
   synchronized void publish() {
     hasStarted = true;
     if (!patterns.isEmpty()) {
@@ -67,7 +72,10 @@ public final class Router {
     }
   }
 
-  /** Waits for the handler. It never throws: failures become responses. */
+  /**
+   * Runs the matching handler, and returns its response. Failures become error responses, so this
+   * never throws.
+   */
   public Response answer(HttpHead head, InputStream body) {
     String method = head.line().get(0);
     String path = head.line().get(1).split("\\?", 2)[0];

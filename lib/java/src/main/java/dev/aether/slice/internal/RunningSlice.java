@@ -5,7 +5,7 @@ import dev.aether.slice.SliceContext;
 import java.util.Map;
 import java.util.Objects;
 
-/** The context of one slice, with what its host needs to serve it. */
+/** The context of a running slice, plus the state that its host needs to serve it. */
 public final class RunningSlice extends Clients implements SliceContext {
   private final Identity identity;
   private final Object configuration;

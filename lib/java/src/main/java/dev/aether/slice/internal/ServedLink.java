@@ -7,7 +7,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** The callee's side of a connection that carries frames. */
+/** The callee's side of a connection that uses the call protocol. */
 final class ServedLink {
   private final Connection connection;
   private final Callee callee;
@@ -29,7 +29,7 @@ final class ServedLink {
     connection.readTimeout(0);
   }
 
-  /** Answers calls until the caller closes the connection, or sends what is no call. */
+  /** Serves calls until the caller closes the connection or sends an invalid frame. */
   void run() {
     try (connection) {
       while (true) {
@@ -39,11 +39,14 @@ final class ServedLink {
         }
       }
     } catch (IOException ended) {
-      // Answers that are still to come go nowhere.
+      // The connection is closed, so pending responses are discarded.
     }
   }
 
-  /** Has the caller go elsewhere. It closes the connection when it has all answers. */
+  /**
+   * Tells the caller to send new calls elsewhere. The caller closes the connection when it has
+   * received all pending responses.
+   */
   void leave() {
     writer.send(new Frame(Frame.END, 0, 0, "", new byte[0]), false);
   }

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** The fields of a record or plain class, and how to make one. */
+/** Reflective access to the fields and constructor of a record or plain class. */
 final class Shape {
   private static final String NO_FORM = "cannot be converted to JSON: use a record";
   private static final String HAS_SUBTYPES = "has subtypes, which JSON cannot store: use a record";
@@ -55,7 +55,7 @@ final class Shape {
     }
   }
 
-  /** Refuses a class that {@link #create} cannot make, or not with all its state. */
+  /** Rejects a class that {@link #create} cannot instantiate with its complete state. */
   void requireReadable() {
     if (Modifier.isAbstract(type.getModifiers())) {
       throw refusal(HAS_SUBTYPES);
@@ -77,7 +77,7 @@ final class Shape {
     }
   }
 
-  /** Whether the writer makes a string or number of its values, whatever fields they have. */
+  /** Reports whether the type is written as a JSON string or number, regardless of its fields. */
   static boolean isScalar(Class<?> type) {
     return CharSequence.class.isAssignableFrom(type) || Number.class.isAssignableFrom(type);
   }
@@ -102,7 +102,7 @@ final class Shape {
     return type.getName().startsWith("java.");
   }
 
-  /** Without those that are null or empty. */
+  /** Returns an object's field values by name, omitting nulls and empty optionals. */
   Map<String, Object> valuesOf(Object object) {
     var values = new LinkedHashMap<String, Object>();
     try {
@@ -118,7 +118,10 @@ final class Shape {
     return values;
   }
 
-  /** {@code values} are in the order of the fields. In a class, null leaves the initial value. */
+  /**
+   * Creates an instance from values in field order. In a plain class, null keeps the field's
+   * initial value.
+   */
   Object create(Object[] values) throws InvocationTargetException {
     try {
       if (type.isRecord()) {

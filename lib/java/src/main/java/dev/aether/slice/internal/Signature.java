@@ -10,15 +10,15 @@ import java.util.concurrent.CompletionStage;
 import java.util.regex.Pattern;
 
 /**
- * A method of an interface as the protocol sees it: one input, one result.
+ * The signature of an interface method in the call protocol: one input and one result.
  *
- * @param input null without a parameter
- * @param result for a future, the type of its value
+ * @param input the parameter type, or null if the method has no parameter
+ * @param result the return type, or the value type if the method returns a future
  */
 record Signature(Method method, Type input, Type result, boolean isAsync) {
   private static final Pattern NAME = Pattern.compile("\\w{1,128}");
 
-  /** The abstract methods of an interface, by name. */
+  /** Returns the signatures of an interface's abstract methods, by name. */
   static Map<String, Signature> allOf(Class<?> type) {
     if (!type.isInterface()) {
       throw new IllegalArgumentException(type.getName() + " is not an interface");
@@ -50,7 +50,7 @@ record Signature(Method method, Type input, Type result, boolean isAsync) {
     return new Signature(method, input, result, isAsync);
   }
 
-  /** Refuses types that a caller cannot send or receive. */
+  /** Rejects the method if a caller could not write its input or read its result. */
   void declareCalled(TypedJson json) {
     if (input != null) {
       json.declareWritten(nameOf(method), input);
@@ -58,7 +58,7 @@ record Signature(Method method, Type input, Type result, boolean isAsync) {
     json.declareRead(nameOf(method), result);
   }
 
-  /** Refuses types that the slice with the method cannot receive or send. */
+  /** Rejects the method if the exporting slice could not read its input or write its result. */
   void declareExported(TypedJson json) {
     if (input != null) {
       json.declareRead(nameOf(method), input);

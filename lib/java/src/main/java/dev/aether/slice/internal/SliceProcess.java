@@ -10,20 +10,23 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Runs one slice in this process, from its start to SIGTERM. */
+/** Runs one slice in this process, from startup until SIGTERM. */
 public final class SliceProcess {
-  /** Prometheus usually asks every 15 s. */
+  /** Interval between metric reports. Prometheus usually scrapes every 15 s. */
   private static final int REPORT_MS = 5_000;
 
   private static final int RETRY_MS = 100;
 
-  /** After so many tries the log says why the slice does not start. */
+  /** Number of failed attempts after which the reason for the wait is logged. */
   private static final int PATIENCE = 50;
 
-  /** Other statuses mean that the node does not know the instance or the cluster's state yet. */
+  /**
+   * Statuses that are final. Any other status is retried, because it means that the node does not
+   * have the instance or the cluster state yet.
+   */
   private static final Set<Integer> DECIDED = Set.of(200, 204, 400, 403, 409);
 
-  /** A reason not to start for which a stack trace would be noise. */
+  /** A startup error that is reported without a stack trace. */
   public static final class Refused extends RuntimeException {
     private static final long serialVersionUID = 1;
 
@@ -41,7 +44,7 @@ public final class SliceProcess {
     this.platform = platform;
   }
 
-  /** Returns when the process is ending. */
+  /** Runs a slice, and blocks until the process shuts down. */
   public static void run(Slice slice, Map<String, String> env) throws Exception {
     String host = env.getOrDefault("HOST", "127.0.0.1");
     var address = new InetSocketAddress(host, Integer.parseInt(env.get("PORT")));
@@ -86,7 +89,10 @@ public final class SliceProcess {
     insist("PUT", "/routes", Json.bytes(Map.of("routes", published)));
   }
 
-  /** Asks about this instance until the node decides, however long it is away. */
+  /**
+   * Sends a request about this instance, and retries indefinitely until the node returns a final
+   * status.
+   */
   private byte[] insist(String method, String path, byte[] body) {
     var ask = new HttpClient.Ask("the node", method, platform.selfPath() + path, body);
     for (int attempt = 1; ; attempt++) {
@@ -111,7 +117,10 @@ public final class SliceProcess {
     }
   }
 
-  /** A restarted node has forgotten the routes and metrics of its instances. */
+  /**
+   * Reports metrics periodically, and publishes the routes again after each reconnection. A node
+   * loses both when it restarts.
+   */
   private void report(RunningSlice context, Router router) {
     platform.calls.onReconnect(router::publish);
     while (true) {
@@ -132,7 +141,7 @@ public final class SliceProcess {
         Log.warn("the node did not accept the metrics: " + answer.detail());
       }
     } catch (CallException away) {
-      // It gets them the next time.
+      // The next report includes these metrics.
     }
   }
 }

@@ -22,7 +22,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** Answers the requests to the routes of one slice, through its filters and exception mappers. */
+/** Handles the requests to one slice's routes, applying its filters and exception mappers. */
 final class SliceRoutes implements HttpRouting {
   final TypedJson json;
   private final Router router;
@@ -64,7 +64,7 @@ final class SliceRoutes implements HttpRouting {
     }
   }
 
-  /** It never throws: failures become responses. */
+  /** Handles a request. Failures become error responses, so this never throws. */
   Response answer(Route route, HttpHead head, Map<String, String> params, InputStream body) {
     var request = new RoutedRequest(this, route, head, params, body);
     if (route.timeout() == null) {
@@ -77,7 +77,7 @@ final class SliceRoutes implements HttpRouting {
     } catch (TimeoutException late) {
       request.isAbandoned = true;
       task.cancel(true);
-      // The handler may still be reading the body, so the connection is of no further use.
+      // The handler may still be reading the body, so the connection cannot be reused.
       return Problem.of(504, "The request timed out after " + route.timeout().toMillis() + " ms.")
           .header("Connection", "close");
     } catch (InterruptedException | ExecutionException failure) {
@@ -85,7 +85,7 @@ final class SliceRoutes implements HttpRouting {
     }
   }
 
-  /** The response of a handler within these filters, the first one outermost. */
+  /** Runs a handler inside the given filters. The first filter is the outermost. */
   Response filtered(
       List<RouteFilter> around, Route.Handler<Request> handler, RoutedRequest request) {
     if (around.isEmpty()) {
@@ -133,7 +133,11 @@ final class SliceRoutes implements HttpRouting {
     }
   }
 
-  /** A value without a form in JSON is the slice's fault, whatever a mapper takes its class for. */
+  /**
+   * Serializes a response's JSON body. A value that cannot be serialized is a bug in the slice, so
+   * the exception is wrapped to keep a mapper for {@link IllegalArgumentException} from treating it
+   * as bad input.
+   */
   private Response encoded(Response response) {
     Objects.requireNonNull(response, "a filter or exception mapper has returned null");
     try {
@@ -143,7 +147,7 @@ final class SliceRoutes implements HttpRouting {
     }
   }
 
-  /** Null when there is none. */
+  /** Returns the mapper for an exception, or null if there is none. */
   private ExceptionMapper<Exception> mapperOf(Throwable failure) {
     boolean isAnswer = failure instanceof HttpException || isOwnRefusal(failure);
     Class<?> type = failure.getClass();

@@ -13,7 +13,10 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.function.Function;
 
-/** The types of the JDK that are a string in JSON. A class of its own, so that it loads late. */
+/**
+ * The JDK types that are represented as JSON strings. This is a separate class so that it is loaded
+ * only when needed.
+ */
 final class TextTypes {
   static final Map<Class<?>, Function<String, Object>> PARSERS =
       Map.of(
@@ -31,8 +34,8 @@ final class TextTypes {
   private TextTypes() {}
 
   /**
-   * Times as RFC 3339 has them, always with seconds. Those that it lacks, such as {@code
-   * Instant.MAX}, are in ISO 8601. Other values are as they print themselves.
+   * Formats a value. Times use RFC 3339, always with seconds. Times outside its range, such as
+   * {@code Instant.MAX}, use ISO 8601. Other values use {@code toString}.
    */
   static String format(Object value) {
     if (value instanceof ZonedDateTime time) {

@@ -15,27 +15,36 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/** The threads of the library. All are daemons, start when needed, and end when idle. */
+/** The library's thread pools. All threads are daemons, start on demand, and exit when idle. */
 final class Threads {
-  /** Runs exported methods, which may block. As many as Tomcat has; further calls queue. */
+  /**
+   * The pool for exported methods, which may block. Its size matches Tomcat's default, and further
+   * calls are queued.
+   */
   static final Executor METHODS = pool("aether-method", 200);
 
-  /** Waits for the node. Each thread takes a connection; further operations queue. */
+  /**
+   * The pool for blocking requests to the node. Each thread uses a connection, and further
+   * operations are queued.
+   */
   static final Executor IO = pool("aether-io", 64);
 
-  /** Waits for the replies of queues, without taking the threads that their responders need. */
+  /**
+   * The pool that waits for replies to queue requests. It is separate so that waiting requests
+   * cannot take the threads that their responders need.
+   */
   static final Executor REQUESTS = pool("aether-request", 200);
 
   /**
-   * Completes futures, and writes frames. It has no queue, since what users chain to a future may
-   * wait for another one; the limits on operations under way bound it.
+   * The pool that completes futures and writes frames. It has no queue, because a user's callback
+   * may block on another future. The limits on operations in progress bound its size.
    */
   static final Executor CALLBACKS = Executors.newCachedThreadPool(named("aether-callback"));
 
   static final ScheduledThreadPoolExecutor TIMER =
       new ScheduledThreadPoolExecutor(1, named("aether-timer"));
 
-  /** More operations would only wait for each other. */
+  /** Limit on operations in progress. More operations would only queue. */
   private static final int OPERATIONS_MAX = 8_192;
 
   private static final Semaphore OPERATIONS = new Semaphore(OPERATIONS_MAX);
@@ -51,7 +60,7 @@ final class Threads {
     return async(IO, source, operation);
   }
 
-  /** The same for an operation without a result. */
+  /** Runs a blocking operation without a result in the background. */
   static CompletableFuture<Void> run(String source, Runnable operation) {
     return async(
         source,
@@ -79,7 +88,10 @@ final class Threads {
     return result;
   }
 
-  /** Completes a user's future on a thread that may block, and that knows the user's deadline. */
+  /**
+   * Completes a user's future on a thread that may block, and that carries the deadline of {@code
+   * call}.
+   */
   static <T> void complete(CompletableFuture<T> future, CurrentCall call, Supplier<T> value) {
     CALLBACKS.execute(() -> CurrentCall.within(call, () -> fill(future, value)));
   }
@@ -92,7 +104,7 @@ final class Threads {
     }
   }
 
-  /** The exception inside those that futures and reflection wrap around it. */
+  /** Returns the underlying exception, without the wrappers that futures and reflection add. */
   static Throwable unwrap(Throwable failure) {
     boolean isWrapper =
         failure instanceof CompletionException
@@ -107,7 +119,10 @@ final class Threads {
     return thread;
   }
 
-  /** Nothing interrupts the threads of the library, so an interrupt is a user's wish to give up. */
+  /**
+   * Sleeps, and throws if interrupted. The library never interrupts its own threads, so an
+   * interrupt means that the user wants to cancel.
+   */
   static void sleep(long ms) {
     try {
       Thread.sleep(ms);
@@ -117,13 +132,19 @@ final class Threads {
     }
   }
 
-  /** Rounded up; zero when the time, by {@link System#nanoTime}, has passed. */
+  /**
+   * Returns the milliseconds until a {@link System#nanoTime} deadline, rounded up, or zero if it
+   * has passed.
+   */
   static int msUntil(long endNanos) {
     long ms = (endNanos - System.nanoTime() + 999_999) / 1_000_000;
     return (int) Math.max(0, Math.min(ms, Integer.MAX_VALUE));
   }
 
-  /** Prefers an idle thread to a new one, and a new one to the queue. */
+  /**
+   * Creates a pool that uses an idle thread if possible, then starts a new thread, and queues tasks
+   * only at the thread limit.
+   */
   private static Executor pool(String name, int threadsMax) {
     var queue = new HandOverQueue();
     return new ThreadPoolExecutor(

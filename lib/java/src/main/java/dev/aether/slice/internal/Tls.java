@@ -12,7 +12,10 @@ import javax.net.ssl.SSLSocketFactory;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509TrustManager;
 
-/** TLS for connections to a node. A class of its own, since loading the JDK's part is slow. */
+/**
+ * TLS for connections to a node. This is a separate class because the JDK's TLS classes are slow to
+ * load.
+ */
 final class Tls {
   private static SSLContext unchecked;
 
@@ -44,7 +47,7 @@ final class Tls {
     return unchecked;
   }
 
-  /** Accepts any certificate. Only for an instance's own node, over the loopback interface. */
+  /** Accepts any certificate. Used only for an instance's own node, over the loopback interface. */
   private static final class LoopbackTrust implements X509TrustManager {
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String authType) {}

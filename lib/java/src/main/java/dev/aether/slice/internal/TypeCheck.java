@@ -17,11 +17,16 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
-/** Refuses the types that {@link JsonBinder} cannot read, before any value of them is written. */
+/**
+ * Rejects types that {@link JsonBinder} cannot read, before any value of such a type is written.
+ */
 final class TypeCheck {
-  /** What is done with the values of a type. */
+  /** The way in which the values of a type are used. */
   enum Use {
-    /** The writer goes by the class of each value, so interfaces and subclasses will do. */
+    /**
+     * Only serialized. The writer uses each value's runtime class, so interfaces and subclasses are
+     * allowed.
+     */
     WRITTEN,
     READ,
     STORED
@@ -42,7 +47,7 @@ final class TypeCheck {
           BigDecimal.class,
           Number.class);
 
-  /** Types that say too little for JSON to return an equal value. They get a warning. */
+  /** Warnings for types whose values may change in a JSON round trip. */
   private static final Map<Class<?>, String> INEXACT =
       Map.of(
           Object.class, "comes back as maps, lists, String, Long and Double: name its type",
@@ -50,7 +55,7 @@ final class TypeCheck {
           Collection.class, "comes back as a List: use List or Set",
           ZonedDateTime.class, "keeps its offset, but not its zone: use OffsetDateTime");
 
-  /** Applications may ask for a map or a service at each request. */
+  /** Cache of successful checks, because applications may look up a map or service per request. */
   private static final Set<List<Object>> PASSED = ConcurrentHashMap.newKeySet();
 
   private final Use use;
@@ -61,7 +66,10 @@ final class TypeCheck {
     this.use = use;
   }
 
-  /** {@code user} is the map, route or method that declares the type. */
+  /**
+   * Throws if a type is unsuitable for the given use. {@code user} names the map, route or method
+   * that declares the type.
+   */
   static void require(String user, Type type, Use use) {
     List<Object> key = List.of(type, use);
     if (PASSED.contains(key)) {
@@ -156,7 +164,7 @@ final class TypeCheck {
       visit(field.getGenericType(), inner, path + "." + field.getName());
     }
     if (type instanceof ParameterizedType) {
-      // Elsewhere its type variables may have other values.
+      // Check the type again if it appears elsewhere, since its type arguments may differ there.
       visited.remove(key);
     }
   }

@@ -4,7 +4,10 @@ import dev.aether.slice.Binding;
 import dev.aether.slice.Request;
 import java.io.IOException;
 
-/** Binds the body, or the path and the query, to a type that is checked with its route. */
+/**
+ * Binds the body, or the path and query parameters, to a type. The type is checked when the route
+ * is registered.
+ */
 public record TypedBinding<I>(Class<I> type, boolean isBody) implements Binding<I> {
   @Override
   public I from(Request request) throws IOException {

@@ -60,7 +60,10 @@ record TypedCache<K, V>(String source, Platform.CacheStore store, TypedJson json
     return Threads.run(source, store::clear);
   }
 
-  /** What is a string in JSON, such as a UUID, has no quotes: other languages use the same key. */
+  /**
+   * Returns the stored form of a key. A key that is a JSON string, such as a UUID, is stored
+   * without quotes, to match the clients in other languages.
+   */
   private static String textOf(Object key) {
     if (key instanceof String text) {
       return text;

@@ -8,8 +8,8 @@ import java.lang.reflect.Type;
 import java.util.Objects;
 
 /**
- * The values of an application, through the codec that it has chosen. A type or value that does not
- * fit is an {@link IllegalArgumentException}. The library's own messages use {@link Json}.
+ * Converts application values with the application's codec. An unsupported type or value throws
+ * {@link IllegalArgumentException}. The library's own messages use {@link Json} instead.
  */
 public record TypedJson(JsonCodec codec) {
   public static final TypedJson BUILT_IN = new TypedJson(JsonCodec.BUILT_IN);
@@ -18,21 +18,24 @@ public record TypedJson(JsonCodec codec) {
     return codec == JsonCodec.BUILT_IN;
   }
 
-  /** Refuses a type that cannot be read. Another codec is asked only when there is a value. */
+  /**
+   * Rejects a type that the built-in codec cannot read. A custom codec cannot be checked in
+   * advance.
+   */
   void declareRead(String user, Type type) {
     if (isBuiltIn()) {
       TypeCheck.require(user, type, TypeCheck.Use.READ);
     }
   }
 
-  /** Refuses a type of which no value can be written. */
+  /** Rejects a type that the built-in codec cannot write. */
   void declareWritten(String user, Type type) {
     if (isBuiltIn()) {
       TypeCheck.require(user, type, TypeCheck.Use.WRITTEN);
     }
   }
 
-  /** Refuses a type that cannot be read, and warns of one that may come back changed. */
+  /** Rejects a type that cannot be read, and warns if its values may change in a round trip. */
   void declareStored(String user, Class<?> type) {
     Json.cast(type, null);
     if (isBuiltIn()) {
@@ -48,7 +51,7 @@ public record TypedJson(JsonCodec codec) {
     }
   }
 
-  /** No bytes stand for null. */
+  /** Parses JSON as the given type. Empty input is read as null. */
   Object read(byte[] json, Type type) {
     if (isBuiltIn()) {
       return Json.read(json, type);
@@ -67,7 +70,7 @@ public record TypedJson(JsonCodec codec) {
     return Json.cast(type, read(json, (Type) type));
   }
 
-  /** The same, with messages that begin with {@code path}. */
+  /** Parses JSON as the given type, and prefixes error messages with {@code path}. */
   <T> T read(String json, Class<T> type, String path) {
     if (isBuiltIn()) {
       return Json.cast(type, JsonBinder.STRICT.bind(JsonParser.parse(json), type, path));
@@ -79,13 +82,16 @@ public record TypedJson(JsonCodec codec) {
     }
   }
 
-  /** The JSON of a value, after it was read back: no store may confirm what it cannot return. */
+  /**
+   * Serializes a value, and verifies that it survives a round trip. A store must not accept a value
+   * that it cannot return.
+   */
   byte[] storable(String source, Object value, Class<?> type) {
     byte[] json = write(value);
     String difference;
     try {
       Object back = read(json, type);
-      // Jackson also writes what getters compute, which may differ between equal values.
+      // Jackson also writes computed getter values, which may differ between equal objects.
       boolean isEqual = !isBuiltIn() && Objects.equals(value, back);
       difference = isEqual ? null : JsonDiff.first(json, write(back));
     } catch (IllegalArgumentException unreadable) {
@@ -98,7 +104,7 @@ public record TypedJson(JsonCodec codec) {
     return json;
   }
 
-  /** Reads what somebody else may have written, with another type. */
+  /** Parses a stored value, which another program may have written with a different type. */
   <T> T stored(String source, byte[] json, Class<T> type) {
     try {
       return read(json, type);
@@ -108,7 +114,10 @@ public record TypedJson(JsonCodec codec) {
     }
   }
 
-  /** Jackson's messages go on with a piece of the input. */
+  /**
+   * Wraps a codec error, keeping only the first line of its message. Jackson's further lines quote
+   * the input.
+   */
   private static IllegalArgumentException refusal(Exception failure) {
     String message = failure.getMessage() == null ? failure.toString() : failure.getMessage();
     return new IllegalArgumentException(message.lines().findFirst().orElse(""), failure);

@@ -10,7 +10,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** A durable map with typed values. It checks the limits, so that unit tests meet them too. */
+/**
+ * A durable map with typed values. Limits are checked here so that they also apply in unit tests.
+ */
 final class TypedMap<V> implements DurableMap<V> {
   private static final int KEY_BYTES_MAX = 1_024;
   private static final int VALUE_BYTES_MAX = 256 << 10;

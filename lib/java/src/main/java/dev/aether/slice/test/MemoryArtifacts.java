@@ -10,7 +10,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 
-/** A repository of a unit test. Versions are sorted by their numbers, and qualifiers as text. */
+/**
+ * An in-memory repository for unit tests. Version numbers sort numerically, and qualifiers as text.
+ */
 final class MemoryArtifacts implements Platform.ArtifactStore {
   private static final String SOURCE = "artifact-repo";
   private static final Pattern NUMBER = Pattern.compile("\\d{1,20}");
@@ -45,7 +47,10 @@ final class MemoryArtifacts implements Platform.ArtifactStore {
         .toList();
   }
 
-  /** Numbers count by their value, and 1.0-SNAPSHOT comes before 1.0, and that before 1.0.1. */
+  /**
+   * Returns a sort key that compares numbers by value, and orders 1.0-SNAPSHOT before 1.0 and 1.0
+   * before 1.0.1.
+   */
   private static String sortKeyOf(String version) {
     return NUMBER
             .matcher(version)

@@ -13,19 +13,20 @@ import java.util.concurrent.CompletionException;
 import java.util.stream.IntStream;
 
 /**
- * The messaging service of a unit test, behind the same requests. Streams have one partition, and a
- * message that has failed comes again after a moment, whatever the back-off is.
+ * An in-memory messaging service for unit tests, which accepts the same requests as the real
+ * service. Streams have one partition, and failed messages are redelivered after a short fixed
+ * delay instead of the configured backoff.
  */
 final class MemoryBroker {
-  /** Long enough that a message which always fails does not flood the log. */
+  /** Redelivery delay. It keeps a message that always fails from flooding the log. */
   private static final int RETRY_MS = 20;
 
-  /** Short, so that closing a subscription is quick. */
+  /** Poll duration. It is short so that subscriptions close quickly. */
   private static final int POLL_MS = 50;
 
   record Sent(String value, String key, Map<String, String> headers) {}
 
-  /** All that requests may have. */
+  /** The union of the fields of all requests. */
   record Ask(
       List<Sent> messages,
       Sent message,
@@ -40,7 +41,7 @@ final class MemoryBroker {
 
   private record Stored(Sent sent, long timestampMs, String replyTo) {}
 
-  /** How far a queue, subscription or group has come. Messages are known by their offsets. */
+  /** The delivery state of a queue, subscription or group. Messages are identified by offset. */
   private static final class Progress {
     final TreeSet<Integer> held = new TreeSet<>();
     final TreeSet<Integer> failed = new TreeSet<>();
@@ -61,7 +62,7 @@ final class MemoryBroker {
     notifyAll();
   }
 
-  /** {@code path} is such as {@code /topics/news/subscriptions/mail/ack}. */
+  /** Handles a request to a path such as {@code /topics/news/subscriptions/mail/ack}. */
   synchronized Map<String, Object> answer(String path, Ask ask) {
     String[] parts = path.split("/");
     boolean isStream = parts[1].equals("streams");
@@ -99,7 +100,7 @@ final class MemoryBroker {
       case "nack" -> ask.receipts().forEach(it -> nack(progress, Integer.parseInt(it), isStream));
       case "seek" -> seek(progress, ask.to());
       case "extend" -> {
-        // Nothing times out here.
+        // Acknowledgements never time out in this broker, so there is nothing to extend.
       }
       default -> throw new IllegalArgumentException("there is no " + path);
     }

@@ -7,7 +7,7 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
-/** A cache of a unit test. Its entries expire, and are never evicted. */
+/** An in-memory cache for unit tests. Its entries expire, but are never evicted. */
 final class MemoryCache implements Platform.CacheStore {
   private record Entry(byte[] value, long endMs) {}
 

@@ -9,9 +9,9 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** A durable map of a unit test. */
+/** An in-memory durable map for unit tests. */
 final class MemoryMap implements Platform.MapStore {
-  /** A node orders keys by their bytes. */
+  /** The entries, sorted by the UTF-8 bytes of their keys, as on a node. */
   private final NavigableMap<String, DurableMap.Entry<byte[]>> entries =
       new TreeMap<>((a, b) -> Arrays.compareUnsigned(a.getBytes(UTF_8), b.getBytes(UTF_8)));
 

@@ -13,7 +13,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
-/** The platform of a unit test. */
+/** An in-memory platform for unit tests. */
 final class MemoryPlatform implements Platform {
   final MemoryBroker broker = new MemoryBroker();
   private final Map<String, Callee> slices = new ConcurrentHashMap<>();
@@ -63,7 +63,10 @@ final class MemoryPlatform implements Platform {
     return System.currentTimeMillis() + skippedMs.get();
   }
 
-  /** The usual repositories are one, as through the group {@code public}. */
+  /**
+   * Returns a repository. The default repositories share one store, which mimics reading through
+   * the {@code public} group.
+   */
   @Override
   public ArtifactStore artifacts(String repository) {
     boolean isUsual = repository == null || repository.matches("public|releases|snapshots");

@@ -41,12 +41,15 @@ public final class TestPlatform extends Clients {
   private final Router router = new Router(routes -> {});
   private final Deque<Started> started = new ConcurrentLinkedDeque<>();
 
-  /** Begins without slices and without data. */
+  /** Creates a platform without slices or data. */
   public TestPlatform() {
     this(JsonCodec.BUILT_IN);
   }
 
-  /** The same with a codec for the test's own values and its stubs. Slices choose their own. */
+  /**
+   * Creates a platform with a custom codec for the test's values and stubs. Slices use their own
+   * codecs.
+   */
   public TestPlatform(JsonCodec codec) {
     this(new MemoryPlatform(), new TypedJson(codec));
   }
@@ -57,12 +60,12 @@ public final class TestPlatform extends Clients {
     this.platform = platform;
   }
 
-  /** Starts a slice without configuration, under the name by which others call it. */
+  /** Starts a slice without configuration. Other slices call it by {@code name}. */
   public void start(String name, Slice slice) {
     start(name, slice, Map.of());
   }
 
-  /** The same, with a map or record that stands for its {@code config} in the blueprint. */
+  /** Starts a slice with a map or record in place of its {@code config} in the blueprint. */
   public void start(String name, Slice slice, Object configuration) {
     start(name, slice, configuration, new TypedJson(slice.jsonCodec()));
   }
@@ -79,7 +82,7 @@ public final class TestPlatform extends Clients {
     platform.add(name, context.callee());
   }
 
-  /** Lets an object stand in for a slice that the test does not need. */
+  /** Registers an object as a stub for the named slice. */
   public <T> void stub(String name, Class<T> type, T implementation) {
     start(name, context -> context.export(type, implementation), Map.of(), json);
   }
@@ -89,12 +92,12 @@ public final class TestPlatform extends Clients {
     return request(method, target, Map.of(), new byte[0]);
   }
 
-  /** Sends a value as JSON. */
+  /** Sends a request with a JSON body. */
   public TestResponse request(String method, String target, Object body) {
     return request(method, target, Map.of("Content-Type", "application/json"), json.write(body));
   }
 
-  /** Sends any request. {@code target} is the path with the query. */
+  /** Sends an arbitrary request. {@code target} is the path, including the query. */
   public TestResponse request(
       String method, String target, Map<String, String> headers, byte[] body) {
     var byName = new HashMap<String, List<String>>();
@@ -113,17 +116,17 @@ public final class TestPlatform extends Clients {
         response.status(), response.headers(), written.toByteArray(), json.codec());
   }
 
-  /** The value of a counter or gauge with these labels, summed over all slices. */
+  /** Returns the value of a counter or gauge with these labels, summed over all slices. */
   public double metric(String name, Map<String, String> labels) {
     return started.stream().mapToDouble(it -> it.context().metrics().value(name, labels)).sum();
   }
 
-  /** Lets time pass for the entries of caches, without waiting. */
+  /** Advances the clock that expires cache entries, without waiting. */
   public void advanceCacheTime(Duration time) {
     platform.advance(time);
   }
 
-  /** Ends all consumers, and stops the slices in the reverse order of their starts. */
+  /** Stops all consumers, then stops the slices in reverse start order. */
   @Override
   public void close() {
     platform.broker.endPolls();

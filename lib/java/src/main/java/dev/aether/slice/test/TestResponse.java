@@ -9,21 +9,21 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The answer to a request of a test.
+ * The response to a test request.
  *
- * @param status its status code
- * @param headers names and values, in their order
- * @param body all its bytes
- * @param codec reads its JSON
+ * @param status the status code
+ * @param headers the header names and values, in order
+ * @param body the complete body
+ * @param codec the codec that parses the body as JSON
  */
 public record TestResponse(
     int status, List<Map.Entry<String, String>> headers, byte[] body, JsonCodec codec) {
-  /** One whose JSON the library reads itself. */
+  /** Creates a response that uses the built-in codec. */
   public TestResponse(int status, List<Map.Entry<String, String>> headers, byte[] body) {
     this(status, headers, body, JsonCodec.BUILT_IN);
   }
 
-  /** The first header of this name, in any letter case. */
+  /** Returns the first header with this name, ignoring case. */
   public Optional<String> header(String name) {
     return headers.stream()
         .filter(header -> header.getKey().equalsIgnoreCase(name))
@@ -31,12 +31,12 @@ public record TestResponse(
         .findFirst();
   }
 
-  /** The body as UTF-8. */
+  /** Returns the body as UTF-8 text. */
   public String text() {
     return new String(body, UTF_8);
   }
 
-  /** The JSON of the body. */
+  /** Parses the body as JSON. */
   public <T> T json(Class<T> type) {
     return new TypedJson(codec).read(body, type);
   }
