@@ -9,7 +9,10 @@ export const BROWSERS = ['chrome120', 'firefox121', 'safari17.4']
 const SCRIPT = 'src/console/main.tsx'
 const STYLE = 'src/console/style.css'
 
-/** The manifest comes last, after all that it names. `inputs` are the bundled source files. */
+/**
+ * Returns the console's files and the paths of the bundled sources. The manifest is last, so that
+ * it is written after the files that it lists.
+ */
 export async function buildConsole(root: string) {
   const { outputFiles, metafile } = await build({
     entryPoints: [SCRIPT, STYLE],
@@ -23,7 +26,7 @@ export async function buildConsole(root: string) {
     metafile: true,
     format: 'esm',
     target: BROWSERS,
-    // Said here too, since esbuild reads no tsconfig.json of a package that is installed.
+    // Repeated from tsconfig.json, which esbuild ignores when Aether is installed in node_modules.
     jsx: 'automatic',
     jsxImportSource: 'preact',
   })
@@ -41,7 +44,7 @@ export async function buildConsole(root: string) {
 
 function manifestOf({ outputs }: Metafile): ConsoleManifest {
   const outputOf = (entry: string) => {
-    // esbuild names the real file, which lies elsewhere when `src` is a link.
+    // Match by suffix, because esbuild reports the real path, which differs if `src` is a symlink.
     const name = Object.keys(outputs).find((each) => outputs[each]?.entryPoint?.endsWith(entry))
     if (name === undefined) throw new Error(`${entry} gave no output`)
     return name

@@ -1,6 +1,6 @@
 /**
- * Builds the Java library of `lib/java` with a JDK alone: its jar, sources, Javadoc and POM. That
- * takes seconds, so the files are kept with a digest of what they were made from.
+ * Builds the jar, sources, Javadoc and POM of the Java library in `lib/java`, using only a JDK. The
+ * build takes seconds, so its output is cached with a digest of its inputs.
  */
 import { execFile } from 'node:child_process'
 import { createHash } from 'node:crypto'
@@ -14,20 +14,23 @@ import { type JarEntry, packJar } from '../src/cli/commands/slice/jar.ts'
 import { findJavas } from '../src/platform/launch/javas.process.ts'
 import { MANIFEST_PATH } from '../src/slice/index.ts'
 
-/** Where the files are, below the root of the program. */
+/** Output directory, relative to the program root. */
 export const JAVA_OUTPUT = 'lib/maven'
 
 export const NO_JDK = `${JAVA_OUTPUT}: the Java library is left out, since there is no JDK ${JAVA_LIBRARY.javaLeast} or newer. All else works, but builds cannot get ${JAVA_LIBRARY.groupId}:${JAVA_LIBRARY.artifactId} from this program.`
 
 const DIGEST_FILE = 'source.sha256'
 
-/** The files for `JAVA_OUTPUT`, the digest last. Undefined when they need a JDK and there is none. */
+/**
+ * Returns the files for `JAVA_OUTPUT`, with the digest file last. Returns undefined if the cache is
+ * stale and no JDK is installed.
+ */
 export async function buildJava(
   root: string,
   version: string,
 ): Promise<readonly JarEntry[] | undefined> {
   const folder = join(root, 'lib/java/src/main/java')
-  const sources = filesIn(folder)
+  const sources = readFileTree(folder)
   const pom = readFileSync(join(root, 'lib/java/pom.xml'), 'utf8').replace(
     /(?<=<version>)[^<]+/,
     version,
@@ -38,8 +41,8 @@ export async function buildJava(
   for (const { name, contents } of sources) hash.update(name).update(contents)
   const digest = { name: DIGEST_FILE, contents: Buffer.from(hash.digest('hex')) }
   const names = libraryFileNames(version)
-  const kept = keptFiles(join(root, JAVA_OUTPUT), Object.values(names), digest.contents)
-  if (kept !== undefined) return [...kept, digest]
+  const cached = readCachedFiles(join(root, JAVA_OUTPUT), Object.values(names), digest.contents)
+  if (cached !== undefined) return [...cached, digest]
 
   const bin = await findJdk()
   if (bin === undefined) return undefined
@@ -49,9 +52,12 @@ export async function buildJava(
     const manifest = ['Manifest-Version: 1.0', ...attributes, '', ''].join('\r\n')
     return packJar([{ name: MANIFEST_PATH, contents: Buffer.from(manifest) }, licence, ...files])
   }
-  const about = ['Automatic-Module-Name: dev.aether.slice', `Implementation-Version: ${version}`]
+  const manifestAttributes = [
+    'Automatic-Module-Name: dev.aether.slice',
+    `Implementation-Version: ${version}`,
+  ]
   return [
-    { name: names.jar, contents: await jarOf(classes, ...about) },
+    { name: names.jar, contents: await jarOf(classes, ...manifestAttributes) },
     { name: names.sources, contents: await jarOf(sources) },
     { name: names.javadoc, contents: await jarOf(pages) },
     { name: names.pom, contents: Buffer.from(pom) },
@@ -59,7 +65,7 @@ export async function buildJava(
   ]
 }
 
-function keptFiles(
+function readCachedFiles(
   directory: string,
   names: readonly string[],
   digest: Buffer,
@@ -69,7 +75,7 @@ function keptFiles(
   return names.map((name) => ({ name, contents: readFileSync(join(directory, name)) }))
 }
 
-/** The `bin` of the oldest JDK that will do, whose Javadoc is the smallest. */
+/** Returns the `bin` directory of the oldest suitable JDK, which generates the smallest Javadoc. */
 async function findJdk(): Promise<string | undefined> {
   return (await findJavas(process.env))
     .filter(({ version }) => version >= JAVA_LIBRARY.javaLeast)
@@ -80,40 +86,48 @@ async function findJdk(): Promise<string | undefined> {
 async function compile(bin: string, folder: string, sources: readonly JarEntry[], version: string) {
   const work = mkdtempSync(join(tmpdir(), 'aether-java-'))
   const run = (tool: string, output: string, args: readonly string[]) =>
-    promisify(execFile)(join(bin, tool), [...COMMON, '-d', join(work, output), ...args], {
+    promisify(execFile)(join(bin, tool), [...COMMON_FLAGS, '-d', join(work, output), ...args], {
       cwd: folder,
     })
   try {
     await Promise.all([
-      run('javac', 'classes', [...JAVAC, ...sources.map(({ name }) => name)]),
+      run('javac', 'classes', [...JAVAC_FLAGS, ...sources.map(({ name }) => name)]),
       run('javadoc', 'pages', [
         '-windowtitle',
         `${JAVA_LIBRARY.artifactId} ${version}`,
-        ...JAVADOC,
+        ...JAVADOC_FLAGS,
       ]),
     ])
-    return { classes: filesIn(join(work, 'classes')), pages: filesIn(join(work, 'pages')) }
+    return {
+      classes: readFileTree(join(work, 'classes')),
+      pages: readFileTree(join(work, 'pages')),
+    }
   } finally {
     rmSync(work, { recursive: true, force: true })
   }
 }
 
-/** A JVM that lives for seconds is faster without the optimising compiler. */
-const COMMON = [
+/**
+ * Flags for both javac and javadoc. A short-lived JVM is faster without the optimising compiler.
+ */
+const COMMON_FLAGS = [
   ...['-J-XX:TieredStopAtLevel=1', '-J-XX:+UseSerialGC', '-J-Duser.language=en'],
   ...['--release', `${JAVA_LIBRARY.javaLeast}`, '-encoding', 'UTF-8'],
 ]
 
-/** Concatenation by invokedynamic would make each start of a slice generate classes for it. */
-const JAVAC = ['-g', '-parameters', '-XDstringConcat=inline']
+/**
+ * Flags for javac. Strings are concatenated inline, because invokedynamic would generate classes
+ * each time a slice starts.
+ */
+const JAVAC_FLAGS = ['-g', '-parameters', '-XDstringConcat=inline']
 
-const JAVADOC = [
+const JAVADOC_FLAGS = [
   ...['-quiet', '-notimestamp', '-Xdoclint:all,-missing', '-sourcepath', '.'],
   ...['dev.aether.slice', 'dev.aether.slice.test'],
 ]
 
-/** All files below a directory, sorted by their relative paths. */
-function filesIn(directory: string): readonly JarEntry[] {
+/** Reads all files below a directory, sorted by relative path. */
+function readFileTree(directory: string): readonly JarEntry[] {
   return readdirSync(directory, { recursive: true, withFileTypes: true })
     .filter((entry) => !entry.isDirectory())
     .map((entry) => relative(directory, join(entry.parentPath, entry.name)).replaceAll(sep, '/'))

@@ -1,10 +1,11 @@
 /**
- * Bundles what is run, since a start has no time to look for hundreds of modules. `dist` gets the
- * program with the packages that it uses, but for those with native code. Each infrastructure
- * service gets `lib/infra/<artifact>-<version>.jar`: a manifest that makes it a slice, its
- * descriptor, and one module without imports other than Node's own. Equal sources give equal bytes.
+ * Bundles the program and its services, because loading hundreds of modules would slow every start.
+ * `dist` receives the program with its dependencies, except those that have native code. Each
+ * infrastructure service becomes `lib/infra/<artifact>-<version>.jar`, which contains a slice
+ * manifest, the service descriptor, and one module that imports only Node built-ins. The output is
+ * reproducible.
  *
- *     node scripts/build.ts [--quiet] [--release] [directory that gets dist and lib, instead of the checkout]
+ *     node scripts/build.ts [--quiet] [--release] [output directory, by default the checkout]
  */
 
 import { createHash } from 'node:crypto'
@@ -33,19 +34,19 @@ import { describeProgram, SBOM } from './sbom.ts'
 const root = fileURLToPath(new URL('..', import.meta.url))
 const quiet = process.argv.includes('--quiet')
 /**
- * What is packed for others has the version of the package; two other builds of that version are
- * told apart by a digest.
+ * Whether services get the plain package version. Other builds append a digest, so that two builds
+ * of the same version can be distinguished.
  */
 const isRelease = process.argv.includes('--release')
-const home = resolve(process.argv.slice(2).find((arg) => !arg.startsWith('--')) ?? root)
+const outputRoot = resolve(process.argv.slice(2).find((arg) => !arg.startsWith('--')) ?? root)
 
-/** The directory of the package to which a file belongs. */
-const PACKAGE = /^.*[/\\]node_modules[/\\](?:@[^/\\]+[/\\])?[^/\\]+/
+/** Matches the package directory at the start of a file path. */
+const PACKAGE_DIRECTORY = /^.*[/\\]node_modules[/\\](?:@[^/\\]+[/\\])?[^/\\]+/
 
-/** Node prints the whole line in which an uncaught error was thrown. */
+/** Line length limit for bundles, because Node prints the whole line on an uncaught error. */
 const LINE_LENGTH = 200
 
-/** The infrastructure services. `aether infra install <name>` finds each that is listed here. */
+/** The infrastructure services that `aether infra install <name>` can install. */
 const SERVICES: readonly Service[] = [
   { name: 'artifact-repo', entry: 'src/maven/driver.ts', isolation: 'inline' },
   { name: 'http-routing', entry: 'src/routing/driver.ts', isolation: 'process' },
@@ -57,43 +58,43 @@ const SERVICES: readonly Service[] = [
 type Service = {
   readonly name: string
   readonly entry: string
-  /** `inline`: inside the node. */
+  /** Where the service runs: inside the node (`inline`), or in its own process. */
   readonly isolation: 'inline' | 'process'
 }
 
 type File = { readonly name: string; readonly contents: Uint8Array }
 
-/** The directories of the packages in all bundles so far. */
+/** The directories of all packages bundled so far. */
 const bundledPackages = new Set<string>()
 
 const { version } = JSON.parse(await readFile(`${root}package.json`, 'utf8')) as { version: string }
 if (quiet) showBuildProgress()
-await fill('lib/infra', await Promise.all(SERVICES.map(jarOf)))
+await replaceDirectory('lib/infra', await Promise.all(SERVICES.map(buildServiceJar)))
 
 const java = await buildJava(root, version)
-await fill(JAVA_OUTPUT, java ?? [])
+await replaceDirectory(JAVA_OUTPUT, java ?? [])
 if (java === undefined && (isRelease || !quiet)) process.stderr.write(`${NO_JDK}\n`)
 
-// A file of its own, since its process outlives the one that starts it, and is small.
-await fill('dist/runner', (await bundle('src/platform/runner/main.driver.ts')).slice(-1))
+// The runner is a separate bundle, because its process outlives the node and must stay small.
+const runner = await bundle('src/platform/runner/main.driver.ts')
+await replaceDirectory('dist/runner', runner.slice(-1))
 
-// What only requests need is a part of its own here as well: most instances wait most of the time.
+// Code splitting defers loading the request code, because most instances are idle most of the time.
 const host = await bundle('src/platform/launch/module-host.driver.ts', { splitting: true })
-await fill('dist/launch', [retainedCopyOf(host), ...host])
+await replaceDirectory('dist/launch', [retainedCopyOf(host), ...host])
 
 const web = await buildConsole(root)
-await fill('dist/console', [await licencesOf(web.inputs), ...web.files])
+await replaceDirectory('dist/console', [await licencesOf(web.inputs), ...web.files])
 
 const manual = await buildManual(root, version)
-await fill('dist/manual', [await licencesOf(manual.inputs), ...manual.files])
+await replaceDirectory('dist/manual', [await licencesOf(manual.inputs), ...manual.files])
 
-// As deep below the root as the sources, which find package.json and lib/infra from where they are.
-// What only some commands need is a part of its own: a node does not carry the client about with
-// it.
+// The bundle must be at the same depth as its sources, which locate package.json and lib/infra by
+// relative path. Code splitting loads each command on demand, so a node does not load the client.
 const program = await bundle('src/cli/main.ts', { splitting: true, external: [...UNBUNDLED] })
 const sbom = JSON.stringify(describeProgram(root, bundledPackages), null, 2)
-await fill(SBOM.directory, [{ name: SBOM.name, contents: Buffer.from(sbom) }])
-await fill('dist/cli', [retainedCopyOf(program), ...program])
+await replaceDirectory(SBOM.directory, [{ name: SBOM.name, contents: Buffer.from(sbom) }])
+await replaceDirectory('dist/cli', [retainedCopyOf(program), ...program])
 
 /** Packs the modules that a running process may still need after an upgrade has deleted them. */
 function retainedCopyOf(files: readonly File[]): File {
@@ -102,7 +103,10 @@ function retainedCopyOf(files: readonly File[]): File {
   return { name: RETAINED_MODULES, contents: packModules(Object.fromEntries(sources)) }
 }
 
-/** The entry comes last, after all that it imports. */
+/**
+ * Bundles a module. Returns the licence file first and the entry point last, after all the chunks
+ * that it imports.
+ */
 async function bundle(entry: string, options: BuildOptions = {}): Promise<File[]> {
   const { outputFiles, metafile } = await build({
     entryPoints: [`${root}${entry}`],
@@ -113,13 +117,13 @@ async function bundle(entry: string, options: BuildOptions = {}): Promise<File[]
     format: 'esm',
     platform: 'node',
     target: 'node26',
-    // CommonJS packages ask for Node's modules through require, which an ES module has to make for
-    // itself.
+    // Bundled CommonJS packages load Node built-ins with `require`, which an ES module must create
+    // explicitly.
     banner: {
       js: "import { createRequire as makeRequire } from 'node:module'; const require = makeRequire(import.meta.url);",
     },
     legalComments: 'inline',
-    // V8 keeps the text of a module in memory. Names stay, for stack traces and profiles.
+    // V8 keeps a module's source text in memory. Names are kept for stack traces and profiles.
     minifyWhitespace: true,
     lineLimit: LINE_LENGTH,
     plugins: [httpWithoutFetch],
@@ -135,37 +139,38 @@ async function bundle(entry: string, options: BuildOptions = {}): Promise<File[]
   return [await licencesOf(Object.keys(metafile?.inputs ?? {})), ...files]
 }
 
-/** Packages may be passed on as parts of a bundle if their licences are passed on too. */
+/** Returns a file with the licences of the bundled packages, which redistribution requires. */
 async function licencesOf(inputs: readonly string[]): Promise<File> {
-  // esbuild puts a word and a colon before some paths. Where this program is installed, packages
-  // lie beside it.
+  // esbuild prefixes some paths with a namespace and a colon. When Aether is installed as a
+  // package, its dependencies are outside its root.
   const paths = inputs.map((path) => resolve(root, path.replace(/^.*:/, '')))
   const directories = paths
-    .flatMap((path) => PACKAGE.exec(path) ?? [])
+    .flatMap((path) => PACKAGE_DIRECTORY.exec(path) ?? [])
     .filter((directory) => directory !== resolve(root))
   for (const directory of directories) bundledPackages.add(directory)
   const texts = [...new Set(directories)].sort().map(async (directory) => {
-    const about = JSON.parse(await readFile(`${directory}/package.json`, 'utf8'))
+    const packageJson = JSON.parse(await readFile(`${directory}/package.json`, 'utf8'))
     const file = (await readdir(directory)).find((name) => /^licen[cs]e/i.test(name))
-    const text = file === undefined ? about.license : await readFile(`${directory}/${file}`, 'utf8')
-    return `${about.name} ${about.version}\n\n${text.trim()}\n`
+    const text =
+      file === undefined ? packageJson.license : await readFile(`${directory}/${file}`, 'utf8')
+    return `${packageJson.name} ${packageJson.version}\n\n${text.trim()}\n`
   })
   return { name: 'LICENSES', contents: Buffer.from((await Promise.all(texts)).join('\n\n')) }
 }
 
-/** The file `service.toml` beside the entry, with the admin methods that its process has. */
+/** Returns the `service.toml` next to the entry point, extended by the service's admin methods. */
 async function descriptorOf(entry: string, isolation: Service['isolation']): Promise<Buffer> {
   const text = await readFile(`${root}${dirname(entry)}/service.toml`, 'utf8')
   const url = pathToFileURL(`${root}${entry}`).href
   const { slice } = isolation === 'inline' ? { slice: {} } : await import(url)
   const admin = (slice.admin ?? []).map((method: AdminMethod) => method.describe())
   const bytes = Buffer.from(admin.length === 0 ? text : `${text}\n${stringify({ admin })}\n`)
-  const read = parseDescriptor(bytes)
-  if (!read.ok) throw new Error(`${dirname(entry)}/${read.error.detail}`)
+  const parsed = parseDescriptor(bytes)
+  if (!parsed.ok) throw new Error(`${dirname(entry)}/${parsed.error.detail}`)
   return bytes
 }
 
-async function jarOf({ name: artifactId, entry, isolation }: Service): Promise<File> {
+async function buildServiceJar({ name: artifactId, entry, isolation }: Service): Promise<File> {
   const [licences, module] = await bundle(entry)
   if (licences === undefined || module === undefined) throw new Error(`${entry} gave no output`)
   const main = `${artifactId}.mjs`
@@ -188,16 +193,16 @@ async function jarOf({ name: artifactId, entry, isolation }: Service): Promise<F
 }
 
 /**
- * Makes `files` all that is in `directory`, in their order. Each is renamed into its place, since
- * several processes may build at once, and others run what is there.
+ * Replaces the contents of `directory` with `files`, written in order. Each file is renamed into
+ * place, because several builds may run concurrently while other processes use the output.
  */
-async function fill(directory: string, files: readonly File[]): Promise<void> {
-  const target = `${home}/${directory}`
+async function replaceDirectory(directory: string, files: readonly File[]): Promise<void> {
+  const target = `${outputRoot}/${directory}`
   await mkdir(target, { recursive: true })
   for (const { name, contents } of files) {
-    const part = `${target}/${name}.${process.pid}.part`
-    await writeFile(part, contents)
-    await rename(part, `${target}/${name}`)
+    const temporaryPath = `${target}/${name}.${process.pid}.part`
+    await writeFile(temporaryPath, contents)
+    await rename(temporaryPath, `${target}/${name}`)
   }
   for (const name of await readdir(target)) {
     const isStale = !name.endsWith('.part') && files.every((file) => file.name !== name)
@@ -208,5 +213,6 @@ async function fill(directory: string, files: readonly File[]): Promise<void> {
 
 function describe(files: readonly File[]): string {
   const bytes = files.reduce((sum, { contents }) => sum + contents.length, 0)
-  return `${files.length === 1 ? '1 file' : `${files.length} files`}, ${Math.ceil(bytes / 1_000)} KB`
+  const count = files.length === 1 ? '1 file' : `${files.length} files`
+  return `${count}, ${Math.ceil(bytes / 1_000)} KB`
 }

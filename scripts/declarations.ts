@@ -9,7 +9,7 @@ import { basename, join } from 'node:path'
 import { parseArgs } from 'node:util'
 import manifest from '../package.json' with { type: 'json' }
 
-/** The texts of files, by name. */
+/** File contents by file name. */
 type Files = ReadonlyMap<string, string>
 
 const ROOT = join(import.meta.dirname, '..')

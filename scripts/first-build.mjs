@@ -1,6 +1,7 @@
 /**
- * An installation from Git has the source and nothing that was built, since npm runs scripts only where it is allowed to. So the
- * first start builds the program: in the package, or in the user's cache where the package belongs to somebody else.
+ * Builds the program on its first start. An installation from Git contains only the source, because
+ * npm runs install scripts only when allowed to. The output goes into the package directory, or
+ * into the user's cache if that directory is not writable.
  */
 import { spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
@@ -23,7 +24,10 @@ const ROOT = fileURLToPath(new URL('..', import.meta.url))
 const MANIFEST = join(ROOT, 'package.json')
 const ENTRY = 'dist/cli/main.js'
 
-/** The URL of the program, built now or at an earlier start; undefined when that fails, which has been explained then. */
+/**
+ * Returns the URL of the built program, and builds it if necessary. If the build fails, prints the
+ * reason and returns undefined.
+ */
 export function builtEntry() {
   const home = isWritable(ROOT) ? ROOT : cacheDirectory()
   const entry = join(home, ENTRY)
@@ -31,13 +35,16 @@ export function builtEntry() {
   return pathToFileURL(entry).href
 }
 
-/** Several processes may do this at once: each file is put in place whole, and the entry last. */
+/**
+ * Runs the build, and reports whether it succeeded. Concurrent builds are safe, because each file
+ * is replaced atomically and the entry point is written last.
+ */
 function build(home) {
   process.stderr.write('aether: building the program, which is done once\n')
   try {
     if (home !== ROOT) prepareCache(home)
   } catch (cause) {
-    return refuse(`neither ${ROOT} nor the cache can be written to: ${cause.message}`)
+    return reportFailure(`neither ${ROOT} nor the cache can be written to: ${cause.message}`)
   }
   const script = (name) => fileURLToPath(new URL(name, import.meta.url))
   const args = [
@@ -48,10 +55,10 @@ function build(home) {
     home,
   ]
   const { status, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8' })
-  return status === 0 || refuse(`the build failed:\n${stderr.trim()}`)
+  return status === 0 || reportFailure(`the build failed:\n${stderr.trim()}`)
 }
 
-function refuse(reason) {
+function reportFailure(reason) {
   process.stderr.write(
     `aether: ${reason}\n` +
       `  Run \`aether version\` once as a user who may write to ${ROOT}, or name another directory in\n` +
@@ -61,7 +68,7 @@ function refuse(reason) {
   return false
 }
 
-/** Another one after each installation, since npm replaces the files then. */
+/** Returns the cache directory. It changes with each installation, since npm replaces the files. */
 function cacheDirectory() {
   const caches = process.env['XDG_CACHE_HOME'] || join(homedir(), '.cache')
   const installation = `${MANIFEST} ${statSync(MANIFEST).ctimeMs}`
@@ -69,7 +76,10 @@ function cacheDirectory() {
   return join(caches, 'aether', name)
 }
 
-/** The program looks for its manifest and its packages from where it is. */
+/**
+ * Copies package.json and links the dependencies into the cache, because the program resolves both
+ * relative to its own location.
+ */
 function prepareCache(home) {
   mkdirSync(join(home, 'node_modules'), { recursive: true, mode: 0o700 })
   copyFileSync(MANIFEST, join(home, 'package.json'))

@@ -1,8 +1,9 @@
 import type { Plugin } from 'esbuild'
 
 /**
- * An `import` of `node:http` reads all of its exports, and the getter `WebSocket` loads Node's whole
- * `fetch` library: megabytes in each process. This gives bundles the plain exports only.
+ * An esbuild plugin that exposes only the non-getter exports of `node:http`. A normal `import`
+ * reads every export, and the `WebSocket` getter loads Node's entire `fetch` library, which costs
+ * megabytes in each process.
  */
 export const httpWithoutFetch: Plugin = {
   name: 'http-without-fetch',

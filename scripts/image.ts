@@ -29,16 +29,16 @@ import { SBOM } from './sbom.ts'
 import { describeSystemLibraries } from './system-libraries.ts'
 
 /** The uid of the image's only user, as in the Dockerfile. Hosts are unlikely to use it. */
-const USER = 10_001
+const USER_ID = 10_001
 
-/** Where the program is in the image. */
+/** The program's directory in the image. */
 const HOME = 'opt/aether'
 
 /**
- * Where names of machines are resolved by libraries of their own: glibc before 2.34 loads them only
- * when it needs them.
+ * Libraries for host name resolution. glibc before 2.34 loads them on demand, so `ldd` does not
+ * list them.
  */
-const NAME_SERVICE = ['libnss_files.so.2', 'libnss_dns.so.2', 'libresolv.so.2']
+const RESOLVER_LIBRARIES = ['libnss_files.so.2', 'libnss_dns.so.2', 'libresolv.so.2']
 
 const { values: flags, positionals } = parseArgs({
   options: { quiet: { type: 'boolean' }, files: { type: 'string' } },
@@ -50,11 +50,11 @@ const [sbomCopy] = positionals
 process.umask(0o022)
 
 if (process.platform !== 'linux') {
-  refuse('the image runs the Node of this machine, which has to be Linux.')
+  reportFailure('the image runs the Node of this machine, which has to be Linux.')
 } else if (flags.files !== undefined) {
-  placeLayers(flags.files)
+  writeLayers(flags.files)
 } else if (spawnSync('docker', ['version'], { stdio: 'ignore' }).status !== 0) {
-  refuse(
+  reportFailure(
     'no Docker engine is reachable: `docker version` says why. Debian has one in the package\n' +
       '  docker.io; DOCKER_HOST names one that is elsewhere.',
   )
@@ -65,9 +65,9 @@ if (process.platform !== 'linux') {
 function buildImage(image: string): void {
   const context = mkdtempSync(join(tmpdir(), 'aether-image-'))
   try {
-    placeLayers(join(context, 'image'))
+    writeLayers(join(context, 'image'))
     writeFileSync(join(context, 'Dockerfile'), finalStage())
-    // Piped, so that its standard error is seen when it fails, and then only.
+    // Output is piped, so that standard error is shown only if the build fails.
     execFileSync('docker', ['build', '--quiet', ...labelFlags(), '--tag', image, context], {
       stdio: 'pipe',
     })
@@ -84,11 +84,11 @@ function finalStage(): string {
 }
 
 /** Writes a directory for each `COPY` of the Dockerfile's last stage. */
-function placeLayers(to: string): void {
-  const nativeModules = placePackages(join(to, 'packages', HOME))
-  const libraries = placeRuntime(join(to, 'runtime'), nativeModules)
-  placeProgram(join(to, 'program'))
-  placeSbom(join(to, 'program'), libraries)
+function writeLayers(to: string): void {
+  const nativeModules = copyPackages(join(to, 'packages', HOME))
+  const libraries = copyRuntime(join(to, 'runtime'), nativeModules)
+  copyProgram(join(to, 'program'))
+  writeSbom(join(to, 'program'), libraries)
   mkdirSync(join(to, 'volume'))
 }
 
@@ -105,7 +105,7 @@ function labelFlags(): string[] {
 }
 
 /** Adds the system libraries to the program's SBOM, and removes esbuild, which the image omits. */
-function placeSbom(to: string, libraries: readonly string[]): void {
+function writeSbom(to: string, libraries: readonly string[]): void {
   const { components, records } = describeSystemLibraries(libraries)
   for (const [path, text] of records) write(join(to, path), text)
   const sbom = JSON.parse(readFileSync(join(ROOT, SBOM.directory, SBOM.name), 'utf8'))
@@ -119,42 +119,46 @@ function placeSbom(to: string, libraries: readonly string[]): void {
   if (sbomCopy !== undefined) write(sbomCopy, text)
 }
 
-/** The packages that the program loads from outside of itself; gives their native modules. */
-function placePackages(to: string): string[] {
-  // Who writes slices has no use for a container.
+/** Copies the packages that are not bundled, and returns the paths of their native modules. */
+function copyPackages(to: string): string[] {
+  // esbuild is only needed for developing slices, which is not done in a container.
   const files = [...neededPackages(['esbuild']).keys()]
     .flatMap((path) => globSync(`${path}/**`, { cwd: ROOT, exclude: [`${path}/node_modules`] }))
     .filter((path) => statSync(join(ROOT, path)).isFile())
-    .filter((path) => !UNUSED.test(path) && (!path.endsWith('.node') || isOfThisPlatform(path)))
-  for (const path of files) place(join(ROOT, path), join(to, path))
+    .filter((path) => !UNUSED.test(path))
+    .filter((path) => !path.endsWith('.node') || isForThisPlatform(path))
+  for (const path of files) copyIntoImage(join(ROOT, path), join(to, path))
   return files.filter((path) => path.endsWith('.node')).map((path) => join(ROOT, path))
 }
 
-/** Native modules lie in a folder of their platform: `linux-x64`, `msgpackr-extract-linux-x64`. */
-function isOfThisPlatform(path: string): boolean {
+/**
+ * Reports whether a native module is for this platform, judging by its folder name, such as
+ * `linux-x64` or `msgpackr-extract-linux-x64`.
+ */
+function isForThisPlatform(path: string): boolean {
   return path.includes(`linux-${process.arch}/`) && !path.includes('musl')
 }
 
 /**
- * This Node, whatever it and the native modules load, and the few files by which glibc knows user
- * and names. Returns the paths of the libraries.
+ * Copies the running Node binary and the shared libraries that it and the native modules need, and
+ * writes the glibc files for user and host name lookup. Returns the library paths.
  */
-function placeRuntime(to: string, nativeModules: readonly string[]): string[] {
-  place(process.execPath, join(to, 'usr/bin/node'))
+function copyRuntime(to: string, nativeModules: readonly string[]): string[] {
+  copyIntoImage(process.execPath, join(to, 'usr/bin/node'))
   const loaded = [process.execPath, ...nativeModules].flatMap(librariesOf)
   const libc = loaded.find((path) => path.endsWith('/libc.so.6'))
-  const onDemand = NAME_SERVICE.map((name) => join(dirname(libc ?? '/'), name))
+  const onDemand = RESOLVER_LIBRARIES.map((name) => join(dirname(libc ?? '/'), name))
   const libraries = [...new Set([...loaded, ...onDemand.filter(existsSync)])]
-  for (const path of libraries) place(path, join(to, path))
-  write(join(to, 'etc/passwd'), `aether:x:${USER}:${USER}::/var/lib/aether:\n`)
-  write(join(to, 'etc/group'), `aether:x:${USER}:\n`)
+  for (const path of libraries) copyIntoImage(path, join(to, path))
+  write(join(to, 'etc/passwd'), `aether:x:${USER_ID}:${USER_ID}::/var/lib/aether:\n`)
+  write(join(to, 'etc/group'), `aether:x:${USER_ID}:\n`)
   write(join(to, 'etc/nsswitch.conf'), 'hosts: files dns\n')
   mkdirSync(join(to, 'tmp'))
   chmodSync(join(to, 'tmp'), 0o1777)
   return libraries
 }
 
-/** The paths that the dynamic loader finds, itself included. */
+/** Returns the paths of a binary's shared libraries, including the dynamic loader. */
 function librariesOf(binary: string): string[] {
   const output = execFileSync('ldd', [binary], { encoding: 'utf8' })
   if (output.includes('not found')) throw new Error(`${binary} lacks libraries:\n${output}`)
@@ -162,32 +166,30 @@ function librariesOf(binary: string): string[] {
 }
 
 /**
- * The command of the image is the one of the package; an image without a shell has no `env` either.
+ * Copies the built program and its launcher. The launcher's shebang names Node directly, because
+ * the image has neither a shell nor `env`.
  */
-function placeProgram(to: string): void {
+function copyProgram(to: string): void {
   const home = join(to, HOME)
-  const files = [
-    'package.json',
-    'LICENSE',
-    ...globSync(
-      ['dist/*/{*.js,*.br,*.gz,manifest.json,LICENSES}', 'lib/infra/*.jar', 'lib/maven/*'],
-      {
-        cwd: ROOT,
-      },
-    ),
+  const patterns = [
+    'dist/*/{*.js,*.br,*.gz,manifest.json,LICENSES}',
+    'lib/infra/*.jar',
+    'lib/maven/*',
   ]
-  for (const path of files) place(join(ROOT, path), join(home, path))
+  const files = ['package.json', 'LICENSE', ...globSync(patterns, { cwd: ROOT })]
+  for (const path of files) copyIntoImage(join(ROOT, path), join(home, path))
   const launcher = readFileSync(join(ROOT, 'bin/aether.mjs'), 'utf8')
   write(join(home, 'bin/aether.mjs'), launcher.replace(/^#!.*/, '#!/usr/bin/node'), 0o755)
   mkdirSync(join(to, 'usr/bin'), { recursive: true })
   symlinkSync(`/${HOME}/bin/aether.mjs`, join(to, 'usr/bin/aether'))
 }
 
-/** Readable for the user of the image, whatever it is for others on this machine. */
-function place(from: string, to: string): void {
+/** Copies a file, and makes it readable for the image's user regardless of its original mode. */
+function copyIntoImage(from: string, to: string): void {
   mkdirSync(dirname(to), { recursive: true })
   copyFileSync(from, to)
-  chmodSync(to, (statSync(from).mode & 0o100) === 0 ? 0o644 : 0o755)
+  const isExecutable = (statSync(from).mode & 0o100) !== 0
+  chmodSync(to, isExecutable ? 0o755 : 0o644)
 }
 
 function write(to: string, text: string, mode = 0o644): void {
@@ -196,7 +198,7 @@ function write(to: string, text: string, mode = 0o644): void {
   chmodSync(to, mode)
 }
 
-function refuse(reason: string): void {
+function reportFailure(reason: string): void {
   process.stderr.write(`image: ${reason}\n`)
   process.exitCode = 1
 }

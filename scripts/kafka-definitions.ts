@@ -8,8 +8,11 @@ import { execFileSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { basename } from 'node:path'
 
-/** The lowest versions are those of Kafka 4; the highest are enough for today's clients. */
-const SERVED: Readonly<Record<string, readonly [number, number]>> = {
+/**
+ * The supported version range of each request. The minimums match Kafka 4, and the maximums are
+ * sufficient for current clients.
+ */
+const SUPPORTED_VERSIONS: Readonly<Record<string, readonly [number, number]>> = {
   Produce: [3, 9],
   Fetch: [4, 13],
   ListOffsets: [1, 6],
@@ -38,7 +41,7 @@ const SERVED: Readonly<Record<string, readonly [number, number]>> = {
   IncrementalAlterConfigs: [0, 1],
   OffsetDelete: [0, 0],
   DescribeCluster: [0, 2],
-  // Only to refuse it: librdkafka waits in silence for a broker that does not announce it.
+  // Advertised only to return an error: librdkafka hangs silently if a broker does not list it.
   ConsumerGroupHeartbeat: [0, 1],
 }
 
@@ -52,14 +55,14 @@ type KafkaField = {
   fields?: KafkaField[]
 }
 
-/** A structure that may be null is always sent as null, which is this one byte. */
+/** The definition of a nullable struct. It is always sent as null, which is encoded as one byte. */
 const NULL_STRUCT = { type: 'int8', default: -1 }
 
 const jar = process.argv[2]
 if (jar === undefined) throw new Error('name the jar of kafka-clients')
 const read = (path: string) => execFileSync('unzip', ['-p', jar, path], { encoding: 'utf8' })
 
-const definitions = Object.entries(SERVED).map(([name, [min, max]]) => {
+const definitions = Object.entries(SUPPORTED_VERSIONS).map(([name, [min, max]]) => {
   const [request, response] = ['Request', 'Response'].map((kind) =>
     JSON.parse(read(`common/message/${name}${kind}.json`).replace(/^\s*\/\/.*$/gm, '')),
   )
@@ -87,7 +90,10 @@ writeFileSync(
     `export const DEFINITIONS = ${JSON.stringify(Object.fromEntries(definitions))} as const\n`,
 )
 
-/** What holds in all versions from `min` to `max` is left unsaid. */
+/**
+ * Converts field definitions for versions `min` to `max`. Version bounds that cover the whole range
+ * are omitted.
+ */
 function fieldsOf(fields: readonly KafkaField[], min: number, max: number): object {
   const entries = fields.flatMap((field) => {
     const { from, to } = rangeOf(field.versions) ?? { from: Infinity, to: 0 }
@@ -110,11 +116,12 @@ function fieldsOf(fields: readonly KafkaField[], min: number, max: number): obje
   return Object.fromEntries(entries)
 }
 
-/** Undefined for zero, false and the empty text. */
+/** Returns a field's default, or undefined if it is zero, false or a non-numeric string. */
 function defaultOf({ default: given }: KafkaField): number | boolean | null | undefined {
   const text = String(given)
   if (text === 'null') return null
-  return text === 'true' || Number(text) || undefined
+  if (text === 'true') return true
+  return Number(text) || undefined
 }
 
 function rangeOf(versions: string): { from: number; to: number } | undefined {

@@ -9,7 +9,7 @@ export const PACKAGE_FORMATS = ['deb', 'rpm'] as const
 
 export type PackageFormat = (typeof PACKAGE_FORMATS)[number]
 
-/** Each format's name for the CPU of a platform. */
+/** The CPU architecture name of each platform, by package format. */
 const ARCHITECTURES: Readonly<Record<string, Readonly<Record<PackageFormat, string>>>> = {
   'linux-x64': { deb: 'amd64', rpm: 'x86_64' },
   'linux-arm64': { deb: 'arm64', rpm: 'aarch64' },
@@ -20,17 +20,17 @@ export const LINUX_PLATFORMS = Object.keys(ARCHITECTURES)
 const SHELLS = ['bash', 'zsh', 'fish']
 
 type PackageRequest = {
-  /** The offline program for the platform. */
+  /** Directory that contains the offline program for the platform. */
   readonly home: string
   readonly platform: string
   readonly format: PackageFormat
-  /** Where the package is written. */
+  /** Output directory. */
   readonly directory: string
   /** Leaves a .deb uncompressed, which saves most of the build time. */
   readonly isQuick?: boolean
 }
 
-/** Returns the file name of the package. */
+/** Builds a package, and returns its file name. */
 export function buildLinuxPackage(request: PackageRequest): string {
   const { home, platform, format, directory, isQuick } = request
   const architectures = ARCHITECTURES[platform]
@@ -58,7 +58,10 @@ export function buildLinuxPackage(request: PackageRequest): string {
   }
 }
 
-/** Runs the checkout, because the packaged Node may be for another CPU. */
+/**
+ * Generates a shell completion script. It runs the checkout, because the packaged Node may be for
+ * another CPU.
+ */
 function completionFor(shell: string): Buffer {
   return execFileSync(process.execPath, [join(ROOT, 'bin/aether.mjs'), 'completion', shell])
 }

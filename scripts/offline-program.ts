@@ -1,6 +1,6 @@
 /**
- * Assembles the program with a Node and all its packages, as the archives and the Linux packages
- * contain it. npm fetches what this machine does not have itself.
+ * Assembles the program with Node and all dependencies, for the offline archives and the Linux
+ * packages. Packages that are not installed on this machine are fetched with npm.
  */
 import { execFileSync } from 'node:child_process'
 import {
@@ -21,10 +21,10 @@ import { JAVA_OUTPUT, NO_JDK } from './build-java.ts'
 import { type Locked, neededPackages, pinnedNodes, ROOT, UNUSED, VERSION } from './packages.ts'
 
 /**
- * `bin/aether`. It keeps a link to the directory in the path, so that a restart finds the version
- * to which the link leads by then.
+ * The `bin/aether` launcher script. It does not resolve a symlinked installation directory, so a
+ * restart runs the version that the symlink points to at that time.
  */
-const COMMAND = `#!/bin/sh
+const LAUNCHER_SCRIPT = `#!/bin/sh
 # Runs Aether on the Node that came with it.
 self=$0
 while [ -L "$self" ]; do
@@ -45,7 +45,7 @@ export async function withOfflinePrograms(
   const work = mkdtempSync(join(tmpdir(), 'aether-pack-offline-'))
   const program = await stageProgram()
   try {
-    // Nobody could add it in an air-gapped network.
+    // The Java library is required, because it cannot be added later in an air-gapped network.
     if (globSync('*.jar', { cwd: join(program, JAVA_OUTPUT) }).length === 0) throw new Error(NO_JDK)
     for (const platform of platforms) {
       const home = join(work, platform, `aether-${VERSION}`)
@@ -59,7 +59,7 @@ export async function withOfflinePrograms(
   }
 }
 
-/** Returns the platforms that a script's arguments name, or else all `known` platforms. */
+/** Returns the platforms named in a script's arguments, or all `known` platforms by default. */
 export function selectPlatforms(args: readonly string[], known: readonly string[]): string[] {
   const named = args.filter((arg) => !arg.startsWith('--'))
   const unknown = named.find((platform) => !known.includes(platform))
@@ -74,43 +74,46 @@ function assemble(platform: string, program: string, home: string): void {
   if (node === undefined) throw new Error(`package.json has no Node for ${platform}`)
   cpSync(program, home, { recursive: true })
   for (const [path, locked] of neededPackages()) {
-    if (isFor(platform, locked)) place(path, locked, home, platform)
+    if (supportsPlatform(platform, locked)) copyPackage(path, locked, home, platform)
   }
-  place(`node_modules/${node.name}`, node, home, platform)
+  copyPackage(`node_modules/${node.name}`, node, home, platform)
   renameSync(join(home, `node_modules/${node.name}`), join(home, 'node'))
   for (const unused of ['include', 'share', 'lib']) {
     rmSync(join(home, 'node', unused), { recursive: true, force: true })
   }
   chmodSync(join(home, 'node/bin/node'), 0o755)
-  writeFileSync(join(home, 'bin/aether'), COMMAND, { mode: 0o755 })
+  writeFileSync(join(home, 'bin/aether'), LAUNCHER_SCRIPT, { mode: 0o755 })
   // Every user may run the program, whatever the umask of the build was.
   execFileSync('chmod', ['-R', 'u=rwX,go=rX', home])
 }
 
-function isFor(platform: string, { os, cpu }: Locked): boolean {
+function supportsPlatform(platform: string, { os, cpu }: Locked): boolean {
   const [wantedOs = '', wantedCpu = ''] = platform.split('-')
-  return (
-    (os === undefined || os.includes(wantedOs)) && (cpu === undefined || cpu.includes(wantedCpu))
-  )
+  if (os !== undefined && !os.includes(wantedOs)) return false
+  return cpu === undefined || cpu.includes(wantedCpu)
 }
 
-/** Puts a package into the program, without what no process loads there. */
-function place(path: string, locked: Locked, home: string, platform: string): void {
+/** Copies a package into the program, omitting unused files and other platforms' binaries. */
+function copyPackage(path: string, locked: Locked, home: string, platform: string): void {
   const installed = join(ROOT, path)
-  const from = existsSync(installed) ? installed : fetch(path, locked, join(home, '..'))
+  const from = existsSync(installed) ? installed : downloadPackage(path, locked, join(home, '..'))
   const files = globSync('**', { cwd: from, exclude: ['node_modules'], withFileTypes: true })
   for (const file of files) {
-    const inner = join(file.parentPath, file.name).slice(from.length + 1)
-    const [, built = platform] = /^prebuilds\/([^/]+)/.exec(inner) ?? []
-    const isForeign = !isFor(platform, { version: '', os: built, cpu: built })
-    if (!file.isFile() || isForeign || UNUSED.test(`${path}/${inner}`)) continue
-    mkdirSync(dirname(join(home, path, inner)), { recursive: true })
-    cpSync(join(from, inner), join(home, path, inner))
+    const relativePath = join(file.parentPath, file.name).slice(from.length + 1)
+    const [, prebuildPlatform = platform] = /^prebuilds\/([^/]+)/.exec(relativePath) ?? []
+    const isForOtherPlatform = !supportsPlatform(platform, {
+      version: '',
+      os: prebuildPlatform,
+      cpu: prebuildPlatform,
+    })
+    if (!file.isFile() || isForOtherPlatform || UNUSED.test(`${path}/${relativePath}`)) continue
+    mkdirSync(dirname(join(home, path, relativePath)), { recursive: true })
+    cpSync(join(from, relativePath), join(home, path, relativePath))
   }
 }
 
-/** Has npm fetch the package, which has to be the one in the lockfile. */
-function fetch(path: string, { version, integrity }: Locked, to: string): string {
+/** Downloads a package with npm, verifies it against the lockfile, and returns its directory. */
+function downloadPackage(path: string, { version, integrity }: Locked, to: string): string {
   const name = path.replace(/^.*node_modules\//, '')
   const flags = ['--json', '--prefer-offline', '--pack-destination', to]
   const output = execFileSync('npm', ['pack', `${name}@${version}`, ...flags], { encoding: 'utf8' })

@@ -1,6 +1,6 @@
 /**
- * Builds the .deb and the .rpm in the working directory, for x64 and ARM or for the platforms that
- * are named, such as `linux-x64`. Needs nfpm.
+ * Builds the .deb and .rpm packages in the working directory. Arguments select platforms, such as
+ * `linux-x64`; the default is x64 and ARM. Requires nfpm.
  */
 import { buildLinuxPackage, LINUX_PLATFORMS, PACKAGE_FORMATS } from './linux-package.ts'
 import { selectPlatforms, withOfflinePrograms } from './offline-program.ts'

@@ -1,7 +1,7 @@
 /**
- * Packs the program with a Node and all packages, to be unpacked where there is neither npm nor a
- * network: `aether-<version>-<platform>.tar.gz` in the working directory, for each platform that
- * package.json has a Node for, or for those that are named.
+ * Packs the program with Node and all dependencies, for machines without npm or network access.
+ * Writes `aether-<version>-<platform>.tar.gz` to the working directory. Arguments select platforms;
+ * the default is every platform for which package.json pins a Node.
  */
 import { execFileSync } from 'node:child_process'
 import { basename, dirname } from 'node:path'

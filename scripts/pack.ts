@@ -1,6 +1,6 @@
 /**
- * Builds and packs the program for npm: `aether-<version>.tgz`. Takes the flags of `npm pack`,
- * which alone would pack the source, as npm does when it installs from Git.
+ * Builds the program and packs it for npm as `aether-<version>.tgz`. Accepts the flags of `npm
+ * pack`. Plain `npm pack` would pack the source instead, as npm does when installing from Git.
  */
 import { spawnSync } from 'node:child_process'
 import { rmSync } from 'node:fs'

@@ -3,14 +3,14 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { UNBUNDLED } from '../src/cli/own-package.ts'
 
-/** The checkout. */
+/** Root directory of the checkout. */
 export const ROOT = fileURLToPath(new URL('..', import.meta.url))
 
-/** A package as the lockfile has it. */
+/** A package entry in the lockfile. */
 export type Locked = {
   readonly version: string
   readonly integrity?: string
-  /** One or several; absent when it runs everywhere. */
+  /** Supported operating systems. Absent if the package runs on all of them. */
   readonly os?: string | readonly string[]
   readonly cpu?: string | readonly string[]
   readonly dependencies?: object
@@ -23,20 +23,20 @@ const lockfile = JSON.parse(readFileSync(join(ROOT, 'package-lock.json'), 'utf8'
 
 export const VERSION = lockfile.version
 
-/** What packages bring along and no process loads. */
+/** Matches package files that are never loaded at runtime. */
 export const UNUSED = /\.(d\.[cm]?ts|map|md)$|^node_modules\/classic-level\/deps\//
 
 /**
- * The packages that the program loads from outside of itself with all that they depend on, by their
- * directories in `node_modules`.
+ * Returns the packages that are not bundled, with their transitive dependencies, keyed by their
+ * path in `node_modules`.
  */
 export function neededPackages(without: readonly string[] = []): ReadonlyMap<string, Locked> {
   const found = new Map<string, Locked>()
-  for (const name of UNBUNDLED) if (!without.includes(name)) add(name, '', found)
+  for (const name of UNBUNDLED) if (!without.includes(name)) addWithDependencies(name, '', found)
   return found
 }
 
-/** The packages that hold a Node, by the platforms on which a node runs. */
+/** Returns the packages that contain the pinned Node binary, keyed by supported server platform. */
 export function pinnedNodes(): ReadonlyMap<string, Locked & { readonly name: string }> {
   const names = Object.keys(lockfile.packages['']?.optionalDependencies ?? {})
   const nodes = names
@@ -51,19 +51,19 @@ export function pinnedNodes(): ReadonlyMap<string, Locked & { readonly name: str
 }
 
 /**
- * Adds where the lockfile has put `name`, as the package at `from` sees it, and all that it depends
- * on.
+ * Adds the package `name` and its transitive dependencies to `found`. The name is resolved in the
+ * lockfile as Node would resolve it from the package at `from`.
  */
-function add(name: string, from: string, found: Map<string, Locked>): void {
+function addWithDependencies(name: string, from: string, found: Map<string, Locked>): void {
   const path = join(from, 'node_modules', name)
   const locked = lockfile.packages[path]
   if (locked === undefined && from !== '') {
-    add(name, from.replace(/\/?node_modules\/(@[^/]+\/)?[^/]+$/, ''), found)
+    addWithDependencies(name, from.replace(/\/?node_modules\/(@[^/]+\/)?[^/]+$/, ''), found)
   }
   if (locked === undefined || found.has(path)) return
   found.set(path, locked)
   const { dependencies, optionalDependencies } = locked
   for (const next of Object.keys({ ...dependencies, ...optionalDependencies })) {
-    add(next, path, found)
+    addWithDependencies(next, path, found)
   }
 }

@@ -22,7 +22,7 @@ import { SBOM } from './sbom.ts'
 
 const OUTPUT = join(ROOT, 'release')
 
-/** What a release needs beside Node, and a command that succeeds where it is ready. */
+/** The tools that a release needs besides Node, each with a command that checks for it. */
 const TOOLS: Readonly<Record<string, readonly [string, string]>> = {
   'a JDK 17': ['javac', '-version'],
   nfpm: ['nfpm', '--version'],
@@ -57,13 +57,16 @@ async function release(): Promise<void> {
   process.stdout.write(`Aether ${VERSION} is in ${OUTPUT}\n`)
 }
 
-/** Helm gives the chart the name of the npm package, so this runs before that is packed. */
+/**
+ * Packs the Helm chart. This must run before the npm package is packed, because Helm initially
+ * writes the chart under the same file name.
+ */
 function packChart(): void {
   run('helm', 'package', join(ROOT, 'deploy/helm'))
   renameSync(join(OUTPUT, `aether-${VERSION}.tgz`), join(OUTPUT, `aether-${VERSION}-chart.tgz`))
 }
 
-/** In the format that `sha256sum --check` reads. */
+/** Writes `SHA256SUMS` in the format that `sha256sum --check` reads. */
 async function writeChecksums(): Promise<void> {
   const lines: string[] = []
   for (const name of readdirSync(OUTPUT).sort()) {

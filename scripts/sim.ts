@@ -1,9 +1,9 @@
 /**
  * npm run sim -- [--seeds N] [--seed S] [--nodes | --stack] [--faults 1,2|none] [--trace]
  *
- * Simulates N seeds of the log from S on, each twice, on all cores, and of every tenth one whole
- * nodes and the storage stack with its drivers. With `--nodes` or `--stack` all seeds are of that
- * kind. `--trace` prints every event of one seed.
+ * Runs the log simulation for N seeds starting at S, twice per seed, on all cores. Every tenth seed
+ * also simulates whole nodes, and the storage stack with its drivers. `--nodes` or `--stack` runs
+ * only that simulation, for all seeds. `--trace` prints every event of one seed.
  */
 import { availableParallelism } from 'node:os'
 import { parseArgs } from 'node:util'
@@ -21,29 +21,34 @@ import {
 import { Summary } from '../test/system/sim/summary.ts'
 import { type Trial, tryTwice } from '../test/system/sim/trial.ts'
 
-const SEEDS = 1_000
+const DEFAULT_SEED_COUNT = 1_000
 
-/** One history of whole nodes and one of the stack for so many of the log. */
+/** Interval, in seeds, at which the node and stack simulations run in addition to the log. */
 const NODES_EVERY = 10
 
-/** Room for a whole history, so that little of it is ever copied by the garbage collector. */
+/**
+ * Worker limits. The young generation fits a whole history, so the garbage collector copies little.
+ */
 const RESOURCE_LIMITS = { maxYoungGenerationSizeMb: 64 }
 
-/** A seed to try in a worker, and what came of it. */
+/**
+ * A simulation for a worker to run. `kept` lists the indexes of the faults to inject, or is
+ * undefined for all faults.
+ */
 type Task = {
   readonly seed: number
   readonly kept: readonly number[] | undefined
-  readonly kind: Tried['kind']
+  readonly kind: TaskResult['kind']
 }
-type Tried =
+type TaskResult =
   | { readonly kind: 'nodes'; readonly trial: PlatformTrial }
   | { readonly kind: 'stack'; readonly trial: StackTrial }
   | { readonly kind: 'log'; readonly trial: Trial }
 
 if (isMainThread) await main()
-else parentPort?.on('message', async (task: Task) => parentPort?.postMessage(await tryOne(task)))
+else parentPort?.on('message', async (task: Task) => parentPort?.postMessage(await runTask(task)))
 
-async function tryOne({ seed, kept, kind }: Task): Promise<Tried> {
+async function runTask({ seed, kept, kind }: Task): Promise<TaskResult> {
   if (kind === 'stack') return { kind, trial: await tryStackTwice(seed) }
   if (kind === 'nodes') return { kind, trial: await tryPlatformTwice(seed, kept) }
   return { kind, trial: await tryTwice(seed, kept) }
@@ -61,28 +66,38 @@ async function main(): Promise<void> {
     },
   })
   const first = Number(values.seed ?? 1)
-  const isOne = values.seed !== undefined && values.seeds === undefined
-  const count = Number(values.seeds ?? (isOne ? 1 : SEEDS))
-  const kept = values.faults === undefined ? undefined : parsePlaces(values.faults)
-  const kind = values.stack ? 'stack' : values.nodes ? 'nodes' : 'log'
+  const isSingleSeed = values.seed !== undefined && values.seeds === undefined
+  const count = Number(values.seeds ?? (isSingleSeed ? 1 : DEFAULT_SEED_COUNT))
+  const kept = values.faults === undefined ? undefined : parseFaultIndexes(values.faults)
+  const kind = selectedKind(values)
   if (values.trace) await trace({ seed: first, kept, kind })
   const seeds = Array.from({ length: count }, (_, i) => first + i)
-  const tenths = kind === 'log' && !isOne ? seeds.filter((seed) => seed % NODES_EVERY === 0) : []
+  const sampledSeeds =
+    kind === 'log' && !isSingleSeed ? seeds.filter((seed) => seed % NODES_EVERY === 0) : []
   const tasksOf = (kind: Task['kind'], seeds: readonly number[]) =>
     seeds.map((seed) => ({ seed, kept, kind }))
-  await tryAll([...tasksOf('stack', tenths), ...tasksOf('nodes', tenths), ...tasksOf(kind, seeds)])
+  await runAndReport([
+    ...tasksOf('stack', sampledSeeds),
+    ...tasksOf('nodes', sampledSeeds),
+    ...tasksOf(kind, seeds),
+  ])
 }
 
-async function tryAll(tasks: Task[]): Promise<void> {
+function selectedKind(flags: { stack: boolean; nodes: boolean }): Task['kind'] {
+  if (flags.stack) return 'stack'
+  return flags.nodes ? 'nodes' : 'log'
+}
+
+async function runAndReport(tasks: Task[]): Promise<void> {
   const started = performance.now()
   const log = new Summary()
   const nodes = new PlatformSummary()
   const stack: StackTrial[] = []
-  await share(tasks, (tried) => {
-    const { history, failure, replay } = tried.trial
-    if (tried.kind === 'stack') stack.push(tried.trial)
-    else if (tried.kind === 'nodes') nodes.add(tried.trial)
-    else log.add(tried.trial)
+  await runInWorkers(tasks, (result) => {
+    const { history, failure, replay } = result.trial
+    if (result.kind === 'stack') stack.push(result.trial)
+    else if (result.kind === 'nodes') nodes.add(result.trial)
+    else log.add(result.trial)
     if (failure === undefined) return
     console.log(`seed ${history.seed}: ${failure}\n  ${replay}`)
     process.exitCode = 1
@@ -95,19 +110,19 @@ async function tryAll(tasks: Task[]): Promise<void> {
 }
 
 async function trace({ seed, kept, kind }: Task): Promise<void> {
-  const keep = (_: unknown, place: number) => kept?.includes(place) ?? true
+  const keep = (_: unknown, index: number) => kept?.includes(index) ?? true
   const watch = (line: string) => console.log(line)
   if (kind === 'stack') await simulateStack({ seed, watch })
   else if (kind === 'nodes') await simulatePlatform({ seed, keep, watch })
   else simulate({ seed, keep, watch })
 }
 
-function parsePlaces(text: string): readonly number[] {
+function parseFaultIndexes(text: string): readonly number[] {
   return text === 'none' ? [] : text.split(',').map(Number)
 }
 
-/** Hands out the tasks, each worker one at a time. */
-async function share(tasks: Task[], done: (tried: Tried) => void): Promise<void> {
+/** Runs the tasks on one worker thread per core. Each worker runs one task at a time. */
+async function runInWorkers(tasks: Task[], onResult: (result: TaskResult) => void): Promise<void> {
   const workers = Math.min(availableParallelism(), tasks.length)
   await Promise.all(
     Array.from({ length: workers }, () => {
@@ -122,8 +137,8 @@ async function share(tasks: Task[], done: (tried: Tried) => void): Promise<void>
         else worker.postMessage(task)
       }
       worker.on('error', reject)
-      worker.on('message', (tried: Tried) => {
-        done(tried)
+      worker.on('message', (result: TaskResult) => {
+        onResult(result)
         next()
       })
       next()

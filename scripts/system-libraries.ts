@@ -6,9 +6,9 @@ import { parseEnv } from 'node:util'
 import { PackageURL } from 'packageurl-js'
 
 export type SystemLibraries = {
-  /** For the SBOM: the distribution, its packages, and each library file with its checksum. */
+  /** SBOM components: the distribution, its packages, and each library file with its checksum. */
   readonly components: readonly object[]
-  /** The files in which image scanners look for packages, by their path in the image. */
+  /** Contents of the package records that image scanners read, by their path in the image. */
   readonly records: ReadonlyMap<string, string>
 }
 
@@ -37,7 +37,10 @@ export function describeSystemLibraries(paths: readonly string[]): SystemLibrari
   return { components, records }
 }
 
-/** Tries both spellings, because dpkg knows a file either below `/lib` or below `/usr/lib`. */
+/**
+ * Returns the Debian package that owns a file, if any. Searches below both `/lib` and `/usr/lib`,
+ * because dpkg records only one of the two paths.
+ */
 function findOwner(path: string): string[] {
   const real = realpathSync(path)
   const owner = /^(\S+): \//m.exec(queryDpkg('--search', real, real.replace(/^\/usr/, '')))?.[1]

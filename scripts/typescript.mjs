@@ -1,4 +1,7 @@
-/** Lets Node run TypeScript below node_modules, where it strips no types itself: `node --import ./typescript.mjs file.ts`. */
+/**
+ * Lets Node run TypeScript inside node_modules, where it does not strip types itself. Usage: `node
+ * --import ./typescript.mjs file.ts`.
+ */
 import { readFileSync } from 'node:fs'
 import { registerHooks } from 'node:module'
 import { transformSync } from 'esbuild'

@@ -1,26 +1,26 @@
 /**
- * The version stands in package.json. `npm version <number> --ignore-scripts=false` runs this file,
- * which writes it into the files whose formats cannot refer to it.
+ * Copies the version from package.json into the files that cannot reference it. This script is run
+ * by `npm version <number> --ignore-scripts=false`.
  */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { ROOT, VERSION } from './packages.ts'
 
-const OF_JAVA_LIBRARY = /(?<=<artifactId>aether-slice<\/artifactId>\s*<version>)[^<]+/g
+const JAVA_LIBRARY_VERSION = /(?<=<artifactId>aether-slice<\/artifactId>\s*<version>)[^<]+/g
 
-/** Where each file has the version. */
+/** The files that contain a copy of the version, each with a pattern that matches it. */
 export const COPIES: Readonly<Record<string, RegExp>> = {
   Dockerfile: /(?<=image\.version=)\S+/g,
   'deploy/compose.yaml': /(?<=IMAGE:-aether:)[^}]+/g,
   'deploy/helm/Chart.yaml': /(?<=^(?:version|appVersion): ).+/gm,
-  'examples/order-system/place-order/pom.xml': OF_JAVA_LIBRARY,
-  'examples/shipping/pom.xml': OF_JAVA_LIBRARY,
-  'lib/java/pom.xml': OF_JAVA_LIBRARY,
+  'examples/order-system/place-order/pom.xml': JAVA_LIBRARY_VERSION,
+  'examples/shipping/pom.xml': JAVA_LIBRARY_VERSION,
+  'lib/java/pom.xml': JAVA_LIBRARY_VERSION,
 }
 
 if (import.meta.main) {
-  for (const [name, place] of Object.entries(COPIES)) {
+  for (const [name, pattern] of Object.entries(COPIES)) {
     const path = join(ROOT, name)
-    writeFileSync(path, readFileSync(path, 'utf8').replace(place, VERSION))
+    writeFileSync(path, readFileSync(path, 'utf8').replace(pattern, VERSION))
   }
 }

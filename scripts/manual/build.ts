@@ -1,4 +1,4 @@
-/** Builds `docs` into static pages with a search. `src/node/ui/console.ts` serves the result. */
+/** Builds `docs` into searchable static pages. `src/node/ui/console.ts` serves the result. */
 import { globSync, readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { gzipSync } from 'node:zlib'

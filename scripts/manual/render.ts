@@ -46,7 +46,10 @@ export function renderPage(path: string, markdown: string): RenderedPage {
   return { title: sections[0]?.page ?? path, html: marked.parser(tokens), sections }
 }
 
-/** Returns undefined for a file outside of the manual, which a node does not serve. */
+/**
+ * Returns a link's target in the built manual, or undefined for a file outside the manual, which a
+ * node does not serve.
+ */
 function resolveLink(from: string, href: string): string | undefined {
   if (/^(https?:|#)/.test(href)) return href
   const [file = '', anchor] = href.split('#')

@@ -7,7 +7,7 @@ const INTRODUCTION = `Commands exit with 0 (done), 1 (refused or failed), 2 (bad
 \`config plan\` with 4 when it finds drift. An option that has no effect gets a warning. These options are
 common to all commands:`
 
-/** Every command with its arguments and options, as `--help` has them. */
+/** Returns the page that lists every command with the arguments and options from its `--help`. */
 export function commandsPage(program: Command): string {
   const sections = visibleCommands(program).flatMap((command) => section(command, 'aether', '##'))
   return page('Commands', [INTRODUCTION, ...parameters(program), ...sections])
@@ -29,7 +29,9 @@ function section(command: Command, parent: string, heading: string): string[] {
   ]
 }
 
-/** Those of subcommands stand in their own sections. */
+/**
+ * Returns a command's examples. A parent command has none, because each subcommand lists its own.
+ */
 function examples(command: Command): string[] {
   const lines = command.commands.length > 0 ? [] : examplesOf(command)
   return lines.length === 0 ? [] : [['```sh', ...lines, '```'].join('\n')]
@@ -42,13 +44,13 @@ function visibleCommands(command: Command): Command[] {
 
 function parameters(command: Command): string[] {
   const help = command.createHelp()
-  const isOwn = (option: Option) => option.long !== '--help'
+  const isNotHelp = (option: Option) => option.long !== '--help'
   const args = command.registeredArguments.filter(({ description }) => description !== '')
   const rows = [
     ...args.map((it) => [code(it.name()), sentence(help.argumentDescription(it))]),
     ...help
       .visibleOptions(command)
-      .filter(isOwn)
+      .filter(isNotHelp)
       .map((it) => [code(it.flags), sentence(help.optionDescription(it))]),
   ]
   return rows.length === 0 ? [] : [table(['Argument or option', 'Meaning'], rows)]

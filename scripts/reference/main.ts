@@ -1,4 +1,4 @@
-/** `npm run reference [-- directory port]`: writes the manual's reference from the code. */
+/** Generates the manual's reference from the code: `npm run reference [-- directory port]`. */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { defineProgram } from '../../src/cli/program.ts'
@@ -7,7 +7,9 @@ import { commandsPage } from './commands.ts'
 import { pagesOfNode } from './running-node.ts'
 import { blueprintPage, descriptorPage, settingsPage } from './settings.ts'
 
-/** Not the default one, so that a developer's own node can run meanwhile. */
+/**
+ * Port of the temporary node. It is not the default port, which a developer's node may be using.
+ */
 const PORT = '8079'
 
 const [directory = join(import.meta.dirname, '../../docs/reference'), port = PORT] =

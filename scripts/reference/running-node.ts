@@ -1,4 +1,4 @@
-/** The pages that only a running node can tell: its metrics and its routes, with all services. */
+/** Generates the metrics and HTTP route pages by querying a node that runs all services. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -15,13 +15,13 @@ import { code, page, sentence, table } from './markdown.ts'
 
 const SERVICES = ['caching', 'messaging', 'files']
 
-/** How the names of metrics begin that appear only some time after the start. */
-const REPORTED = ['cache_', 'files_', 'aether_router_', 'aether_backup_age']
+/** Prefixes of the metrics that appear only some time after startup. */
+const DELAYED_METRIC_PREFIXES = ['cache_', 'files_', 'aether_router_', 'aether_backup_age']
 
-/** Services report their metrics every few seconds. */
+/** Time limit for the delayed metrics to appear. Services report them every few seconds. */
 const REPORT_SECONDS_MAX = 120
 
-type Served = { readonly metrics: string; readonly openApi: OpenApi }
+type NodeResponses = { readonly metrics: string; readonly openApi: OpenApi }
 
 type Operation = { summary: string; tags: string[]; 'x-aether-right': string[] }
 type OpenApi = { paths: Record<string, Record<string, Operation>> }
@@ -30,14 +30,17 @@ export async function pagesOfNode(port: number): Promise<{ metrics: string; http
   const labels = recordLabels()
   const directory = mkdtempSync(join(tmpdir(), 'aether-reference-'))
   try {
-    const served = await askNode(directory, port)
-    return { metrics: metricsPage(served.metrics, labels), http: httpPage(served.openApi) }
+    const responses = await queryTemporaryNode(directory, port)
+    return { metrics: metricsPage(responses.metrics, labels), http: httpPage(responses.openApi) }
   } finally {
     rmSync(directory, { recursive: true, force: true })
   }
 }
 
-/** `/metrics` shows the labels of a metric only once it has a value, so they are taken as declared. */
+/**
+ * Records the declared labels of each metric as it is registered, because `/metrics` shows labels
+ * only for metrics that have a value.
+ */
 function recordLabels(): ReadonlyMap<string, readonly string[]> {
   const labels = new Map<string, readonly string[]>()
   const { registerMetric } = Registry.prototype
@@ -49,8 +52,8 @@ function recordLabels(): ReadonlyMap<string, readonly string[]> {
   return labels
 }
 
-async function askNode(directory: string, port: number): Promise<Served> {
-  // Only a node with a schedule has the metrics of backups.
+async function queryTemporaryNode(directory: string, port: number): Promise<NodeResponses> {
+  // A node exposes backup metrics only if it has a backup schedule.
   const settings = join(directory, 'aether.toml')
   const key = join(directory, 'backup.key')
   writeFileSync(
@@ -72,8 +75,10 @@ async function askNode(directory: string, port: number): Promise<Served> {
     const get = async (path: string) => (await fetch(node.url + path, { headers })).text()
     for (let second = 0; second < REPORT_SECONDS_MAX; second++) {
       const metrics = await get('/metrics')
-      const isWhole = REPORTED.every((prefix) => metrics.includes(`# HELP ${prefix}`))
-      if (isWhole) return { metrics, openApi: JSON.parse(await get('/api/v1/openapi.json')) }
+      const isComplete = DELAYED_METRIC_PREFIXES.every((prefix) =>
+        metrics.includes(`# HELP ${prefix}`),
+      )
+      if (isComplete) return { metrics, openApi: JSON.parse(await get('/api/v1/openapi.json')) }
       await setTimeout(1_000)
     }
     throw new Error('the services have not reported their metrics')

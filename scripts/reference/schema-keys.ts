@@ -1,15 +1,17 @@
-/** Tables of the keys of a `z.strictObject`, read from its source: each key's comment is its help. */
+/** Documents the keys of a `z.strictObject` from its source. A key's comment is its help text. */
 import { readFileSync } from 'node:fs'
 import { code, sentence, table } from './markdown.ts'
 
-/** The table of the object that begins first after the text `start` in a file below `src`. */
+/**
+ * Returns the key table for the first object after the text `start`. `file` is relative to `src`.
+ */
 export function keysTable(file: string, start: string): string {
   const source = readFileSync(new URL(`../../src/${file}`, import.meta.url), 'utf8')
   const at = source.indexOf(start)
   const [, indent = '', body = ''] = /\{\n( +)(.*)/s.exec(source.slice(at)) ?? []
   if (at < 0 || body === '') throw new Error(`src/${file} has no object after "${start}"`)
   const [members = ''] = `${indent}${body}`.split(new RegExp(`^(?!${indent})`, 'm'))
-  // A member is its comment, its key, and the lines up to the next comment or key of this depth.
+  // Matches a member: its comment, its key, and the lines up to the next member at this depth.
   const member = new RegExp(
     `^(?:${indent}/\\*\\*(.*?)\\*/\\n)?${indent}(\\w+): (.*?)(?=^${indent}[\\w/.]|(?![^]))`,
     'gms',
@@ -23,15 +25,18 @@ export function keysTable(file: string, start: string): string {
   return table(['Key', 'Default', 'Meaning'], rows)
 }
 
-/** The default as TOML has it; empty if there is none, or if it is an empty list or table. */
+/**
+ * Returns a key's default in TOML syntax, or '' if there is none or it is an empty list or table.
+ */
 function defaultIn(schema: string, source: string): string {
-  const [, byMethod, byFunction] =
-    /\.default\(('[^']*'|[^()]*)\)|^z\.(?:_default|prefault)\(.*,\s*([^,]+?),?\s*\),\s*$/s.exec(
-      schema,
-    ) ?? []
-  const written = byMethod ?? byFunction ?? ''
-  const constant = /^[A-Z_]+$/.test(written) && new RegExp(`const ${written} = (.*)`).exec(source)
-  const value = (constant ? constant[1] : written) ?? ''
+  // Matches `.default(value)`, `z._default(schema, value)` and `z.prefault(schema, value)`.
+  const defaultCall =
+    /\.default\(('[^']*'|[^()]*)\)|^z\.(?:_default|prefault)\(.*,\s*([^,]+?),?\s*\),\s*$/s
+  const [, methodArgument, functionArgument] = defaultCall.exec(schema) ?? []
+  const expression = methodArgument ?? functionArgument ?? ''
+  const isConstant = /^[A-Z_]+$/.test(expression)
+  const declaration = isConstant ? new RegExp(`const ${expression} = (.*)`).exec(source) : null
+  const value = declaration?.[1] ?? expression
   if (value === '[]' || value === '{}') return ''
   return value.startsWith("'") ? value.replaceAll("'", '"') : value.replace(' * ', ' ')
 }

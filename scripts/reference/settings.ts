@@ -1,4 +1,4 @@
-/** The pages on `aether.toml`, blueprints and service descriptors. */
+/** Generates the reference pages for `aether.toml`, blueprints and service descriptors. */
 import { readFileSync } from 'node:fs'
 import { parse } from 'smol-toml'
 import { ALL_SETTINGS } from '../../src/api-types/repository-settings.ts'
@@ -103,11 +103,11 @@ export function descriptorPage(): string {
   ])
 }
 
-type Declared = Record<string, { type: string; default?: unknown; description: string }>
+type SettingDeclarations = Record<string, { type: string; default?: unknown; description: string }>
 
 type Descriptor = {
-  settings: Declared
-  blueprint_settings?: Declared
+  settings: SettingDeclarations
+  blueprint_settings?: SettingDeclarations
   variables: Record<string, string>
 }
 
@@ -116,7 +116,7 @@ function descriptor(folder: string): Descriptor {
   return parse(readFileSync(file, 'utf8')) as Descriptor
 }
 
-function declaredTable(settings: Declared): string {
+function declaredTable(settings: SettingDeclarations): string {
   const rows = Object.entries(settings).map(([name, setting]) => {
     const fallback = code(JSON.stringify(setting.default) ?? '')
     return [code(name), setting.type, fallback, sentence(setting.description)]
