@@ -1,4 +1,4 @@
-/** What the node and the command line share about the admin methods of any service. */
+/** Types and functions for service admin methods, shared by the node and the command line. */
 import * as z from 'zod/mini'
 import { ownValue } from '../base/own-value.ts'
 import { AdminMethodInfo, AdminProgress, type JsonSchema } from '../slice/index.ts'
@@ -13,19 +13,19 @@ export const listAdminMethods = endpoint({
   response: z.object({ methods: z.array(AdminMethodInfo), panels: z.optional(z.array(Panel)) }),
 })
 
-/** Below `/api/v1`. */
+/** Returns the path of an admin method, relative to `/api/v1`. */
 export function adminMethodPath(service: string, method: string): string {
   return `/services/${service}/${method}`
 }
 
-/** A line of the answer to a client that accepts JSON lines. The last has no `progress`. */
+/** One line of a JSON lines response: progress events, followed by a problem or a result. */
 export const AdminEvent = z.union([
   z.strictObject({ progress: AdminProgress }),
   z.strictObject({ problem: ProblemBody }),
   z.strictObject({ result: z.unknown() }),
 ])
 
-/** The fields of an object's schema. */
+/** Returns the properties of an object schema. */
 export function propertiesOf(schema: JsonSchema): Readonly<Record<string, JsonSchema>> {
   return (schema['properties'] ?? {}) as Record<string, JsonSchema>
 }
@@ -36,9 +36,8 @@ export function isRequired(schema: JsonSchema, name: string): boolean {
 }
 
 /**
- * Turns the `name=value` pairs of a query or a command line into input, with the types that its
- * schema has. A repeated name fills a list. Text that does not fit is left for validation to
- * refuse.
+ * Converts the `name=value` pairs of a query or command line into input with the schema's types. A
+ * repeated name fills a list. Text that cannot be converted is kept, so that validation rejects it.
  */
 export function inputFromText(
   schema: JsonSchema,
@@ -48,7 +47,8 @@ export function inputFromText(
     const field = ownValue(propertiesOf(schema), name) ?? {}
     const texts = given.map(([, text]) => text)
     if (field['type'] !== 'array') return [name, valueFromText(field, texts.at(-1) ?? '')]
-    return [name, texts.map((text) => valueFromText((field['items'] ?? {}) as JsonSchema, text))]
+    const itemSchema = (field['items'] ?? {}) as JsonSchema
+    return [name, texts.map((text) => valueFromText(itemSchema, text))]
   })
   return Object.fromEntries(fields)
 }

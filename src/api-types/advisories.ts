@@ -1,4 +1,4 @@
-/** Security advisories, and what they find in components. */
+/** Schemas for security advisories and their findings in components. */
 import * as z from 'zod/mini'
 import { JUSTIFICATIONS, SEVERITIES } from './advisories-text.ts'
 import type { Infer } from './endpoint.ts'
@@ -16,10 +16,12 @@ export type AdvisorySummary = Infer<typeof AdvisorySummary>
 
 export const Dismissal = z.object({
   advisory: z.string(),
-  /** `g:a` or `g:a:v`: the affected library, or an artifact that has it. */
+  /** The affected library, or an artifact that contains it, as `g:a` or `g:a:v`. */
   artifact: z.string(),
   reason: z.string(),
-  /** Why the artifact is not affected. Without one it is, and the risk is accepted. */
+  /**
+   * Why the artifact is not affected. If absent, the artifact is affected and the risk is accepted.
+   */
   justification: z.optional(z.enum(JUSTIFICATIONS)),
   by: z.string(),
   timeMs: z.number(),
@@ -27,9 +29,9 @@ export const Dismissal = z.object({
 })
 export type Dismissal = Infer<typeof Dismissal>
 
-/** Proxy repositories serve this version of a library in spite of its advisories. */
+/** An exemption, which lets proxy repositories serve a library version despite its advisories. */
 export const Exemption = z.object({
-  /** `g:a:v` */
+  /** The exempted version, as `g:a:v`. */
   component: z.string(),
   reason: z.string(),
   by: z.string(),
@@ -40,30 +42,33 @@ export type Exemption = Infer<typeof Exemption>
 
 export const Finding = z.object({
   advisory: AdvisorySummary,
-  /** `g:a:v` */
+  /** The affected component, as `g:a:v`. */
   component: z.string(),
-  /** The next version of the component that the advisory names as fixed. */
+  /** The next version of the component that the advisory lists as fixed. */
   fixedIn: z.optional(z.string()),
   dismissal: z.optional(Dismissal),
-  /** Only the name of a file says that it is the component. */
+  /** Whether the component was identified only by its file name. */
   isProbable: z.optional(z.boolean()),
 })
 export type Finding = Infer<typeof Finding>
 
-/** The set of advisories that is in force. */
+/** The status of the loaded advisory set. */
 export const SetStatus = z.object({
   records: z.int(),
-  /** A URL, a file's name, or a bundle. */
+  /** Origin of the set: a URL, a file name or a bundle. */
   source: z.string(),
-  /** When this set arrived, and when its source was last seen to have no other. */
+  /** When the set was loaded (`updatedMs`), and last confirmed to be current (`checkedMs`). */
   updatedMs: z.number(),
   checkedMs: z.number(),
-  /** The latest change of any record: the true age of a file that has lain around. */
+  /**
+   * Time of the latest change to any record. It shows the real age of a set loaded from an old
+   * file.
+   */
   newestMs: z.number(),
-  /** What the licences of the records ask to be said. */
+  /** Attribution notices that the records' licences require. */
   attribution: z.array(z.string()),
   isDaily: z.boolean(),
-  /** Of the last download, if it has failed. */
+  /** The error of the last download, if it failed. */
   failure: z.optional(z.object({ timeMs: z.number(), detail: z.string() })),
 })
 export type SetStatus = Infer<typeof SetStatus>

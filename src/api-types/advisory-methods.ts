@@ -8,20 +8,20 @@ import { REFUSABLE } from './repository-settings.ts'
 
 const Texts = z.array(z.string())
 
-/** Coordinates, or the name of an advisory. */
+/** Coordinates or an advisory name. */
 const Name = z.string().check(z.trim(), z.minLength(1), z.maxLength(1_024))
 
 export const Updated = z.object({
   advisories: SetStatus,
   isChanged: z.boolean(),
-  /** Of the set before. */
+  /** Number of records in the previous set. */
   previousRecords: z.optional(z.int()),
-  /** Files of the export that do not follow OSV's schema, and were left out. */
+  /** Number of files in the export that were skipped because they do not follow OSV's schema. */
   unreadable: z.int(),
 })
 export type Updated = Infer<typeof Updated>
 
-/** Takes a set even if it has less than half the records of the current one. */
+/** Accepts a new set even if it has fewer than half as many records as the current set. */
 const Force = z.optional(z.boolean())
 
 export const downloadAdvisories = adminSpec({
@@ -31,7 +31,7 @@ export const downloadAdvisories = adminSpec({
   audit: { action: 'update' },
   input: z.strictObject({
     url: z.url({ protocol: /^https?$/ }).check(z.maxLength(2_000)),
-    /** Whether to repeat it every day. By default that stays as it is. */
+    /** Whether to repeat the download daily. If absent, the setting is unchanged. */
     daily: z.optional(z.boolean()),
     force: Force,
   }),
@@ -70,19 +70,19 @@ export const getAdvisoryStatus = adminSpec({
   input: z.strictObject({}),
   output: z.object({
     advisories: z.optional(SetStatus),
-    /** Of the last download. Only for administrators. */
+    /** URL of the last download. Shown only to administrators. */
     url: z.optional(z.string()),
   }),
 })
 
 export const AdvisoryDetails = z.extend(AdvisorySummary, {
-  /** Markdown by its authors. Show it as text. */
+  /** Untrusted Markdown from the advisory's authors. Display it as plain text. */
   details: z.string(),
   publishedMs: z.optional(z.number()),
   modifiedMs: z.optional(z.number()),
   /** CVSS vectors. */
   scores: Texts,
-  /** Only those of http and https. */
+  /** Reference URLs, limited to http and https. */
   references: Texts,
   packages: z.array(z.object({ name: z.string(), affected: Texts, fixedIn: Texts })),
   attribution: z.string(),
@@ -107,13 +107,15 @@ export const dismissFinding = adminSpec({
     advisory: Name,
     artifact: Name,
     reason: z.string().check(z.trim(), z.minLength(1), z.maxLength(500)),
-    /** A time such as `90d`, or a last day such as `2030-01-31`, in UTC. */
+    /** Expiry, as a duration such as `90d` or a last valid day in UTC such as `2030-01-31`. */
     until: Name,
     justification: z.optional(z.enum(JUSTIFICATIONS)),
   }),
   output: z.object({
     dismissal: Dismissal,
-    /** The artifact is the affected library, so the dismissal holds wherever that is. */
+    /**
+     * Whether the artifact is the affected library, so the dismissal applies wherever it is used.
+     */
     isLibrary: z.boolean(),
     warnings: Texts,
   }),
@@ -146,10 +148,10 @@ export const getVex = adminSpec({
   output: z.record(z.string(), z.unknown()),
 })
 
-/** One write of the control state takes so many. */
+/** Limit on exemptions per request, so that they fit into one control state write. */
 export const EXEMPTIONS_AT_ONCE = 50
 
-/** Each is `g:a:v`. */
+/** A list of versions, each as `g:a:v`. */
 const Components = z.array(Name).check(z.minLength(1), z.maxLength(EXEMPTIONS_AT_ONCE))
 
 export const exemptVersions = adminSpec({
@@ -161,7 +163,7 @@ export const exemptVersions = adminSpec({
   input: z.strictObject({
     components: Components,
     reason: dismissFinding.input.shape.reason,
-    /** A time such as `90d`, or a last day such as `2030-01-31`, in UTC. */
+    /** Expiry, as a duration such as `90d` or a last valid day in UTC such as `2030-01-31`. */
     until: Name,
   }),
   output: z.object({ exemptions: z.array(Exemption), warnings: Texts }),
@@ -185,12 +187,12 @@ export const listExemptions = adminSpec({
   output: z.object({ exemptions: z.array(z.extend(Exemption, { hasEnded: z.boolean() })) }),
 })
 
-/** A version whose jar a repository would refuse, and who has downloaded it. */
+/** A version whose jar a repository would reject, with the users who have downloaded it. */
 export const RefusedVersion = z.object({
   component: z.string(),
-  /** The worst of those that it is refused for. */
+  /** The most severe advisory that causes the rejection. */
   advisory: AdvisorySummary,
-  /** The next version that is not refused, as far as the advisories name one. */
+  /** The next version that would not be rejected, if the advisories name a fix. */
   fixedIn: z.optional(z.string()),
   downloads: z.int(),
   lastUsedMs: z.number(),
@@ -207,9 +209,9 @@ export const previewRefusal = adminSpec({
   input: z.strictObject({ repository: Name, refuse: z.array(z.enum(REFUSABLE)) }),
   usage: `The request body must specify "repository" and "refuse". Set "refuse" to one or more of: ${REFUSABLE.join(', ')}.`,
   output: z.object({
-    /** The days of downloads that were looked at. */
+    /** Number of days of download history that were examined. */
     days: z.int(),
-    /** The most recently used thousand of `totalVersions`. */
+    /** The 1,000 most recently used versions, out of `totalVersions`. */
     versions: z.array(RefusedVersion),
     totalVersions: z.int(),
     users: Texts,

@@ -1,7 +1,7 @@
 import * as z from 'zod/mini'
 import { endpoint, type Infer } from './endpoint.ts'
 
-/** Entries of one answer. */
+/** Limit on entries per response. */
 export const AUDIT_COUNT_MAX = 1_000
 
 const Text = z.optional(z.string())
@@ -10,7 +10,7 @@ const TimeMs = z.optional(z.coerce.number().check(z.gte(0), z.lte(Date.UTC(9999,
 export const AuditEntry = z.object({
   timeMs: z.number(),
   by: z.string(),
-  /** The client's address; empty for what the server does by itself. */
+  /** The client's address. Empty for actions that the server initiates. */
   from: z.string(),
   action: z.string(),
   subject: z.string(),
@@ -51,9 +51,9 @@ export const listAudit = endpoint({
     count: Text,
     by: Text,
     action: Text,
-    /** A part of the subject, the detail or the coordinates. */
+    /** Text to search for in the subject, the detail and the coordinates. */
     subject: Text,
-    /** Entries of its artifacts, and those that name it. */
+    /** Selects entries that concern this repository's artifacts or mention its name. */
     repository: Text,
     sinceMs: TimeMs,
     untilMs: TimeMs,

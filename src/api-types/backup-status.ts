@@ -1,20 +1,20 @@
 import * as z from 'zod/mini'
 import { endpoint, type Infer } from './endpoint.ts'
 
-/** The `[backup]` of one node, and what has come of it. */
+/** A node's `[backup]` settings, and the state of its scheduled backups. */
 const ScheduleStatus = z.object({
   directory: z.string(),
   /** Absent from nodes up to 0.6.0. */
   keyFile: z.optional(z.string()),
   everyMs: z.number(),
   keep: z.int(),
-  /** Those in the directory, newest first. */
+  /** The backups in the directory, newest first. */
   backups: z.array(z.object({ id: z.string(), createdMs: z.number(), sizeBytes: z.number() })),
-  /** Names the key of the newest one. Absent from nodes up to 0.3.0. */
+  /** Id of the newest backup's key. Absent from nodes up to 0.3.0. */
   keyId: z.optional(z.string()),
-  /** Why the latest attempt has failed, or the directory cannot be read. */
+  /** Why the latest attempt failed, or why the directory cannot be read. */
   failure: z.optional(z.string()),
-  /** A backup that an administrator has requested is waiting or running. */
+  /** Whether a backup that an administrator requested is waiting or running. */
   isRequested: z.optional(z.boolean()),
 })
 export type ScheduleStatus = Infer<typeof ScheduleStatus>
@@ -25,10 +25,10 @@ export const getBackupStatus = endpoint({
   summary: 'Get the time of the last backup and the backup schedule of each node',
   right: 'administer',
   response: z.object({
-    /** When the last complete backup began, whoever took it. */
+    /** Start time of the last complete backup, whether scheduled or manual. */
     lastMs: z.optional(z.number()),
     schedules: z.array(z.extend(ScheduleStatus, { node: z.string() })),
-    /** Nodes that are down, do not answer in time, or are of an older version. */
+    /** Nodes that are down, did not respond in time, or run an older version. */
     silent: z.array(z.string()),
   }),
 })

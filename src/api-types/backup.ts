@@ -1,6 +1,6 @@
 /**
- * `BackupSource` and `RestoreTarget` over HTTP. The client reads and writes the backup's files
- * itself: no request names a path on the node.
+ * The HTTP routes for `BackupSource` and `RestoreTarget`. The client reads and writes the backup
+ * files itself, so no request names a path on the node.
  */
 import * as z from 'zod/mini'
 import {
@@ -15,16 +15,19 @@ import { utf8 } from '../base/bytes.ts'
 import { KEY_BYTES_MAX } from '../base/port.ts'
 import { BYTES, endpoint } from './endpoint.ts'
 
-/** A list of blobs with their references, or a whole control state, which nodes hold in memory. */
+/**
+ * Body size limit for a blob list with its references, or for the whole control state. Nodes hold
+ * these bodies in memory.
+ */
 const JSON_BYTES_MAX = 64 * 1_024 * 1_024
 
 const CONTROL_VALUE_BYTES_MAX = 64 * 1_024
 
 const Count = z.pipe(z.string().check(z.regex(/^\d{1,15}$/)), z.transform(Number))
-const Restore = z.object({ backup: z.string().check(z.regex(BACKUP_ID)) })
-const Nothing = z.object({})
+const RestoreQuery = z.object({ backup: z.string().check(z.regex(BACKUP_ID)) })
+const EmptyObject = z.object({})
 
-/** Only the beginning of a backup or restore is audited. */
+/** Options for the intermediate steps of a backup or restore. Only the start is audited. */
 const STEP = { right: 'administer', audit: false } as const
 
 export const beginBackup = endpoint({
@@ -57,7 +60,7 @@ export const endBackup = endpoint({
   path: '/backup/lease',
   summary: 'Resume blob deletion. If `createdMs` is set, also record the backup as complete',
   query: z.object({ lease: z.uuid(), createdMs: z.optional(Count) }),
-  response: Nothing,
+  response: EmptyObject,
 })
 
 export const readControl = endpoint({
@@ -88,9 +91,11 @@ export const readPage = endpoint({
     partition: Count,
     since: z.optional(z.string().check(z.maxLength(64))),
     after: z.optional(z.string().check(z.regex(/^[0-9a-f-]{36}\.[0-9a-f]{1,8400}$/))),
-    /** The head names damaged entries. Without this they fail the request. */
+    /** Lists damaged entries in the response header. Without this, they fail the request. */
     damage: z.optional(z.literal('list')),
-    /** An update may contain deletions. Without this, a deletion returns all entries. */
+    /**
+     * Allows deletions in an update. Without this, a deletion causes all entries to be returned.
+     */
     deletions: z.optional(z.literal('list')),
   }),
   response: BYTES,
@@ -111,8 +116,8 @@ export const beginRestore = endpoint({
   summary: 'Start or resume a restore; requires an empty server',
   right: 'administer',
   audit: { action: 'restore', subject: 'backup {backup}' },
-  query: Restore,
-  response: Nothing,
+  query: RestoreQuery,
+  response: EmptyObject,
 })
 
 export const restoreReferences = endpoint({
@@ -121,7 +126,7 @@ export const restoreReferences = endpoint({
   path: '/backup/restore/references',
   summary:
     'Restore the references of each stored blob. The response lists the digests of blobs that the server does not have',
-  query: Restore,
+  query: RestoreQuery,
   body: z.object({
     blobs: z.array(
       z.object({ digest: Sha256, references: z.array(Reference).check(z.minLength(1)) }),
@@ -136,9 +141,9 @@ export const restoreBlob = endpoint({
   method: 'PUT',
   path: '/backup/restore/blob',
   summary: 'Restore a blob',
-  query: z.extend(Restore, { digest: Sha256, reference: Reference }),
+  query: z.extend(RestoreQuery, { digest: Sha256, reference: Reference }),
   body: BYTES,
-  response: Nothing,
+  response: EmptyObject,
 })
 
 export const restoreEntries = endpoint({
@@ -146,9 +151,9 @@ export const restoreEntries = endpoint({
   method: 'PUT',
   path: '/backup/restore/entries',
   summary: 'Restore one batch of records from a backup',
-  query: Restore,
+  query: RestoreQuery,
   body: BYTES,
-  response: Nothing,
+  response: EmptyObject,
 })
 
 export const finishRestore = endpoint({
@@ -156,7 +161,7 @@ export const finishRestore = endpoint({
   method: 'PUT',
   path: '/backup/restore/control',
   summary: 'Restore the control state, which completes the restore',
-  query: Restore,
+  query: RestoreQuery,
   body: z.object({ control: z.array(ControlRecord.refine(fitsControlState)) }),
   bodyBytesMax: JSON_BYTES_MAX,
   response: z.object({ renamedTokens: z.array(z.object({ from: z.string(), to: z.string() })) }),

@@ -2,7 +2,7 @@ import * as z from 'zod/mini'
 import { ListedDirectory } from './data-directories.ts'
 import { endpoint, type Infer, JSON_LINES } from './endpoint.ts'
 
-/** The states that slices and services share. */
+/** The lifecycle states of slices and services. */
 export const Lifecycle = z.enum([
   'LOAD',
   'LOADING',
@@ -23,7 +23,10 @@ export const Instance = z.object({
   blueprint: z.string(),
   slice: z.string(),
   artifact: z.string(),
-  /** `leaving`: it gets no further requests. `lost`: the answering node does not reach its node. */
+  /**
+   * A `leaving` instance receives no new requests. A `lost` instance is on a node that the
+   * responding node cannot reach.
+   */
   state: z.enum([
     'starting',
     'healthy',
@@ -35,7 +38,7 @@ export const Instance = z.object({
     'lost',
   ]),
   lifecycle: Lifecycle,
-  /** Why it is not healthy. */
+  /** Why the instance is not healthy. */
   reason: z.optional(z.string()),
   port: z.number(),
   ports: z.optional(z.record(z.string(), z.number())),
@@ -50,7 +53,7 @@ export const Instance = z.object({
   cpuMs: z.number(),
   requests: z.optional(z.number()),
   failures: z.optional(z.number()),
-  /** The end of its output, while something is wrong with it. */
+  /** The last lines of the instance's output, included while it has a problem. */
   log: z.optional(Texts),
 })
 export type Instance = Infer<typeof Instance>
@@ -58,12 +61,12 @@ export type Instance = Infer<typeof Instance>
 export const SliceSummary = z.object({
   name: z.string(),
   artifact: z.string(),
-  /** The desired and the healthy number of instances. */
+  /** The desired (`wanted`) and `healthy` instance counts. */
   wanted: z.number(),
   healthy: z.number(),
-  /** The range within which `wanted` follows the load. */
+  /** The range within which the autoscaler adjusts `wanted`. */
   autoscaling: z.optional(z.object({ min: z.number(), max: z.number() })),
-  /** Requests to all its instances through routes. */
+  /** Number of routed requests to all instances of the slice. */
   requests: z.number(),
   failures: z.number(),
 })
@@ -87,12 +90,12 @@ const BlueprintSummary = z.object({
   state: z.enum(['changing', 'healthy', 'degraded', 'failed', 'deleting']),
   slices: z.array(SliceSummary),
   routes: z.array(Route),
-  /** The version that runs beside this one and gets `percent` of the requests to its slices. */
+  /** The canary revision, which runs alongside this one and receives `percent` of the requests. */
   canary: z.optional(
     z.object({
       revision: z.number(),
       percent: z.number(),
-      /** All its instances have stayed healthy for `minHealthyMs`. */
+      /** Whether all canary instances have stayed healthy for `minHealthyMs`. */
       hasStarted: z.optional(z.boolean()),
       slices: z.array(SliceSummary),
     }),
@@ -103,17 +106,17 @@ export const BlueprintStatus = z.extend(BlueprintSummary, {
   appliedMs: z.number(),
   by: z.string(),
   requires: z.array(z.object({ service: z.string(), range: z.optional(z.string()) })),
-  /** The URLs of its routes on the answering node. */
+  /** The URLs of the blueprint's routes on the responding node. */
   urls: Texts,
-  /** The lines of `[routing]` that can go, since slices register the same routes. */
+  /** Entries of `[routing]` that can be removed, because slices register the same routes. */
   superfluous: z.optional(Texts),
   instances: z.array(Instance),
-  /** The healthy time that the latest version needs, which may be the canary. */
+  /** How long instances of the latest revision, which may be the canary, must stay healthy. */
   minHealthyMs: z.optional(z.number()),
-  /** The longest of its slices. */
+  /** The longest start and stop timeouts among the blueprint's slices. */
   startTimeoutMs: z.optional(z.number()),
   stopTimeoutMs: z.optional(z.number()),
-  /** Why the last change was rolled back or has failed. */
+  /** Why the last change failed or was rolled back. */
   failure: z.optional(
     z.object({
       revision: z.number(),
@@ -135,10 +138,10 @@ export const BlueprintStatus = z.extend(BlueprintSummary, {
       }),
     ),
   ),
-  /** Services that are not ACTIVE yet, and those of them that do not start. */
+  /** Required services that are not ACTIVE yet. `failedServices` is the subset that failed. */
   waitingFor: Texts,
   failedServices: z.optional(Texts),
-  /** Why no node can take an instance that a degraded blueprint lacks. */
+  /** Why no node can run a missing instance of a degraded blueprint. */
   unplaced: z.optional(z.string()),
   /** Data directories that no instance uses. */
   detachedDirectories: z.optional(z.array(ListedDirectory)),
@@ -155,13 +158,16 @@ export const Revision = z.object({
 })
 export type Revision = Infer<typeof Revision>
 
-/** What applying a blueprint does to one of its slices. */
+/** The effect of applying a blueprint on one of its slices. */
 export const SliceChange = z.object({
   slice: z.string(),
-  /** `scaled`: the same build, in another number. */
+  /** The kind of change. `scaled` means the same build with a different instance count. */
   kind: z.enum(['new', 'replaced', 'scaled', 'unchanged', 'removed']),
   instances: z.number(),
-  /** What runs now and what will: only the digests may differ, as with a SNAPSHOT. */
+  /**
+   * The current (`from`) and new (`to`) artifact. They may be equal if only the digest changes, as
+   * with a SNAPSHOT.
+   */
   from: z.optional(z.string()),
   to: z.optional(z.string()),
 })
@@ -170,9 +176,9 @@ export type SliceChange = Infer<typeof SliceChange>
 export const Applied = z.extend(Revision, {
   changes: z.optional(z.array(SliceChange)),
   superfluous: z.optional(Texts),
-  /** The tables of the file as they were understood, with all defaults. */
+  /** The parsed tables of the blueprint file, with all defaults filled in. */
   settings: z.optional(z.record(z.string(), z.unknown())),
-  /** By the name of each thin slice, the coordinates of its dependencies in their order. */
+  /** The dependency coordinates of each thin slice in class path order, by slice name. */
   classPaths: z.optional(z.record(z.string(), Texts)),
   /** Warnings. */
   notes: z.optional(Texts),
@@ -187,8 +193,8 @@ export const LogLine = z.object({
 })
 export type LogLine = Infer<typeof LogLine>
 
-/** A query parameter that is on when it is `true`. */
-const Switch = z.optional(
+/** A boolean query parameter, which is enabled by the value `true`. */
+const BooleanParameter = z.optional(
   z.pipe(
     z.string(),
     z.transform((text) => text === 'true'),
@@ -211,7 +217,7 @@ export const applyBlueprint = endpoint({
   right: 'release',
   audit: { action: 'apply' },
   query: z.object({
-    'dry-run': Switch,
+    'dry-run': BooleanParameter,
     canary: z.optional(z.coerce.number().check(z.multipleOf(1), z.gte(1), z.lte(100))),
   }),
   body: { mediaType: 'application/toml' },
@@ -235,7 +241,7 @@ export const deleteBlueprint = endpoint({
   summary: 'Delete a blueprint; data=true also deletes its maps and data directories',
   right: 'administer',
   audit: { action: 'delete' },
-  query: z.object({ data: Switch }),
+  query: z.object({ data: BooleanParameter }),
   response: Revision,
 })
 
@@ -307,8 +313,8 @@ export const getBlueprintLog = endpoint({
   right: 'release',
   query: z.object({
     lines: z.optional(z.string()),
-    follow: Switch,
-    /** Only lines from this time on, in milliseconds since 1970. */
+    follow: BooleanParameter,
+    /** Earliest time of the lines to return, in milliseconds since the Unix epoch. */
     sinceMs: z.optional(z.coerce.number().check(z.gte(0))),
     slice: z.optional(z.string()),
     instance: z.optional(z.string()),

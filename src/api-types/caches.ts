@@ -1,7 +1,7 @@
 import * as z from 'zod/mini'
 import { adminSpec } from '../slice/index.ts'
 
-/** A cache as `aether cache` shows it. */
+/** The summary of a cache that `aether cache` shows. */
 export const CacheSummary = z.object({
   name: z.string(),
   entries: z.int(),
@@ -10,12 +10,12 @@ export const CacheSummary = z.object({
   misses: z.int(),
   evictions: z.int(),
   expirations: z.int(),
-  /** The settings as slices write them. */
+  /** The cache's settings, in the format that slices use. */
   settings: z.record(z.string(), z.unknown()),
 })
 
-/** `shop/prices`, or `prices` if only one blueprint has such a cache. */
-const Named = z.strictObject({ name: z.string() })
+/** Input that names a cache: `shop/prices`, or `prices` if only one blueprint has that cache. */
+const CacheNameInput = z.strictObject({ name: z.string() })
 
 export const listCaches = adminSpec({
   name: 'list',
@@ -25,7 +25,7 @@ export const listCaches = adminSpec({
   input: z.object({}),
   output: z.object({
     caches: z.array(CacheSummary),
-    /** The nodes that did not answer, whose caches are missing. Absent up to 0.4.0. */
+    /** Nodes that did not respond, so their caches are missing. Absent up to 0.4.0. */
     silent: z.optional(z.array(z.string())),
     memory: z.object({ usedBytes: z.int(), bytesMax: z.int() }),
   }),
@@ -46,7 +46,7 @@ export const getCache = adminSpec({
   description: 'Show usage statistics for a cache',
   right: 'administer',
   readOnly: true,
-  input: Named,
+  input: CacheNameInput,
   output: CacheSummary,
   aliases: [{ method: 'GET', path: '/caches/{name+}' }],
 })
@@ -56,7 +56,7 @@ export const clearCache = adminSpec({
   description: 'Remove all entries of a cache',
   right: 'administer',
   audit: { action: 'clear', subject: 'cache {name}' },
-  input: Named,
+  input: CacheNameInput,
   output: z.object({ name: z.string(), cleared: z.int() }),
   aliases: [{ method: 'DELETE', path: '/caches/{name+}' }],
 })

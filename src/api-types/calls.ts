@@ -6,7 +6,8 @@ export const callMethod = endpoint({
   method: 'POST',
   path: '/call/{method+}',
   summary: 'Call a method of a slice or service, named as [<blueprint>/]<service>/<method>',
-  // Everybody else reaches only services inside the node, which check the caller's rights.
+  // Callers that are neither administrators nor instances can reach only the services inside the
+  // node, which check the caller's permissions.
   right: ['administer', 'instance', 'read:somewhere'],
   audit: false,
   body: ANY_JSON,

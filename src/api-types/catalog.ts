@@ -1,4 +1,4 @@
-/** The admin methods of `artifact-repo` for developers: search, browsing, details of artifacts. */
+/** The admin methods of `artifact-repo` for developers: search, browsing and artifact details. */
 import * as z from 'zod/mini'
 import { adminSpec } from '../slice/index.ts'
 import type { Infer } from './endpoint.ts'
@@ -6,19 +6,22 @@ import type { Infer } from './endpoint.ts'
 const Texts = z.array(z.string())
 const Text = z.optional(z.string())
 
-/** Coordinates or a path, which has at most 1,024 bytes. */
+/** Coordinates or a path. A path has at most 1,024 bytes. */
 const Name = z.string().check(z.minLength(1), z.maxLength(1_024))
 
-/** A repository of any type. Without one: all that the caller may read. */
+/** A filter for one repository of any type. The default is all that the caller may read. */
 const InRepository = { repository: Text }
 
 const Ids = { groupId: z.string(), artifactId: z.string() }
-const Amount = { files: z.int(), bytes: z.int() }
+const FileTotals = { files: z.int(), bytes: z.int() }
 
-/** The block that keeps a version or file from all builds. */
+/** The block that denies all downloads of a version or file, if there is one. */
 const Blocked = z.optional(z.object({ target: z.string(), reason: z.string() }))
 
-/** `next` of an answer is `after` of the request for the following page. */
+/**
+ * Returns the paging fields of a request. To get the next page, pass a response's `next` as
+ * `after`.
+ */
 function paging(limit: number, limitMax: number) {
   return {
     after: Text,
@@ -29,40 +32,40 @@ function paging(limit: number, limitMax: number) {
 export const SearchHit = z.object({
   ...Ids,
   /**
-   * The version that was asked for, or that has the file or class. Otherwise the highest release
-   * that is not blocked, or else the highest version.
+   * The requested version, or the version that contains the matching file or class. Otherwise the
+   * highest release that is not blocked, falling back to the highest version.
    */
   version: z.string(),
-  /** How many versions there are. */
+  /** Number of versions of the artifact. */
   versions: z.int(),
   repositories: Texts,
   name: Text,
   description: Text,
   updatedMs: z.number(),
   blocked: Blocked,
-  /** The version that was asked for, if it is not here. */
+  /** The requested version, if the server does not have it. */
   missingVersion: Text,
-  /** `version` is only the highest that a proxy has cached. Its upstream may have newer ones. */
+  /** Whether `version` is only the highest cached version. The upstream may have newer ones. */
   isHighestCached: z.optional(z.boolean()),
-  /** The path of the file with the checksum. */
+  /** Path of the file that matched a checksum query. */
   path: Text,
-  /** The first few classes that match, with their packages. */
+  /** The first few matching classes, fully qualified. */
   classes: z.optional(Texts),
 })
 export type SearchHit = Infer<typeof SearchHit>
 
 export const SearchAnswer = z.object({
-  /** How the query was read. Words find classes too. */
+  /** How the query was interpreted. A `words` query also matches classes. */
   kind: z.enum(['words', 'coordinates', 'checksum', 'class']),
-  /** The best first. */
+  /** The results, best match first. */
   hits: z.array(SearchHit),
   hasMore: z.boolean(),
-  /** Artifacts are being indexed, so some may be missing. */
+  /** Whether indexing is in progress, so results may be incomplete. */
   isIndexing: z.boolean(),
 })
 export type SearchAnswer = Infer<typeof SearchAnswer>
 
-/** A pasted `<dependency>` with its exclusions fits. */
+/** Query length limit. It has room for a pasted `<dependency>` element with exclusions. */
 export const QUERY_LENGTH_MAX = 4_096
 
 export const findArtifacts = adminSpec({
@@ -73,7 +76,7 @@ export const findArtifacts = adminSpec({
   input: z.strictObject({
     q: z.string().check(z.maxLength(QUERY_LENGTH_MAX)),
     ...InRepository,
-    /** Leaves out the cached files of proxies. */
+    /** Excludes files cached by proxy repositories. */
     hostedOnly: z.optional(z.boolean()),
     limit: paging(30, 200).limit,
   }),
@@ -93,14 +96,14 @@ export const reindex = adminSpec({
 
 export const BrowseEntry = z.object({
   name: z.string(),
-  /** A `directory` is a part of a groupId, or holds files outside Maven's layout. */
+  /** The entry type. A `directory` is a groupId segment, or holds files outside Maven's layout. */
   kind: z.enum(['directory', 'artifact', 'version', 'file']),
   path: z.string(),
-  /** The amount of everything below it that the caller may read. */
-  ...Amount,
+  /** Totals for everything below the entry that the caller may read. */
+  ...FileTotals,
   updatedMs: z.number(),
   repositories: Texts,
-  /** `g:a` of an artifact or version. */
+  /** The `g:a` coordinates, if this is an artifact or version. */
   artifact: Text,
   /** The latest version, if this is an artifact. */
   version: Text,
@@ -112,9 +115,9 @@ export type BrowseEntry = Infer<typeof BrowseEntry>
 
 export const BrowsePage = z.object({
   path: z.string(),
-  /** Directories and artifacts by name, then versions from the highest, then files by name. */
+  /** Directories and artifacts by name, then versions in descending order, then files by name. */
   entries: z.array(BrowseEntry),
-  /** The entries of all pages. */
+  /** Number of entries on all pages. */
   total: z.int(),
   next: Text,
   isIndexing: z.boolean(),
@@ -135,25 +138,25 @@ export const browse = adminSpec({
   aliases: [{ method: 'GET', path: '/browse' }],
 })
 
-/** Who deployed a file, or from where it was fetched. */
+/** Fields that record who deployed a file, or where it was fetched from. */
 const Provenance = {
   timeMs: z.number(),
-  /** Absent for what was fetched. */
+  /** Who deployed the file. Absent for files fetched from an upstream. */
   publisher: Text,
-  /** Its URL on the upstream of a proxy repository. */
+  /** The file's URL on the upstream of a proxy repository. */
   upstream: Text,
 }
 
 export const VersionSummary = z.object({
   version: z.string(),
   repositories: Texts,
-  ...Amount,
+  ...FileTotals,
   ...Provenance,
   blocked: Blocked,
 })
 export type VersionSummary = Infer<typeof VersionSummary>
 
-/** A slice of a blueprint, or a service, that runs a version. */
+/** A service or blueprint slice that runs a version of an artifact. */
 export const Deployment = z.object({
   kind: z.enum(['blueprint', 'service']),
   name: z.string(),
@@ -164,20 +167,26 @@ export type Deployment = Infer<typeof Deployment>
 
 export const ArtifactDetails = z.object({
   ...Ids,
-  /** The highest stored release that the metadata lists, or else the highest version. */
+  /** The highest stored release that the metadata lists, falling back to the highest version. */
   latest: z.string(),
   repositories: Texts,
-  /** In Maven's order, the highest first. */
+  /** The versions in descending Maven order. */
   versions: z.array(VersionSummary),
   total: z.int(),
   next: Text,
-  /** Empty for callers who may not deploy the artifact. */
+  /** Where the artifact runs. Empty for callers who may not deploy the artifact. */
   deployments: z.array(Deployment),
-  /** The SVG badge, relative to the root of the server. */
+  /** Path of the SVG badge, relative to the server root. */
   badgePath: z.string(),
-  /** Only what builds can resolve from a hosted repository has one. */
+  /**
+   * Whether a badge exists. It requires that builds can resolve the artifact from a hosted
+   * repository.
+   */
   hasBadge: z.optional(z.boolean()),
-  /** Only proxies have it, so `versions` are the cached ones. `library` lists the others. */
+  /**
+   * Whether only proxies have the artifact. If so, `versions` lists only cached versions, and the
+   * `library` method lists the rest.
+   */
   isProxied: z.optional(z.boolean()),
 })
 export type ArtifactDetails = Infer<typeof ArtifactDetails>
@@ -195,7 +204,7 @@ export const getArtifact = adminSpec({
 export const VersionFile = z.object({
   name: z.string(),
   repository: z.string(),
-  /** It is served at `/repository/<repository>/<path>`. */
+  /** The file's path. It is served at `/repository/<repository>/<path>`. */
   path: z.string(),
   classifier: Text,
   extension: z.string(),
@@ -214,59 +223,60 @@ export const VersionDetails = z.object({
   ...Provenance,
   blocked: Blocked,
   packaging: Text,
-  /** Of a SNAPSHOT the newest build comes first. At most a thousand of `totalFiles`. */
+  /** Up to 1,000 files out of `totalFiles`. For a SNAPSHOT, the newest build comes first. */
   files: z.array(VersionFile),
   totalFiles: z.int(),
   deployments: z.array(Deployment),
   /**
-   * Relative to the root of the server, if there is such a jar. For a caller with credentials they
-   * contain a ticket that opens this one jar for an hour.
+   * Paths for browsing the Javadoc and sources jars, relative to the server root, if the jars
+   * exist. For an authenticated caller, each path contains a ticket that opens that jar for an
+   * hour.
    */
   javadocPath: Text,
   sourcesPath: Text,
 })
 export type VersionDetails = Infer<typeof VersionDetails>
 
-const OfVersion = { artifact: Name, version: Name, ...InRepository }
+const VersionSelector = { artifact: Name, version: Name, ...InRepository }
 
 export const getVersion = adminSpec({
   name: 'version',
   description: 'Show the files of a version, and who deployed them',
   right: 'read:somewhere',
   readOnly: true,
-  input: z.strictObject(OfVersion),
+  input: z.strictObject(VersionSelector),
   output: VersionDetails,
   aliases: [{ method: 'GET', path: '/artifacts/{artifact}/versions/{version}' }],
 })
 
 export const Dependency = z.object({
   ...Ids,
-  /** May be a range. Absent if the POM that manages it is not here. */
+  /** The version or version range. Absent if the server does not have the POM that manages it. */
   version: Text,
   scope: z.string(),
   classifier: Text,
   type: Text,
   isOptional: z.optional(z.boolean()),
-  /** This server has the version, so there is a page for it. */
+  /** Whether this server has the version, so the console can link to its page. */
   isHere: z.boolean(),
   blocked: Blocked,
 })
 export type Dependency = Infer<typeof Dependency>
 
-/** Its URLs are `http:` or `https:`; others are left out. */
+/** Details from an effective POM. URLs other than `http:` and `https:` are omitted. */
 export const PomDetails = z.object({
   name: Text,
   description: Text,
   url: Text,
   scmUrl: Text,
   packaging: Text,
-  /** It has a `<dependencyManagement>`, or inherits one. */
+  /** Whether the POM has or inherits a `<dependencyManagement>` section. */
   managesVersions: z.optional(z.boolean()),
   licenses: z.array(z.object({ name: z.string(), spdx: Text, url: Text })),
-  /** `g:a:v`. */
+  /** The parent POM, as `g:a:v`. */
   parent: Text,
   dependencies: z.array(Dependency),
-  /** Why this is incomplete: there is no POM, it is malformed, or a parent is not here. */
+  /** Why the details are incomplete: the POM is missing or malformed, or a parent is missing. */
   problem: Text,
 })
 export type PomDetails = Infer<typeof PomDetails>
@@ -276,7 +286,7 @@ export const getPom = adminSpec({
   description: 'Show licences and dependencies from the effective POM, without upstream requests',
   right: 'read:somewhere',
   readOnly: true,
-  input: z.strictObject(OfVersion),
+  input: z.strictObject(VersionSelector),
   output: PomDetails,
   aliases: [{ method: 'GET', path: '/artifacts/{artifact}/versions/{version}/pom' }],
 })
@@ -284,10 +294,13 @@ export const getPom = adminSpec({
 export const Dependent = z.object({
   ...Ids,
   repository: z.string(),
-  /** Its latest version, or the highest that asks for the given one; and what it asks for. */
+  /**
+   * The dependent's latest version or, if a version was queried, its highest version that requires
+   * that one. `requires` is the version that it declares.
+   */
   version: z.string(),
   requires: Text,
-  /** As in the POM, or `parent`, or `import` for a BOM. */
+  /** The scope in the POM, `parent` for a parent POM, or `import` for a BOM. */
   scope: z.string(),
   blocked: Blocked,
 })

@@ -1,22 +1,22 @@
-/** The admin methods of `artifact-repo` for the claims against dependency confusion. */
+/** The admin methods of `artifact-repo` for claims, which prevent dependency confusion. */
 import * as z from 'zod/mini'
 import { adminSpec, type Immutable } from '../slice/index.ts'
 
-/** A groupId or `group:artifact`. A path has at most 1,024 bytes. */
+/** A groupId or `group:artifact`, limited to the 1,024 bytes of a path. */
 const Target = z.string().check(z.minLength(1), z.maxLength(1_024))
 
 const Claim = z.object({
   target: z.string(),
   kind: z.enum(['artifact', 'group']),
-  /** False for a target that is only shared. */
+  /** Whether the target is claimed. False if it is only shared. */
   isClaimed: z.boolean(),
-  /** Where, by whom and when the file was deployed that made the claim. */
+  /** The repository, user and time of the deployment that created the claim. */
   repository: z.string(),
   by: z.string(),
   timeMs: z.number(),
-  /** The proxy repositories that may supply it too. */
+  /** The proxy repositories that may also supply the target. */
   sharedWith: z.array(z.string()),
-  /** The proxy repositories that have copies of it, and are not asked for more. */
+  /** The proxy repositories that have cached copies of the target, but may not fetch more. */
   hides: z.array(z.string()),
 })
 export type Claim = Immutable<z.infer<typeof Claim>>
@@ -27,15 +27,18 @@ export const listClaims = adminSpec({
   right: 'read:somewhere',
   readOnly: true,
   input: z.strictObject({
-    /** A group with all below it, or an artifact with its group. */
+    /** Selects a groupId with everything below it, or an artifact together with its groupId. */
     target: z.optional(Target),
-    /** The `next` of the page before. */
+    /** The `next` value of the previous page. */
     after: z.optional(Target),
   }),
   output: z.object({
     claims: z.array(Claim),
     next: z.optional(z.string()),
-    /** False while stored files are searched for claims. Those hold before they are listed. */
+    /**
+     * False while stored files are being scanned for claims. Claims apply even before they are
+     * listed.
+     */
     isComplete: z.boolean(),
   }),
 })
@@ -48,9 +51,9 @@ export const removeClaim = adminSpec({
   input: z.strictObject({ target: Target }),
   output: z.object({
     target: z.string(),
-    /** The artifact's group, if that is still claimed. */
+    /** The artifact's groupId, if it is still claimed. */
     claimedGroup: z.optional(z.string()),
-    /** The one of `private_groups` that still covers it. */
+    /** The `private_groups` entry that still covers the target. */
     privateGroup: z.optional(z.string()),
   }),
 })

@@ -5,19 +5,22 @@ import { describeConflicts } from './member-causes.ts'
 
 type Member = ClusterStatus['members'][number]
 
-/** Under constant writes to the control state, healthy nodes are a few slots behind. */
+/**
+ * Allowed lag in log slots. Under constant control state writes, healthy nodes are a few slots
+ * behind.
+ */
 const BEHIND_SLOTS_MAX = 100
 
-/** Missing copies that a caller accepts. */
+/** The degradations that a caller accepts when it checks readiness. */
 export type Tolerance = {
-  /** Whether the member may go on checking, fetching or lacking chunks. */
+  /** Reports whether the member may still be checking, fetching or missing chunks. */
   readonly chunksOf: (member: Member) => boolean
   readonly underReplicated: number
-  /** Whether chunks may lack copies. */
+  /** Whether under-replicated chunks are accepted. */
   readonly lackingChunks: boolean
-  /** Whether the service may fail to serve on that node. */
+  /** Reports whether a service outage on a node is accepted. */
   readonly outage: (outage: ServiceOutage) => boolean
-  /** Whether the link may fail. */
+  /** Reports whether a failing link is accepted. */
   readonly link: (link: Link) => boolean
 }
 
@@ -31,31 +34,38 @@ const NO_TOLERANCE: Tolerance = {
   link: () => false,
 }
 
-/** `caching is unavailable on n2: it keeps failing (ended with code 1)` */
+/** Returns text such as `caching is unavailable on n2: it keeps failing (ended with code 1)`. */
 export function describeOutage({ service, node, reason }: ServiceOutage): string {
   return `${service} is unavailable on ${node}: ${reason}`
 }
 
-/** `, counted 40 s ago`; empty when the age of the count of chunks is unknown. */
+/** Returns text such as `, counted 40 s ago`, or '' if the age of the chunk count is unknown. */
 export function describeCountAge({ copies }: ClusterStatus): string {
   const ageMs = copies?.chunksAgeMs
   return ageMs === undefined ? '' : `, counted ${Math.round(ageMs / 1_000)} s ago`
 }
 
-/** Why a cluster is not at full strength; undefined when all copies are there and services serve. */
+/**
+ * Returns why the cluster is not at full strength, or undefined if all data is fully replicated and
+ * all services are available.
+ */
 export function weakness(status: ClusterStatus): string | undefined {
   const reason = unreadiness(status, NO_TOLERANCE)
   if (reason !== undefined) return reason
   const { copies, members, partitions } = status
   if (copies?.damagedRecords)
     return `${showCount(copies.damagedRecords, 'record is', 'records are')} damaged`
-  // Without references, only a node with all partitions knows which chunks it should have.
-  const holdsPart = ({ replicas }: Member) => replicas > 0 && replicas < (partitions?.total ?? 0)
-  if (copies?.isCounted || !members.some(holdsPart)) return undefined
+  // Without chunk references, only a node that holds every partition can detect missing chunks.
+  const holdsSomePartitions = ({ replicas }: Member) =>
+    replicas > 0 && replicas < (partitions?.total ?? 0)
+  if (copies?.isCounted || !members.some(holdsSomePartitions)) return undefined
   return 'chunk copies have not been counted yet; counting starts once all members are upgraded'
 }
 
-/** Why no node should be away now; undefined when any may be, but for what is tolerated. */
+/**
+ * Returns why it is unsafe to stop a node now, or undefined if any node may be stopped.
+ * Degradations that `tolerance` accepts are ignored.
+ */
 export function unreadiness(status: ClusterStatus, tolerance: Tolerance): string | undefined {
   const { members, hasQuorum, partitions, self } = status
   if (members.length === 0) return `${self} does not have the member list yet`
@@ -66,11 +76,12 @@ export function unreadiness(status: ClusterStatus, tolerance: Tolerance): string
   if (!hasQuorum) return `${self} cannot reach enough voters`
   const unavailable = describeUnavailable(status)
   if (unavailable !== undefined) return unavailable
-  const away = members.find(({ state }) => state !== 'up')
+  const notUp = members.find(({ state }) => state !== 'up')
   const failing = status.links?.find((link) => link.state === 'failing' && !tolerance.link(link))
-  // It comes first, since members lag behind by it.
-  if (away === undefined && failing !== undefined) return describeFailingLink(failing)
-  for (const { id } of away === undefined ? members : [away]) {
+  // Report a failing link before lagging members, because it causes the lag.
+  if (notUp === undefined && failing !== undefined) return describeFailingLink(failing)
+  const membersToCheck = notUp === undefined ? members : [notUp]
+  for (const { id } of membersToCheck) {
     const reason = memberUnreadiness(status, id, tolerance)
     if (reason !== undefined) return reason
   }
@@ -79,9 +90,10 @@ export function unreadiness(status: ClusterStatus, tolerance: Tolerance): string
   if (underReplicated > tolerance.underReplicated) {
     return `${underReplicated} of ${total} partitions are under-replicated`
   }
-  const lacking = status.copies?.chunks.reduce((sum, { count }) => sum + count, 0) ?? 0
-  if (lacking > 0 && !tolerance.lackingChunks) {
-    return `${showCount(lacking, 'chunk is', 'chunks are')} under-replicated${describeCountAge(status)}`
+  const underReplicatedChunks =
+    status.copies?.chunks.reduce((sum, { count }) => sum + count, 0) ?? 0
+  if (underReplicatedChunks > 0 && !tolerance.lackingChunks) {
+    return `${showCount(underReplicatedChunks, 'chunk is', 'chunks are')} under-replicated${describeCountAge(status)}`
   }
   const outage = status.serviceOutages?.find((each) => !tolerance.outage(each))
   return outage && describeOutage(outage)
@@ -96,7 +108,7 @@ function describeUnavailable({ partitions, members }: ClusterStatus): string | u
   return `${withoutMajority} of ${total} partitions have no majority of their replicas available${cause}`
 }
 
-/** Why one member has not caught up; undefined when it has. */
+/** Returns why a member has not caught up, or undefined if it has. */
 export function memberUnreadiness(
   { members, self }: ClusterStatus,
   id: string,
@@ -122,7 +134,8 @@ export function memberUnreadiness(
   return vitals.hasAllChunks ? undefined : `${id} is checking its chunks`
 }
 
-/** `caching on a does not reach b at b.example:18080` */
+/** Returns text such as `caching on a cannot reach b at b.example:18080`. */
 export function describeFailingLink({ service, from, to, address }: Link): string {
-  return `${service === undefined ? from : `${service} on ${from}`} cannot reach ${to} at ${address}`
+  const source = service === undefined ? from : `${service} on ${from}`
+  return `${source} cannot reach ${to} at ${address}`
 }

@@ -3,22 +3,22 @@ import { endpoint, type Infer } from './endpoint.ts'
 import { Link } from './links.ts'
 import { Outage } from './services.ts'
 
-/** A member's last report about itself, which may be old if it is down. */
+/** A member's last report of its own health. It may be stale if the member is down. */
 const Vitals = z.object({
-  /** Random for each start of the process. */
+  /** A random id that changes each time the process starts. */
   boot: z.string(),
-  /** The version of its program. Absent for members, and from servers, up to 0.3.0. */
+  /** The member's Aether version. Absent if the member or the server is 0.3.0 or older. */
   version: z.optional(z.string()),
   startedMs: z.number(),
   isReady: z.boolean(),
   diskTotalBytes: z.number(),
   diskFreeBytes: z.number(),
   isFull: z.boolean(),
-  /** The longest that a sync has taken lately, or is waiting. Absent up to 0.3.0. */
+  /** The longest recent or pending disk sync. Absent up to 0.3.0. */
   diskWaitMs: z.optional(z.number()),
   missingChunks: z.number(),
   hasAllChunks: z.boolean(),
-  /** Absent for members, and from servers, up to 0.2.0. */
+  /** Storage status. Absent if the member or the server is 0.2.0 or older. */
   storage: z.optional(z.object({ isCatchingUp: z.boolean(), lostChunks: z.number() })),
 })
 
@@ -39,7 +39,7 @@ const Member = z.object({
   role: z.enum(['voter', 'learner']),
   state: z.enum(['up', 'suspected', 'leaving', 'down']),
   isConnected: z.boolean(),
-  /** Why a member that runs is not reached, such as another secret. Absent up to 0.4.0. */
+  /** Why a running member is unreachable, such as a different secret. Absent up to 0.4.0. */
   cause: z.optional(z.string()),
   /** Why this node exchanges no data with the member. */
   conflict: z.optional(z.enum(['rolled-back', 'diverged'])),
@@ -78,27 +78,30 @@ const Partitions = z.object({
   awaitsUpgrade: z.optional(z.boolean()),
 })
 
-/** `cluster/time/cluster-clock.ts` explains the fields. */
+/** Clock status. The fields are documented in `cluster/time/cluster-clock.ts`. */
 const Clocks = z.object({
   isKnown: z.boolean(),
   offsets: z.array(z.object({ node: z.string(), aheadMs: z.number() })),
   jump: z.optional(z.object({ byMs: z.number(), waitMs: z.number() })),
 })
 
-const Awaited = z.array(z.object({ node: z.string(), reason: z.string() }))
+const AwaitedNodes = z.array(z.object({ node: z.string(), reason: z.string() }))
 
-/** `cluster/keys/key-status.ts` explains the fields. */
+/** Key status. The fields are documented in `cluster/keys/key-status.ts`. */
 const Keys = z.object({
   encryption: z.object({
     keyId: z.optional(z.string()),
     nextKeyId: z.optional(z.string()),
-    waitingFor: Awaited,
+    waitingFor: AwaitedNodes,
     withPreviousKey: z.array(z.string()),
   }),
-  secret: z.object({ waitingFor: Awaited, withPreviousSecret: z.array(z.string()) }),
+  secret: z.object({ waitingFor: AwaitedNodes, withPreviousSecret: z.array(z.string()) }),
 })
 
-/** The cluster as the answering node sees it; `cluster/membership/admin.ts` explains the fields. */
+/**
+ * The responding node's view of the cluster. The fields are documented in
+ * `cluster/membership/admin.ts`.
+ */
 export const ClusterStatus = z.object({
   cluster: z.string(),
   self: z.string(),
@@ -110,15 +113,15 @@ export const ClusterStatus = z.object({
   partitions: z.optional(Partitions),
   copies: z.optional(Copies),
   clocks: z.optional(Clocks),
-  /** Settings that must agree and do not. The nodes of one group have the same value. */
+  /** Settings that differ between nodes but must be equal. Each group of nodes shares one value. */
   settingDifferences: z.optional(
     z.array(z.object({ setting: z.string(), groups: z.array(z.array(z.string())) })),
   ),
-  /** Encryption at rest, and the cluster's secret. Absent from servers up to 0.3.0. */
+  /** Status of the encryption key and the cluster secret. Absent from servers up to 0.3.0. */
   keys: z.optional(Keys),
-  /** Where a required service does not serve. Absent from servers up to 0.3.0. */
+  /** Required services that are unavailable on a node. Absent from servers up to 0.3.0. */
   serviceOutages: z.optional(z.array(z.extend(Outage, { service: z.string() }))),
-  /** Between the processes on different nodes. Absent from servers up to 0.4.0. */
+  /** The links between processes on different nodes. Absent from servers up to 0.4.0. */
   links: z.optional(z.array(Link)),
 })
 export type ClusterStatus = Infer<typeof ClusterStatus>
@@ -207,7 +210,10 @@ export const checkMemberRestart = endpoint({
   path: '/cluster/members/{id}/restart-check',
   summary: 'Check that a node can restart, and get the version that it would run after the restart',
   right: 'administer',
-  /** Nodes up to 0.5.0 report no version, and those up to 0.4.0 prevent the check of others. */
+  /**
+   * Nodes up to 0.5.0 report no version. While any member runs 0.4.0 or older, a node can check
+   * only itself.
+   */
   response: z.object({ isChecked: z.boolean(), version: z.optional(z.string()) }),
 })
 

@@ -1,4 +1,4 @@
-/** The words for contents that the command line and the console share. */
+/** Display text for artifact contents, shared by the command line and the console. */
 import { showCount } from '../base/text.ts'
 import { firstOf, GAP_WEIGHTS, GAP_WORDS } from './advisories-text.ts'
 import type {
@@ -11,10 +11,13 @@ import type {
   RunningSlice,
 } from './contents.ts'
 
-/** Downloads of this many days count as recent: a build that runs monthly is among them. */
+/** Period in which a download counts as recent. It is long enough to include monthly builds. */
 export const RECENT_DAYS = 35
 
-/** How a version has a library: `required via g:a:1 → g:b:2`, `in shop.war → lib/a.jar`. */
+/**
+ * Describes how a version includes a library, as in `required via g:a:1 → g:b:2` or `in shop.war →
+ * lib/a.jar`.
+ */
 export function describeChain({ groupId, evidence, chain, neededBy }: Match): string {
   const steps = chain.join(' → ')
   const through = neededBy?.length ? `; required via ${neededBy.join(' → ')}` : ''
@@ -33,7 +36,7 @@ export function describeChain({ groupId, evidence, chain, neededBy }: Match): st
   }
 }
 
-/** Clauses that say why the components may not be all, worst first. Empty when they are. */
+/** Returns the reasons why the component list may be incomplete, worst first. */
 export function describeDoubts({
   unidentified,
   gaps,
@@ -41,25 +44,17 @@ export function describeDoubts({
   return [...gaps, ...unidentified.map(({ chain }) => `${chain.join(' → ')} is not identified`)]
 }
 
-/** Sentences that say what an answer of `affected` may lack. */
+/** Returns sentences that explain what a response of `affected` may be missing. */
 export function describeCoverage(
   affected: Pick<Affected, 'coverage' | 'runningIncomplete' | 'isIndexing' | 'isLimited'>,
 ): string[] {
   const { coverage, runningIncomplete, isIndexing, isLimited } = affected
-  const { versions, notIndexed, incomplete, incompleteArtifacts, byWorstGap } = coverage
-  const kinds = GAP_WEIGHTS.flatMap((it) =>
-    byWorstGap?.[it] ? `${GAP_WORDS[it]}: ${byWorstGap[it].toLocaleString('en')}` : [],
-  )
+  const { versions, notIndexed, incomplete } = coverage
   const all = showCount(versions, 'hosted version')
   const sentences = [
     notIndexed > 0 && `Not indexed yet: ${notIndexed.toLocaleString('en')} of ${all}.`,
     isIndexing && notIndexed === 0 && 'Artifacts are being indexed, so some may be missing.',
-    incomplete > 0 &&
-      `Only partly analysed: ${incomplete.toLocaleString('en')} of ${all}, ` +
-        `for example ${incompleteArtifacts.slice(0, 3).join(', ')}` +
-        (kinds.length > 0
-          ? `. Counted by the most serious gap in each: ${kinds.join(', ')}. To list the gaps: aether advisories gaps`
-          : '.'),
+    incomplete > 0 && describeIncomplete(coverage, all),
     runningIncomplete.length > 0 &&
       `Running applications that were only partly analysed: ${runningIncomplete.join(', ')}.`,
     isLimited &&
@@ -68,7 +63,19 @@ export function describeCoverage(
   return sentences.filter((sentence) => sentence !== false)
 }
 
-/** Sentences that say how many hosted versions are fully known. */
+function describeIncomplete(coverage: Coverage, total: string): string {
+  const { incomplete, incompleteArtifacts, byWorstGap } = coverage
+  const examples = incompleteArtifacts.slice(0, 3).join(', ')
+  const summary = `Only partly analysed: ${incomplete.toLocaleString('en')} of ${total}, for example ${examples}.`
+  const gapCounts = GAP_WEIGHTS.flatMap((weight) => {
+    const count = byWorstGap?.[weight]
+    return count ? `${GAP_WORDS[weight]}: ${count.toLocaleString('en')}` : []
+  })
+  if (gapCounts.length === 0) return summary
+  return `${summary} Counted by the most serious gap in each: ${gapCounts.join(', ')}. To list the gaps: aether advisories gaps`
+}
+
+/** Describes how many hosted versions were fully analysed. */
 export function describeKnown(
   { versions, notIndexed, incomplete }: Coverage,
   isIndexing: boolean,
@@ -86,17 +93,17 @@ export function describeWorstDoubt({ doubt, totalDoubts }: PartlyKnown): string 
   return totalDoubts > 1 ? `${doubt} (and ${totalDoubts - 1} more)` : doubt
 }
 
-/** `1.4 (latest), 1.3, 1.2 and 37 more` */
+/** Returns text such as `1.4 (latest), 1.3, 1.2 and 37 more`. */
 export function describeVersions({ versions, totalVersions, latest }: AffectedVersions): string {
   const names = versions.map((it) => (it === latest ? `${it} (latest)` : it))
   return firstOf(names, undefined, totalVersions)
 }
 
-/** `2 on n1, n2 (canary)` */
+/** Returns text such as `2 on n1, n2 (canary)`. */
 export function describeInstances({ instances, role }: RunningSlice): string {
   const nodes = [...new Set(instances.map(({ node }) => node))].sort()
   const where = nodes.length === 0 ? '' : ` on ${firstOf(nodes)}`
-  return `${instances.length}${where}${ROLES[role]}`
+  return `${instances.length}${where}${ROLE_SUFFIXES[role]}`
 }
 
-const ROLES = { desired: '', canary: ' (canary)', previous: ' (being replaced)' }
+const ROLE_SUFFIXES = { desired: '', canary: ' (canary)', previous: ' (being replaced)' }

@@ -1,4 +1,6 @@
-/** The admin methods of `artifact-repo` that say what a version contains, and who has a library. */
+/**
+ * The admin methods of `artifact-repo` that list a version's contents, and where a library is used.
+ */
 import * as z from 'zod/mini'
 import { adminSpec } from '../slice/index.ts'
 import { AdvisorySummary, SetStatus } from './advisories.ts'
@@ -8,10 +10,10 @@ import type { Infer } from './endpoint.ts'
 const Texts = z.array(z.string())
 const Text = z.optional(z.string())
 
-/** Coordinates or a path, which has at most 1,024 bytes. */
+/** Coordinates or a path. A path has at most 1,024 bytes. */
 const Name = z.string().check(z.minLength(1), z.maxLength(1_024))
 
-/** How a component is known, the most certain first. */
+/** The ways in which a component can be identified, most reliable first. */
 export const EVIDENCE = [
   'itself',
   'class-path',
@@ -23,28 +25,28 @@ export const EVIDENCE = [
 ] as const
 export type Evidence = (typeof EVIDENCE)[number]
 
-/** A library that a version contains, or needs when it runs. */
+/** A library that a version contains, or depends on at runtime. */
 export const Component = z.object({
   groupId: z.string(),
   artifactId: z.string(),
   version: z.string(),
   evidence: z.enum(EVIDENCE),
-  /** The steps that lead to it: dependencies as `g:a:v`, then files and the paths inside them. */
+  /** The path to the component: dependencies as `g:a:v`, then files and the paths inside them. */
   chain: Texts,
-  /** Of one that is packed and also a dependency: the dependencies that bring it. */
+  /** The dependency path to a component that is both bundled and a dependency. */
   neededBy: z.optional(Texts),
   sha1: Text,
 })
 export type Component = Infer<typeof Component>
 
-/** A nested jar, or a package of classes, that belongs to no known library. */
+/** A nested jar or Java package that belongs to no known library. */
 export const Unidentified = z.object({
   chain: Texts,
   sha1: Text,
-  /** What the name of its file suggests. */
+  /** The artifactId and version, as guessed from the file name. */
   artifactId: Text,
   version: Text,
-  /** The packages of its unknown classes, such as `org.apache.logging.log4j`. */
+  /** The packages of the unidentified classes, such as `org.apache.logging.log4j`. */
   packages: z.optional(Texts),
 })
 export type Unidentified = Infer<typeof Unidentified>
@@ -52,21 +54,24 @@ export type Unidentified = Infer<typeof Unidentified>
 export const GapWeight = z.enum(GAP_WEIGHTS)
 export type GapWeight = Infer<typeof GapWeight>
 
-/** With anything unidentified, or any gap, the components are not known to be all. */
+/**
+ * The contents of a version. `components` may be incomplete if there are gaps or unidentified
+ * items.
+ */
 export const Contents = z.object({
-  /** One for each `g:a:v`. The version itself is the first. */
+  /** One component per `g:a:v`, starting with the version itself. */
   components: z.array(Component),
   unidentified: z.array(Unidentified),
-  /** Clauses that say what could not be read, worst first. */
+  /** Descriptions of what could not be read, worst first. */
   gaps: Texts,
-  /** The weight of the worst gap. Absent when all is known. */
+  /** The kind of the worst gap. Absent if the analysis is complete. */
   worstGap: z.optional(GapWeight),
   /** The version's main file. */
   file: z.optional(z.object({ extension: z.string(), sha1: z.string(), sha256: z.string() })),
 })
 export type Contents = Infer<typeof Contents>
 
-/** `spdx` is an SPDX expression. It is absent where the POM's words leave the licence open. */
+/** A licence from a POM. `spdx` is an SPDX expression, and is absent if the POM is ambiguous. */
 export const Licence = z.object({ name: z.string(), spdx: Text })
 export type Licence = Infer<typeof Licence>
 
@@ -78,40 +83,44 @@ export type LicensedContents = Infer<typeof LicensedContents>
 
 const Sha1 = z.optional(z.string().check(z.regex(/^[0-9a-f]{40}$/)))
 
-/** What was read from a file, before anything is looked up. */
+/** The raw result of scanning a file, before its libraries are looked up. */
 export const Inventory = z.object({
   name: Name,
-  /** Absent from 0.4.0, which skips entries by their names. */
+  /**
+   * Version of the inventory format. Absent from 0.4.0, which skips entries based on their names.
+   */
   format: z.optional(z.int()),
   sha1: Sha1,
-  /** The file itself, and then the archives inside it. Empty when it is no archive. */
+  /** The file itself, followed by its nested archives. Empty if the file is not an archive. */
   archives: z.array(
     z.object({
-      /** The entries that lead to it. Empty for the jar itself. */
+      /** The entry names that lead to the archive. Empty for the top-level file. */
       path: z.array(Name),
-      /** Only of a nested archive. */
+      /** The archive's checksum. Set only for nested archives. */
       sha1: Sha1,
-      /** `g:a:v` of each `pom.properties`. */
+      /** The `g:a:v` of each `pom.properties` in the archive. */
       declared: z.array(Name),
-      /** `g:a:v` of each component of an SBOM in it. */
+      /** The `g:a:v` of each component that an embedded SBOM lists. */
       listed: z.optional(z.array(Name)),
-      /** The packages of its classes, down to two levels below the organisation. */
+      /** The archive's Java packages, truncated to two levels below the organisation. */
       packages: z.optional(z.array(Name)),
-      /** The application's class, by the manifest of Spring Boot. */
+      /** The application's main class, from a Spring Boot manifest. */
       startClass: z.optional(Name),
     }),
   ),
-  /** The organisations of the file's own classes, which a node of 0.4.0 requires. */
+  /**
+   * The organisation packages of the file's own classes. Nodes of version 0.4.0 require this field.
+   */
   packages: z.array(Name),
-  /** The POM that the jar has of itself. */
+  /** The jar's own embedded POM. */
   pom: z.optional(z.object({ artifact: Name, text: z.string() })),
   gaps: Texts,
-  /** The scan stopped before the file's end, for the reason in the first gap. */
+  /** Whether the scan stopped before the end of the file. The first gap gives the reason. */
   isAborted: z.optional(z.boolean()),
 })
 export type Inventory = Infer<typeof Inventory>
 
-/** One build of a slice of an application. */
+/** One build of an application slice, with its instances. */
 export const RunningSlice = z.object({
   blueprint: z.string(),
   slice: z.string(),
@@ -121,57 +130,62 @@ export const RunningSlice = z.object({
 })
 export type RunningSlice = Infer<typeof RunningSlice>
 
-/** The hosted versions that the caller may read. */
+/** Analysis coverage of the hosted versions that the caller may read. */
 export const Coverage = z.object({
   versions: z.int(),
   notIndexed: z.int(),
-  /** Indexed, with gaps or with something unidentified. */
+  /** Number of indexed versions that have gaps or unidentified items. */
   incomplete: z.int(),
-  /** The incomplete versions by the weight of their worst gap. */
+  /** Number of incomplete versions, by the kind of their worst gap. */
   byWorstGap: z.optional(z.record(GapWeight, z.int())),
-  /** `g:a` of the artifacts that those belong to, the latest deploy first; at most a hundred. */
+  /** Up to 100 artifacts with incomplete versions, as `g:a`, most recently deployed first. */
   incompleteArtifacts: Texts,
 })
 export type Coverage = Infer<typeof Coverage>
 
-/** A library that was found. Without `groupId` only the name of an unidentified jar matches. */
+/**
+ * A matching library. If `groupId` is absent, only the file name of an unidentified jar matched.
+ */
 export const Match = z.extend(Component, { groupId: Text })
 export type Match = Infer<typeof Match>
 
-/** The versions of one artifact that have the same version of the library in the same way. */
+/** The versions of an artifact that include the same library version in the same way. */
 export const AffectedVersions = z.object({
   groupId: z.string(),
   artifactId: z.string(),
   repository: z.string(),
-  /** The highest first; at most a thousand of `totalVersions`. */
+  /** Up to 1,000 versions out of `totalVersions`, highest first. */
   versions: Texts,
   totalVersions: z.int(),
-  /** The artifact's latest version, if it is among them. */
+  /** The artifact's latest version, if it is affected. */
   latest: Text,
-  /** With the chain of the first of `versions`. */
+  /** The matching library. Its `chain` applies to the first entry of `versions`. */
   library: Match,
 })
 export type AffectedVersions = Infer<typeof AffectedVersions>
 
 export const RecentDownload = z.object({
-  /** `g:a:v`. */
+  /** The downloaded version, as `g:a:v`. */
   library: z.string(),
   repository: z.string(),
-  /** Without those of the POM. */
+  /** Number of downloads, excluding POM downloads. */
   downloads: z.int(),
   lastUsedMs: z.number(),
-  /** Only for callers who may deploy the library there, and for administrators. */
+  /**
+   * Who downloaded it. Shown only to administrators and to callers who may deploy the library to
+   * that repository.
+   */
   users: z.optional(z.array(z.object({ name: z.string(), lastUsedMs: z.number() }))),
 })
 export type RecentDownload = Infer<typeof RecentDownload>
 
-/** Classes of no known library, in a package of the library that was asked for. */
+/** Unidentified classes that are in one of the queried library's packages. */
 export const SuspectClasses = z.object({
-  /** `<blueprint>.<slice>` of what runs, or `g:a` of what is hosted. */
+  /** Where the classes are: a running `<blueprint>.<slice>`, or a hosted `g:a`. */
   holder: z.string(),
-  /** Absent for what runs. */
+  /** The hosted repository. Absent for a running slice. */
   repository: Text,
-  /** The highest first; at most a thousand. */
+  /** Up to 1,000 versions, highest first. */
   versions: Texts,
   package: z.string(),
   chain: Texts,
@@ -179,24 +193,24 @@ export const SuspectClasses = z.object({
 export type SuspectClasses = Infer<typeof SuspectClasses>
 
 export const Affected = z.object({
-  /** If an advisory was asked for: the records of that flaw, and the set that they are from. */
+  /** For an advisory query, the vulnerability's records. `advisories` describes their source. */
   records: z.optional(z.array(AdvisorySummary)),
   advisories: z.optional(SetStatus),
   running: z.array(z.extend(RunningSlice, { library: Match })),
-  /** `<blueprint>.<slice>` of others, whose contents are not fully known. */
+  /** Other running slices that were only partly analysed, as `<blueprint>.<slice>`. */
   runningIncomplete: Texts,
   hosted: z.array(AffectedVersions),
-  /** The artifacts of all pages. */
+  /** Number of artifacts on all pages. */
   totalArtifacts: z.int(),
   next: Text,
-  /** Those that run first; at most `limit` of `totalSuspects`. */
+  /** Up to `limit` suspects out of `totalSuspects`, running slices first. */
   suspects: z.optional(z.array(SuspectClasses)),
   totalSuspects: z.optional(z.int()),
   downloads: z.array(RecentDownload),
   coverage: Coverage,
-  /** Artifacts are being indexed, so more versions may exist than `coverage` counts. */
+  /** Whether indexing is in progress, so more versions may exist than `coverage` counts. */
   isIndexing: z.boolean(),
-  /** The caller's rights leave out some artifacts, applications or users. */
+  /** Whether some artifacts, applications or users are hidden by the caller's permissions. */
   isLimited: z.boolean(),
 })
 export type Affected = Infer<typeof Affected>
@@ -211,20 +225,20 @@ export const getAffected = adminSpec({
     target: Name,
     repository: Text,
     after: Text,
-    /** Of hosted artifacts. */
+    /** Maximum number of hosted artifacts per page. */
     limit: z._default(z.int().check(z.minimum(1), z.maximum(10_000)), 100),
   }),
   output: Affected,
   aliases: [{ method: 'GET', path: '/affected' }],
 })
 
-/** A hosted version that is only partly known. */
+/** A hosted version that was only partly analysed. */
 export const PartlyKnown = z.object({
-  /** `g:a:v` */
+  /** The version, as `g:a:v`. */
   artifact: z.string(),
   repository: z.string(),
   worstGap: GapWeight,
-  /** The worst of `totalDoubts`. */
+  /** The most serious of the `totalDoubts` reasons why the analysis is incomplete. */
   doubt: z.string(),
   totalDoubts: z.int(),
 })
@@ -242,9 +256,12 @@ export const listGaps = adminSpec({
   output: z.object({ versions: z.array(PartlyKnown), coverage: Coverage, isIndexing: z.boolean() }),
 })
 
-const OfVersion = z.strictObject({ artifact: Name, version: Name, repository: Text })
+const VersionSelector = z.strictObject({ artifact: Name, version: Name, repository: Text })
 
-/** Considers only the version's own files and what they bundle, without its dependencies. */
+/**
+ * An option that considers only the version's own files and bundled libraries, not its
+ * dependencies.
+ */
 export const OwnOnly = { ownOnly: z.optional(z.boolean()) }
 
 export const getContents = adminSpec({
@@ -252,7 +269,7 @@ export const getContents = adminSpec({
   description: 'List the libraries that a version contains or depends on, with their licences',
   right: 'read:somewhere',
   readOnly: true,
-  input: z.strictObject({ ...OfVersion.shape, ...OwnOnly }),
+  input: z.strictObject({ ...VersionSelector.shape, ...OwnOnly }),
   output: LicensedContents,
   aliases: [{ method: 'GET', path: '/artifacts/{artifact}/versions/{version}/contents' }],
 })
@@ -271,7 +288,7 @@ export const getSbom = adminSpec({
   description: 'Get a CycloneDX 1.6 SBOM for a version, with licences and findings',
   right: 'read:somewhere',
   readOnly: true,
-  input: OfVersion,
+  input: VersionSelector,
   output: z.looseObject({
     bomFormat: z.string(),
     specVersion: z.string(),

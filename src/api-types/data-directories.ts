@@ -1,23 +1,28 @@
 import * as z from 'zod/mini'
 import { endpoint, type Infer } from './endpoint.ts'
 
-/** The `DATA_DIR` of a slice's ordinal. On its node it is `instances/<id>/data`. */
+/**
+ * The `DATA_DIR` of one numbered instance of a slice, stored on its node as `instances/<id>/data`.
+ */
 export const ListedDirectory = z.object({
-  /** Also the id of each instance that uses it. */
+  /** The directory's id, which is also the id of each instance that uses it. */
   id: z.string(),
   blueprint: z.string(),
   slice: z.string(),
-  /** From 0. A directory that was found on a disk has none until it is attached. */
+  /**
+   * The instance number within the slice, starting at 0. A directory that was discovered on a disk
+   * has no number until it is attached.
+   */
   ordinal: z.optional(z.number()),
   node: z.string(),
-  /** `deleting`: its node has yet to remove the files. */
+  /** The directory's state. `deleting` means that its node has not removed the files yet. */
   state: z.enum(['attached', 'detached', 'deleting']),
-  /** The directory existed, but its node no longer has it. No instance starts without it. */
+  /** Whether the directory has disappeared from its node. Its instance cannot start without it. */
   isMissing: z.optional(z.boolean()),
 })
 export type ListedDirectory = Infer<typeof ListedDirectory>
 
-/** Warns that a node which leaves the cluster takes data with it. Undefined if it has none. */
+/** Returns a warning if a node that leaves the cluster holds application data directories. */
 export function warningOnLeaving(
   node: string,
   directories: readonly Pick<ListedDirectory, 'id' | 'node'>[],

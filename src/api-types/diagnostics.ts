@@ -1,39 +1,42 @@
-/** What `aether doctor` needs to know of each node, beyond the other status routes. */
+/** The per-node diagnostics that `aether doctor` needs in addition to the other status routes. */
 import * as z from 'zod/mini'
 import { endpoint, type Infer } from './endpoint.ts'
 
 const NodeDiagnostics = z.object({
   version: z.string(),
-  /** The version of Node, the operating system and the processor. */
+  /** The Node version, operating system and CPU architecture. */
   runtime: z.string(),
-  /** The node listens on loopback, and has no other names. */
+  /** Whether the node listens only on loopback, and has no other host names. */
   isLocalOnly: z.boolean(),
-  /** What a request without a token may do by the node's settings. */
+  /** The access that the node's settings allow without a token. */
   anonymous: z.enum(['all', 'read', 'none']),
-  /** When the certificate for clients ends; absent without TLS. */
+  /** Expiry time of the TLS certificate served to clients. Absent without TLS. */
   certificateEndsMs: z.optional(z.number()),
-  /** The same for the certificate between nodes. */
+  /** Expiry time of the TLS certificate used between nodes. Absent without TLS. */
   clusterCertificateEndsMs: z.optional(z.number()),
-  /** Absent where the system sets no limit. */
+  /** Limit on open files. Absent if the system sets no limit. */
   openFilesMax: z.optional(z.number()),
-  /** Files with keys that other users of the machine may read. */
+  /** Key files that other users of the machine can read. */
   openKeyFiles: z.array(z.string()),
-  /** With an empty data directory, the node would found a cluster without asking any other. */
+  /**
+   * Whether the node would create a new cluster, without contacting any peer, if its data directory
+   * were empty.
+   */
   foundsAlone: z.optional(z.boolean()),
-  /** Absent without `[backup]`. */
+  /** Backup settings. Absent without a `[backup]` section. */
   backup: z.optional(
     z.object({
       directory: z.string(),
       isOnDataDisk: z.boolean(),
       keyFile: z.string(),
-      /** Absent when the file is missing or has no key. */
+      /** Id of the backup key. Absent if the key file is missing or contains no key. */
       keyId: z.optional(z.string()),
       isKeyInData: z.boolean(),
     }),
   ),
-  /** As they were given, with `[hidden]` in place of secrets. */
+  /** The settings as configured, with `[hidden]` in place of secrets. */
   settings: z.record(z.string(), z.unknown()),
-  /** The latest lines, without those of requests. */
+  /** The latest log lines, excluding request logs. */
   log: z.array(z.string()),
 })
 export type NodeDiagnostics = Infer<typeof NodeDiagnostics>
@@ -45,7 +48,7 @@ export const getDiagnostics = endpoint({
   right: 'administer',
   response: z.object({
     nodes: z.array(z.extend(NodeDiagnostics, { node: z.string() })),
-    /** Nodes that are down, do not answer in time, or are of an older version. */
+    /** Nodes that are down, did not respond in time, or run an older version. */
     silent: z.array(z.string()),
     /** The blueprints whose old S3 key still works. */
     oldS3Keys: z.array(z.string()),

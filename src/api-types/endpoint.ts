@@ -1,6 +1,6 @@
 /**
- * The declaration of a route below `/api/v1`. The node serves it, the command line calls it, and
- * the OpenAPI document describes it.
+ * Declares routes below `/api/v1`. The node's handlers, the command line client and the OpenAPI
+ * document all use the same declarations.
  */
 import * as z from 'zod/mini'
 import type { AdminMethodInfo, Audit, HttpMethod, Immutable, JsonSchema } from '../slice/index.ts'
@@ -9,7 +9,7 @@ export const API_ROOT = '/api/v1'
 
 export type Schema = z.core.$ZodType
 
-/** Who may use a route. */
+/** The permission that a route requires. */
 export type Right =
   | AdminMethodInfo['right']
   /** An administrator, or the token that is bound to the blueprint `{name}`. */
@@ -18,7 +18,7 @@ export type Right =
   | 'instance'
   /** An instance of this service. */
   | `service:${string}`
-  /** A person, with the token of a sign-in. */
+  /** A signed-in user. */
   | 'user'
   | 'authenticated'
   | 'anyone'
@@ -28,34 +28,39 @@ export type Payload = { readonly mediaType: string; readonly schema?: JsonSchema
 
 export const BYTES = { mediaType: 'application/octet-stream' } as const
 
-/** One JSON document a line. */
+/** Media type for one JSON document per line. */
 export const JSON_LINES = 'application/x-ndjson'
 
 export type Endpoint = {
-  /** Below `/api/v1`. `{name}` is one segment, `{key+}` the rest, `{key*}` the rest or nothing. */
+  /**
+   * Path relative to `/api/v1`. `{name}` matches one segment, `{key+}` the non-empty rest of the
+   * path, and `{key*}` the possibly empty rest.
+   */
   readonly path: string
   readonly summary: string
-  /** Any right of a list is enough. */
+  /** The required permission. With a list, any one of the permissions is sufficient. */
   readonly right: Right | readonly Right[]
-  /** Its values arrive as strings. A `Payload` is left to the handler. */
+  /** Schema of the query, whose values arrive as strings. The handler parses a `Payload` itself. */
   readonly query?: Schema | Payload
   readonly body?: Schema | Payload
   readonly bodyBytesMax?: number
-  /** Explains a valid request when query or body are not; by default their issues are listed. */
+  /** Error message for an invalid query or body. By default, the validation issues are listed. */
   readonly usage?: string
-  /** Of a success: by default 200, or 204 without a `response`. */
+  /** Status of a successful response. The default is 200, or 204 if there is no `response`. */
   readonly status?: number
-  /** Further statuses that are no refusals, with their meanings. */
+  /** Additional non-error statuses, with their meanings. */
   readonly otherStatuses?: Readonly<Record<number, string>>
   readonly response?: Schema | Payload
-  /** Only for Aether's own processes, and left out of the OpenAPI document. */
+  /** Whether only Aether's own processes use the route. If so, the OpenAPI document omits it. */
   readonly isInternal?: boolean
 } & (
   | { readonly method: 'GET'; readonly audit?: Audit | false }
   | { readonly method: HttpMethod; readonly audit: Audit | false }
 )
 
-/** Returns the declaration unchanged; only for its type. */
+/**
+ * Returns the declaration unchanged. It exists to check the declaration and infer its exact type.
+ */
 export function endpoint<const E extends Endpoint>(declaration: E): E {
   return declaration
 }
@@ -72,7 +77,7 @@ export function successStatusOf({ status, response }: Endpoint): number {
   return status ?? (response === undefined ? 204 : 200)
 }
 
-/** Matches a parameter in a path, with its name and its quantifier as groups. */
+/** Matches a path parameter, and captures its name and its quantifier. */
 export const PATH_PARAMETER = /\{(\w+)([+*]?)\}/g
 
 export function parameterNamesOf(path: string): string[] {
@@ -87,33 +92,33 @@ export type PathParams<Path extends string> = string extends Path
   ? Readonly<Record<string, string>>
   : Readonly<Record<ParameterNames<Path>, string>>
 
-/** A part of a request or response after validation; undefined if it has no schema. */
+/** The type of a request or response part after validation, or undefined if it has no schema. */
 export type Parsed<E, Part extends string> =
   E extends Record<Part, infer Of extends Schema> ? z.output<Of> : undefined
 
-/** A part of a request or response as its sender has it; undefined if it has no schema. */
+/** The type of a request or response part before validation, or undefined if it has no schema. */
 export type Sent<E, Part extends string> =
   E extends Record<Part, infer Of extends Schema> ? Immutable<z.input<Of>> : undefined
 
 /** The type of a value that was validated with a schema. */
 export type Infer<Of extends Schema> = Immutable<z.output<Of>>
 
-/** A name or token: visible ASCII, so that the command line can print it as it is. */
+/** A name or token. It is limited to visible ASCII, so the command line can print it unescaped. */
 export const Word = z.string().check(z.regex(/^[\x21-\x7e]+$/))
 
-/** The body of every refusal (RFC 9457). */
+/** The body of every error response (RFC 9457). */
 export const ProblemBody = z.object({
   type: z.string(),
   status: z.int(),
   title: z.string(),
   detail: z.string(),
-  /** The kind tells programs what the status does not. */
+  /** A machine-readable error kind that is more specific than the status. */
   kind: z.optional(z.string()),
   /** The command to run next. */
   next: z.optional(z.string()),
   /** The invalid inputs by name, if `detail` describes only what a valid request looks like. */
   issues: z.optional(z.string()),
-  /** All faults of a blueprint. */
+  /** All errors found in a blueprint. */
   faults: z.optional(z.array(z.object({ line: z.optional(z.int()), detail: z.string() }))),
   requestId: z.optional(z.string()),
 })

@@ -1,4 +1,7 @@
-/** Proposes a proxy's `exclusive` setting, in the same words for the 404, `repo add` and `doctor`. */
+/**
+ * Text that suggests a proxy's `exclusive` setting, shared by 404 responses, `repo add` and
+ * `doctor`.
+ */
 import { shellWord } from '../base/shell-word.ts'
 
 export const WITHOUT_EXCLUSIVE =

@@ -4,7 +4,7 @@ import { adminSpec } from '../slice/index.ts'
 const Usage = {
   objects: z.int(),
   sizeBytes: z.int(),
-  /** Multipart uploads that are under way, and their parts. */
+  /** Number of multipart uploads in progress. `uploadBytes` is the size of their parts. */
   uploads: z.int(),
   uploadBytes: z.int(),
 }
@@ -13,7 +13,7 @@ const BucketSummary = z.object({
   blueprint: z.string(),
   bucket: z.string(),
   createdAt: z.string(),
-  /** By which requests without a key reach its public objects. */
+  /** Names under which anonymous requests can read the bucket's public objects. */
   publicNames: z.optional(z.array(z.string())),
   ...Usage,
 })
@@ -22,17 +22,17 @@ export const BlueprintFiles = z.object({
   blueprint: z.string(),
   buckets: z.int(),
   ...Usage,
-  /** What counts against the quota. */
+  /** Bytes that count against the quota. */
   usedBytes: z.int(),
-  /** Absent when the blueprint no longer requires the service. */
+  /** The blueprint's quota. Absent if the blueprint has stopped requiring the service. */
   quotaBytes: z.optional(z.int()),
 })
 
 const Name = z.string().check(z.minLength(1), z.maxLength(128))
 
-const OfBlueprint = z.strictObject({ blueprint: Name })
+const BlueprintInput = z.strictObject({ blueprint: Name })
 
-const Position = z.strictObject({
+const BrowsePosition = z.strictObject({
   blueprint: Name,
   bucket: Name,
   prefix: z.optional(z.string()),
@@ -40,10 +40,10 @@ const Position = z.strictObject({
   after: z.optional(z.string()),
 })
 
-/** A folder has only a name, and the input that lists it. */
+/** An object or folder. A folder has only `name` and `opens`, the input that lists its contents. */
 const BrowsedEntry = z.object({
   name: z.string(),
-  opens: z.optional(Position),
+  opens: z.optional(BrowsePosition),
   sizeBytes: z.optional(z.int()),
   contentType: z.optional(z.string()),
   modifiedAt: z.optional(z.string()),
@@ -73,7 +73,7 @@ export const getAccessKey = adminSpec({
   description: 'Show the endpoint and the access key of a blueprint',
   right: 'administer',
   audit: { action: 'show', subject: 'access key of {blueprint}' },
-  input: OfBlueprint,
+  input: BlueprintInput,
   output: z.object({
     endpoint: z.string(),
     region: z.string(),
@@ -87,11 +87,11 @@ export const browseBucket = adminSpec({
   description: 'List a page of the folders and objects below a prefix',
   right: 'administer',
   readOnly: true,
-  input: Position,
+  input: BrowsePosition,
   output: z.object({
     entries: z.array(BrowsedEntry),
-    breadcrumbs: z.array(z.object({ label: z.string(), opens: Position })),
-    nextPage: z.optional(Position),
+    breadcrumbs: z.array(z.object({ label: z.string(), opens: BrowsePosition })),
+    nextPage: z.optional(BrowsePosition),
   }),
 })
 
@@ -124,6 +124,6 @@ export const purgeFiles = adminSpec({
   description: 'Delete all buckets of a blueprint that no longer lists this service in `requires`',
   right: 'administer',
   audit: { action: 'delete', subject: 'buckets of {blueprint}' },
-  input: OfBlueprint,
+  input: BlueprintInput,
   output: z.object({}),
 })

@@ -1,4 +1,4 @@
-/** The admin methods of `artifact-repo` that join advisories with what versions contain. */
+/** The admin methods of `artifact-repo` that match advisories against the contents of versions. */
 import * as z from 'zod/mini'
 import { adminSpec } from '../slice/index.ts'
 import { AdvisorySummary, Finding, SetStatus, Severity } from './advisories.ts'
@@ -8,9 +8,9 @@ import type { Infer } from './endpoint.ts'
 const Texts = z.array(z.string())
 const Name = z.string().check(z.minLength(1), z.maxLength(1_024))
 
-/** What has a library without having dismissed its findings. */
+/** The slices and artifacts that use a library, excluding those whose findings are dismissed. */
 const Holders = {
-  /** `<blueprint>.<slice>` */
+  /** Running slices, as `<blueprint>.<slice>`. */
   running: Texts,
   /** The first ten hosted artifacts, as `g:a`. */
   artifacts: Texts,
@@ -22,24 +22,27 @@ export const ListedFinding = z.extend(Finding, Holders)
 export type ListedFinding = Infer<typeof ListedFinding>
 
 export const Upgrade = z.object({
-  /** `g:a:v` */
+  /** The version to upgrade, as `g:a:v`. */
   component: z.string(),
-  /** The lowest higher version whose advisories all have no fix. Absent if none has a fix now. */
+  /**
+   * The lowest higher version that has no fixable advisory. Absent if none of the component's
+   * advisories has a fix.
+   */
   to: z.optional(z.string()),
-  /** The number of advisories that remain. */
+  /** Number of advisories that remain after the upgrade. */
   unfixed: z.int(),
 })
 export type Upgrade = Infer<typeof Upgrade>
 
 /** The open findings in all versions of a library. */
 export const ListedLibrary = z.object({
-  /** `g:a` */
+  /** The library, as `g:a`. */
   library: z.string(),
   isProbable: z.optional(z.boolean()),
-  /** Of the first of `advisories`, which is the worst. */
+  /** Severity of the worst advisory, which is the first entry of `advisories`. */
   severity: Severity,
   advisories: z.array(AdvisorySummary),
-  /** One for each version with findings, the lowest first. */
+  /** One upgrade for each version with findings, lowest version first. */
   upgrades: z.array(Upgrade),
   ...Holders,
 })
@@ -51,7 +54,7 @@ export const listFindings = adminSpec({
   right: 'read:somewhere',
   readOnly: true,
   input: z.strictObject({
-    /** Only in what runs. */
+    /** Limits the findings to running applications. */
     running: z.optional(z.boolean()),
     repository: z.optional(Name),
     limit: z._default(z.int().check(z.minimum(1), z.maximum(10_000)), 100),
@@ -59,37 +62,42 @@ export const listFindings = adminSpec({
   output: z.object({
     findings: z.array(ListedFinding),
     total: z.int(),
-    /** The same findings by library. `limit` applies to each list. Absent before 0.7.0. */
+    /** The same findings, grouped by library. `limit` applies to each list. Absent before 0.7.0. */
     libraries: z.optional(z.array(ListedLibrary)),
     totalLibraries: z.optional(z.int()),
-    /** Findings that are dismissed wherever they occur. */
+    /** Number of findings that are dismissed everywhere they occur. */
     dismissed: z.int(),
-    /** Sentences that say what was not checked. */
+    /** Sentences that describe what was not checked. */
     doubts: Texts,
     coverage: z.optional(Coverage),
     advisories: z.optional(SetStatus),
   }),
 })
 
-/** `where` says how the checked artifact has the component. */
+/** A finding whose `where` describes how the checked artifact includes the component. */
 export const LocatedFinding = z.extend(Finding, { where: z.string() })
 export type LocatedFinding = Infer<typeof LocatedFinding>
 
 export const Checked = z.object({
-  /** Worst first, with the dismissed ones. */
+  /** The findings, worst first, including dismissed findings. */
   findings: z.array(LocatedFinding),
-  /** Matches by a file's name alone. They are apart, since clients fail a build for `findings`. */
+  /**
+   * Findings that match only by file name. They are listed separately, because clients fail a build
+   * on `findings`.
+   */
   probable: z.optional(z.array(LocatedFinding)),
-  /** One for each component with an open finding. Absent before 0.7.0. */
+  /** One upgrade for each component with an open finding. Absent before 0.7.0. */
   upgrades: z.optional(z.array(Upgrade)),
   components: z.int(),
-  /** Clauses that say what could not be checked, worst first. */
+  /** Descriptions of what could not be checked, worst first. */
   doubts: Texts,
   worstGap: z.optional(GapWeight),
 })
 export type Checked = Infer<typeof Checked>
 
-/** Without `advisories` none are loaded, and nothing was checked. */
+/**
+ * The result for one artifact. If `advisories` is absent, none are loaded and nothing was checked.
+ */
 const CheckedArtifact = z.extend(Checked, { advisories: z.optional(SetStatus) })
 
 export const checkVersion = adminSpec({
@@ -106,7 +114,7 @@ export const checkVersion = adminSpec({
   output: CheckedArtifact,
 })
 
-/** The body of `check-jar`. `as` is the `g:a:v` that the file is a build of. */
+/** The request body of `check-jar`. `as` gives the `g:a:v` under which the file was built. */
 export const SentInventory = z.extend(Inventory, { as: z.optional(Name) })
 export type SentInventory = Infer<typeof SentInventory>
 

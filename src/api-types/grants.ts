@@ -4,8 +4,8 @@ import { endpoint, type Infer } from './endpoint.ts'
 import { RepositoryName } from './tokens.ts'
 
 /**
- * `group:` is a group of users, local or at the identity provider, `trust:` the CI jobs of a trust
- * rule, `blueprint:` the instances of a blueprint.
+ * The recipient of a grant. `group:` is a local or identity provider user group, `trust:` is the CI
+ * jobs of a trust rule, and `blueprint:` is the instances of a blueprint.
  */
 export const Subject = z
   .string()
@@ -26,27 +26,27 @@ const GroupOrArtifact = z
     ),
   )
 
-/** An absent repository or groupId means all of them. */
+/** A permitted action. An absent `repository` or `groupId` matches all repositories or groupIds. */
 export const Permission = z.object({
   action: z.enum(ACTIONS),
   repository: z.optional(RepositoryName),
-  /** With all groups below it; or one artifact, as `groupId:artifactId`. */
+  /** A groupId, which includes all groupIds below it, or one artifact as `groupId:artifactId`. */
   groupId: z.optional(GroupOrArtifact),
 })
 
 export const Grant = z.strictObject({ subject: Subject, ...Permission.shape })
 export type Grant = Infer<typeof Grant>
 
-/** What is probably not meant, such as a name that matches nobody. */
+/** A warning about a likely mistake, such as a subject that matches nobody. */
 const Warning = z.optional(z.string())
 
-/** A permission with where it comes from, such as `the grant to group:payments`. */
+/** A permission with its source, such as `the grant to group:payments`. */
 export const ExplainedPermission = z.extend(Permission, { source: z.string() })
 export type ExplainedPermission = Infer<typeof ExplainedPermission>
 
 /**
- * Those on groups, and those on one artifact. Answers list the two apart, since clients of 0.3.0
- * refuse a whole answer that has an artifact in place of a groupId.
+ * Splits permissions into groupId permissions and single-artifact permissions. Responses list them
+ * separately, because 0.3.0 clients reject a response that has an artifact in place of a groupId.
  */
 export function splitByArtifact<P extends Infer<typeof Permission>>(
   all: readonly P[],
@@ -93,14 +93,17 @@ export const checkAccess = endpoint({
   right: 'administer',
   query: Grant,
   response: z.object({
-    /** One for each member of a group repository, otherwise one. `by` is absent for a refusal. */
+    /**
+     * One decision per member of a group repository, otherwise a single decision. `by` is absent if
+     * access is denied.
+     */
     decisions: z.array(
       z.object({ repository: z.optional(z.string()), by: z.optional(ExplainedPermission) }),
     ),
     /** Everything that the subject may do. */
     permissions: z.array(ExplainedPermission),
     artifactPermissions: z.optional(z.array(ExplainedPermission)),
-    /** What else explains them, such as the groups of a user or the expiry of a token. */
+    /** Additional context, such as a user's groups or a token's expiry. */
     note: z.optional(z.string()),
     warning: Warning,
   }),
@@ -115,7 +118,7 @@ export const requireTokens = endpoint({
   audit: { action: 'set', subject: 'tokens required on loopback: {isRequired}' },
   body: z.strictObject({ isRequired: z.boolean() }),
   response: z.object({
-    /** What this node now allows without a token, apart from grants to `anonymous`. */
+    /** The access that this node now allows without a token, apart from grants to `anonymous`. */
     anonymous: z.enum(['all', 'read', 'none']),
   }),
 })

@@ -1,13 +1,18 @@
 import type { Repository } from './repositories.ts'
 
-/** The hosted and proxy repositories behind a name: itself, unless it is a group. */
+/**
+ * Returns the hosted and proxy repositories that a name resolves to: the transitive members of a
+ * group, or the repository itself.
+ */
 export function storesBehind(
   all: readonly Pick<Repository, 'name' | 'members'>[],
   name: string,
 ): string[] {
   const members = new Map(all.map((each) => [each.name, each.members]))
-  // A set also visits what is added while it is iterated.
+  // Iterating a Set also visits the items that are added during the iteration.
   const reached = new Set([name])
-  for (const each of reached) for (const member of members.get(each) ?? []) reached.add(member)
+  for (const repository of reached) {
+    for (const member of members.get(repository) ?? []) reached.add(member)
+  }
   return [...reached].filter((each) => members.get(each) === undefined)
 }

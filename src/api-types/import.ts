@@ -1,18 +1,21 @@
-/** What `aether import` tells the server of a file's history, and asks it about its files. */
+/** The protocol with which `aether import` looks up files and uploads them with their history. */
 import * as z from 'zod/mini'
 import { adminSpec } from '../slice/index.ts'
 
-/** What the server from which a file comes has recorded. Times are milliseconds since 1970. */
+/**
+ * A file's history as recorded by the source server. Times are milliseconds since the Unix epoch.
+ */
 export type FileHistory = {
   readonly deployedMs?: number | undefined
   readonly deployedBy?: string | undefined
-  /** 0 for a file that was never downloaded; absent when that is not known. */
+  /** Time of the last download: 0 if the file was never downloaded, and absent if unknown. */
   readonly downloadedMs?: number | undefined
 }
 
 /**
- * The headers with which an administrator's PUT carries a history. Times are as in RFC 3339, the
- * last download may be `never`, and the name is percent-encoded. The others need the first.
+ * The headers that carry a file's history in an administrator's PUT. Times use RFC 3339, the last
+ * download may be `never`, and the user name is percent-encoded. The other two headers require
+ * `aether-deployed`.
  */
 export const HISTORY_HEADERS = {
   deployedMs: 'aether-deployed',
@@ -22,16 +25,18 @@ export const HISTORY_HEADERS = {
 
 export const DEPLOYED_BY_LENGTH_MAX = 200
 
-/** One request stays below the size of a JSON body, whatever its paths. */
+/** Limit on files per lookup. It keeps requests below the JSON body limit, even with long paths. */
 export const LOOKUP_FILES_MAX = 50
 
-/** What else is known of a path, such as what has happened here and must not be undone. */
+/** Additional facts about a path, such as local changes that an import must not undo. */
 const PathDetails = z.object({
-  /** The path ends with a slash, and the repository has or had files below it. */
+  /** Whether the path ends with a slash, and the repository has or had files below it. */
   isDirectory: z.optional(z.boolean()),
-  /** The stored file was deployed here, and not imported. */
+  /** Whether the stored file was deployed to this server rather than imported. */
   isDeployedHere: z.optional(z.boolean()),
-  /** Imported files of this name or version were removed, the newest with this date. */
+  /**
+   * Date of the newest imported file with this name or version that was removed from this server.
+   */
   removedUpToMs: z.optional(z.number()),
 })
 export type PathDetails = z.output<typeof PathDetails>
@@ -54,22 +59,30 @@ export const lookUpFiles = adminSpec({
       .check(z.maxLength(LOOKUP_FILES_MAX)),
   }),
   output: z.object({
-    /** In the order of `files`; null for a file that the repository lacks. */
+    /**
+     * The SHA-1 of each entry of `files`, in order. Null if the repository does not have the file.
+     */
     sha1s: z.array(z.nullable(z.string())),
-    /** In the same order. Servers before 0.5.0 do not tell. */
+    /** The details of each entry of `files`, in order. Absent from servers before 0.5.0. */
     details: z.optional(z.array(PathDetails)),
-    /** False while some nodes are too old for the headers of a history. */
+    /** False while some nodes are too old to support the history headers. */
     keepsHistory: z.boolean(),
   }),
-  // Clients repeat a PUT when a node cannot answer.
+  // The alias uses PUT, because clients retry a PUT when a node cannot respond.
   aliases: [{ method: 'PUT', path: '/import/lookups' }],
 })
 
-/** The files of a batch are in memory, 16 MiB at most. Each is written with its record. */
+/**
+ * Batch limits. A batch is held in memory, and takes at most 16 MiB. Each file is small enough to
+ * be stored inside its record.
+ */
 export const BATCH_FILES_MAX = 256
 export const BATCH_FILE_BYTES_MAX = 64 * 1_024
 
-/** The first line of a batch. `headers` are those of the file's own PUT, in lower case. */
+/**
+ * The first line of a batch. `headers` are the lowercase headers that the file's own PUT would
+ * have.
+ */
 export const BatchHead = z.object({
   files: z
     .array(
@@ -92,19 +105,22 @@ export const importFiles = adminSpec({
   streams: 'request',
   input: z.strictObject({}),
   output: z.object({
-    /** In the order of the files. A PUT of a `skipped` one stores it, or says why not. */
+    /**
+     * The outcome of each file, in order. Send a `skipped` file with a separate PUT, which stores
+     * it or returns the error.
+     */
     outcomes: z.array(z.enum(['created', 'replaced', 'unchanged', 'skipped'])),
   }),
   aliases: [{ method: 'PUT', path: '/import/files' }],
 })
 
-/** An administrator's read with this header, of any value, counts as no use of the file. */
+/** Header that excludes an administrator's download from usage statistics. Its value is ignored. */
 export const UNCOUNTED_HEADER = 'aether-uncounted'
 
-/** The address of the other server. */
+/** The address of the source server. */
 const MigrationSource = z.string().check(z.minLength(1), z.maxLength(500))
 
-/** One write of the map takes them. */
+/** Limit on entries per update, so that they fit into one map write. */
 export const MIGRATION_ENTRIES_MAX = 50
 
 export const getMigrationRecord = adminSpec({

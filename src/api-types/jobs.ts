@@ -9,7 +9,7 @@ export const getJobs = endpoint({
   right: 'administer',
   response: z.object({
     jobs: z.array(z.extend(JobReport, { node: z.string() })),
-    /** Nodes that are down, do not answer in time, or are of an older version. */
+    /** Nodes that are down, did not respond in time, or run an older version. */
     silent: z.array(z.string()),
   }),
 })

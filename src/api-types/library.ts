@@ -1,4 +1,4 @@
-/** The admin method of `artifact-repo` behind the page of a proxied library. */
+/** The admin method of `artifact-repo` that supplies the console's page for a proxied library. */
 import * as z from 'zod/mini'
 import { adminSpec } from '../slice/index.ts'
 import { Severity } from './advisories.ts'
@@ -8,9 +8,12 @@ const Name = z.string().check(z.minLength(1), z.maxLength(1_024))
 
 export const LibraryVersion = z.object({
   version: z.string(),
-  /** `pom`: only the POM, which builds also read of a version that loses a conflict. */
+  /**
+   * Which files are cached. `pom` means only the POM, which builds also read for versions that lose
+   * a dependency conflict.
+   */
   cached: z.optional(z.enum(['files', 'pom'])),
-  /** `g:a` of the first ten hosted artifacts that contain this version or depend on it. */
+  /** The first ten hosted artifacts that contain or depend on this version, as `g:a`. */
   usedBy: z.array(z.string()),
   totalUsedBy: z.int(),
   /** The open findings of the library itself. Absent if there are none. */
@@ -22,11 +25,13 @@ export type LibraryVersion = Infer<typeof LibraryVersion>
 export const Library = z.object({
   /** The repository whose version list is shown. */
   repository: z.string(),
-  /** The highest stable release that builds are offered, or else the highest offered version. */
+  /**
+   * The highest stable release available to builds, falling back to the highest available version.
+   */
   newest: z.optional(z.string()),
-  /** The offered, cached and used versions, the highest first. */
+  /** The available, cached and used versions, highest first. */
   versions: z.array(LibraryVersion),
-  /** Why the offered versions are missing. */
+  /** Why the available versions could not be listed. */
   problem: z.optional(z.string()),
   hasAdvisories: z.boolean(),
   isIndexing: z.boolean(),
@@ -41,7 +46,7 @@ export const getLibrary = adminSpec({
   input: z.strictObject({
     artifact: Name,
     repository: z.optional(Name),
-    /** Omits the offered versions, so no upstream is queried. */
+    /** Omits the available versions, so that no upstream is queried. */
     offline: z.optional(z.boolean()),
   }),
   output: Library,

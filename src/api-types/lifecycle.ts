@@ -2,12 +2,12 @@
 import * as z from 'zod/mini'
 import { adminSpec } from '../slice/index.ts'
 
-/** Coordinates or a path, which has at most 1,024 bytes. */
+/** Coordinates or a path. A path has at most 1,024 bytes. */
 const Name = z.string().check(z.minLength(1), z.maxLength(1_024))
-const Amount = { files: z.int(), bytes: z.int() }
+const FileTotals = { files: z.int(), bytes: z.int() }
 
-/** A version that another needs. `reason` is such as `parent of g:a:1.0`. */
-const Needed = z.object({ artifact: z.string(), reason: z.string() })
+/** A version that another version requires, with a `reason` such as `parent of g:a:1.0`. */
+const RequiredVersion = z.object({ artifact: z.string(), reason: z.string() })
 
 export const deleteArtifacts = adminSpec({
   name: 'delete',
@@ -16,26 +16,32 @@ export const deleteArtifacts = adminSpec({
   audit: { action: 'delete' },
   input: z.strictObject({
     target: Name,
-    /** The default is the one hosted repository that has the target. */
+    /**
+     * The repository to delete from. The default is the only hosted repository that has the target.
+     */
     repository: z.optional(z.string()),
     purge: z.optional(z.boolean()),
-    /** Also the modules of a version, and all artifacts that inherit from it. */
+    /** Also deletes the version's modules, and all artifacts that inherit from it. */
     modules: z.optional(z.boolean()),
     /** Only reports what would be deleted. */
     dryRun: z.optional(z.boolean()),
   }),
   output: z.object({
     repository: z.string(),
-    /** The versions as `g:a:v`, with `modules` or an artifactId that ends in `*`. */
+    /**
+     * The deleted versions as `g:a:v`. Set if `modules` was given or the artifactId ends in `*`.
+     */
     artifacts: z.optional(z.array(z.string())),
-    /** The topmost parent of the same version, as `g:a:v`, if it is not among them. */
+    /** The topmost parent with the same version, as `g:a:v`, if it is not deleted too. */
     remainingParent: z.optional(z.string()),
-    /** Such as on open stages that need what is deleted. */
+    /** Warnings, for example about open stages that require the deleted files. */
     warnings: z.optional(z.array(z.string())),
-    ...Amount,
-    /** The files that did not go to the trash. */
+    ...FileTotals,
+    /** Number of files that were deleted permanently instead of moved to the trash. */
     purgedFiles: z.int(),
-    /** Of a dry run: how many versions and other paths it affects, and the first thousand. */
+    /**
+     * For a dry run, the number of affected versions and other paths, and the first 1,000 of them.
+     */
     preview: z.optional(z.object({ total: z.int(), listed: z.array(z.string()) })),
     deletion: z.optional(z.string()),
   }),
@@ -47,7 +53,7 @@ const TrashFilter = {
   deletion: z.optional(z.string()),
 }
 
-const TrashTotal = { items: z.int(), ...Amount }
+const TrashTotal = { items: z.int(), ...FileTotals }
 
 export const listTrash = adminSpec({
   name: 'trash',
@@ -61,10 +67,10 @@ export const listTrash = adminSpec({
   output: z.object({
     items: z.array(
       z.object({
-        /** `g:a:v`, or a path. */
+        /** The deleted version as `g:a:v`, or a path. */
         name: z.string(),
         repository: z.string(),
-        ...Amount,
+        ...FileTotals,
         deletion: z.string(),
         cause: z.enum(['delete', 'clean-up']),
         by: z.string(),
@@ -86,7 +92,7 @@ export const restoreFromTrash = adminSpec({
   output: z.object({
     deletion: z.string(),
     ...TrashTotal,
-    /** Skipped items stay in the trash. The first hundred are listed. */
+    /** Number of skipped items, which stay in the trash. `skipped` lists the first 100. */
     skippedItems: z.int(),
     skipped: z.array(z.object({ name: z.string(), repository: z.string(), reason: z.string() })),
     hasEarlier: z.boolean(),
@@ -111,30 +117,33 @@ export const cleanUp = adminSpec({
   input: z.strictObject({
     repository: z.string(),
     dryRun: z.optional(z.boolean()),
-    /** Changes of the repository's settings to try in a dry run. */
+    /** Changes to the repository's settings to try in a dry run. */
     settings: z.optional(z.record(z.string(), z.unknown())),
   }),
   output: z.object({
     repository: z.string(),
     dryRun: z.boolean(),
     versions: z.int(),
-    ...Amount,
+    ...FileTotals,
     keptVersions: z.int(),
-    /** The first thousand versions. */
+    /** The first 1,000 removed versions. */
     listed: z.array(z.object({ artifact: z.string(), bytes: z.int() })),
-    /** The builds beyond `snapshotBuildsMax` in the kept versions, if that is set. */
+    /** The SNAPSHOT builds of kept versions that exceed `snapshotBuildsMax`, if it is set. */
     surplus: z.optional(
       z.object({
         builds: z.int(),
         versions: z.int(),
-        ...Amount,
-        /** The first thousand versions. */
+        ...FileTotals,
+        /** The first 1,000 versions that have surplus builds. */
         listed: z.array(z.object({ artifact: z.string(), builds: z.int(), bytes: z.int() })),
       }),
     ),
-    /** Versions and builds that stay only because others need them, and the first thousand. */
+    /**
+     * Number of versions and builds that are kept only because others require them. `needed` lists
+     * the first 1,000.
+     */
     neededVersions: z.optional(z.int()),
-    needed: z.optional(z.array(Needed)),
+    needed: z.optional(z.array(RequiredVersion)),
     warnings: z.optional(z.array(z.string())),
     deletion: z.optional(z.string()),
   }),
@@ -184,11 +193,11 @@ export const promote = adminSpec({
   right: 'deploy:somewhere',
   audit: { action: 'promote' },
   input: z.strictObject({
-    /** `g:a:v`. An artifactId may end with `*`. */
+    /** The release, as `g:a:v`. The artifactId may end with `*`. */
     artifact: Name,
     from: z.string(),
     to: z.string(),
-    /** With its modules, and all artifacts that inherit from it. */
+    /** Also promotes the release's modules, and all artifacts that inherit from it. */
     modules: z.optional(z.boolean()),
     dryRun: z.optional(z.boolean()),
   }),
@@ -196,14 +205,14 @@ export const promote = adminSpec({
     from: z.string(),
     to: z.string(),
     dryRun: z.boolean(),
-    artifacts: z.array(z.object({ artifact: z.string(), ...Amount, isNew: z.boolean() })),
-    /** What these need, and the source has but not the destination. */
-    leftBehind: z.optional(z.array(Needed)),
+    artifacts: z.array(z.object({ artifact: z.string(), ...FileTotals, isNew: z.boolean() })),
+    /** Versions that the promoted artifacts require, and that only the source repository has. */
+    leftBehind: z.optional(z.array(RequiredVersion)),
     warnings: z.optional(z.array(z.string())),
   }),
 })
 
-const Counts = { downloads: z.int(), pomDownloads: z.int() }
+const DownloadCounts = { downloads: z.int(), pomDownloads: z.int() }
 
 export const getUsage = adminSpec({
   name: 'usage',
@@ -212,20 +221,23 @@ export const getUsage = adminSpec({
   readOnly: true,
   input: z.strictObject({ artifact: z.optional(Name), repository: z.optional(z.string()) }),
   output: z.object({
-    /** Nothing is known of the time before. */
+    /** Start of the recorded usage. No data exists for earlier times. */
     sinceMs: z.optional(z.number()),
-    /** The most recently used thousand, highest version first. */
+    /** The 1,000 most recently used entries, highest version first. */
     entries: z.array(
       z.object({
         repository: z.string(),
         version: z.optional(z.string()),
-        ...Counts,
+        ...DownloadCounts,
         lastUsedMs: z.number(),
-        /** Only for callers who may deploy the artifact. */
+        /** Who downloaded it. Shown only to callers who may deploy the artifact. */
         users: z.optional(z.array(z.object({ name: z.string(), lastUsedMs: z.number() }))),
       }),
     ),
-    /** Of all entries together, ascending. Days are in UTC; those without downloads are missing. */
-    days: z.array(z.object({ day: z.string(), ...Counts })),
+    /**
+     * Daily totals over all entries, oldest first. Days are in UTC, and days without downloads are
+     * omitted.
+     */
+    days: z.array(z.object({ day: z.string(), ...DownloadCounts })),
   }),
 })

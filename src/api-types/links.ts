@@ -1,18 +1,21 @@
 import * as z from 'zod/mini'
 import type { Infer } from './endpoint.ts'
 
-/** The connections that a process on one node makes to its peer on another. */
+/** The connections from a process on one node to its peer on another node. */
 export const Link = z.object({
-  /** Absent for the link between the nodes themselves. */
+  /** The service that owns the link. Absent for the link between the nodes themselves. */
   service: z.optional(z.string()),
   from: z.string(),
   to: z.string(),
-  /** `host:port` that is connected to. */
+  /** The destination, as `host:port`. */
   address: z.string(),
   isEncrypted: z.boolean(),
-  /** `unchecked`: one end is of a version without heartbeats, or has not reported yet. */
+  /**
+   * The link's state. `unchecked` means that one side runs a version without heartbeats, or has not
+   * reported yet.
+   */
   state: z.enum(['up', 'failing', 'unchecked']),
-  /** Of a failing link: why it fails, and what fails by it. */
+  /** For a failing link, the cause (`failure`) and the consequence (`effect`). */
   failure: z.optional(z.string()),
   effect: z.optional(z.string()),
 })

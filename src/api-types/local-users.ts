@@ -1,4 +1,7 @@
-/** Users whose passwords and groups are kept here, and not at an identity provider. */
+/**
+ * Routes for local users, whose passwords and groups are stored in Aether rather than an identity
+ * provider.
+ */
 import * as z from 'zod/mini'
 import { PASSWORD_LENGTH_MIN } from '../base/password-link.ts'
 import { endpoint, type Infer } from './endpoint.ts'
@@ -14,7 +17,7 @@ export const LocalUserName = z
     ),
   )
 
-/** They are in the user's record, which is read for their requests. */
+/** Limit on groups per user. Groups are stored in the user's record, which their requests read. */
 const GROUPS_MAX = 200
 
 const Groups = z
@@ -29,12 +32,15 @@ const NewPassword = TypedPassword.check(
   ),
 )
 
-/** Only this answer has the code, from which `passwordLink` makes the link. */
+/**
+ * An invitation to set a password. `passwordLink` builds the link from `code`, which appears only
+ * in this response.
+ */
 export const Invitation = z.object({
   user: User,
   code: z.string(),
   expiresMs: z.number(),
-  /** The setting `public_url`, with which the link begins. */
+  /** The `public_url` setting, which is the base of the link. */
   publicUrl: z.optional(z.string()),
   warning: z.optional(z.string()),
 })

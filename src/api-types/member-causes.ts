@@ -1,7 +1,7 @@
-/** Tells members that may be off from those that run and are not reached. */
+/** Distinguishes members that may be stopped from members that are running but unreachable. */
 import type { ClusterStatus } from './cluster.ts'
 
-/** Whether starting the member could help. */
+/** Reports whether a member is disconnected for no known reason, so starting it could help. */
 export function mayBeOff({
   isConnected,
   cause,
@@ -10,7 +10,7 @@ export function mayBeOff({
   return !isConnected && cause === undefined && conflict === undefined
 }
 
-/** `n2 is running, but: its certificate has expired: renew it` */
+/** Returns lines such as `n2 is running, but: its certificate has expired: renew it`. */
 export function describeCauses({ members }: ClusterStatus): string[] {
   return members.flatMap(({ id, cause }) =>
     cause === undefined ? [] : `${id} is running, but: ${cause}`,
@@ -27,7 +27,7 @@ export function describeConflicts({ members, self }: ClusterStatus): string[] {
   })
 }
 
-/** `private_groups differs: one value on n1 and n2, another on n3` */
+/** Returns lines such as `private_groups differs: one value on n1 and n2, another on n3`. */
 export function describeSettingDifferences({ settingDifferences = [] }: ClusterStatus): string[] {
   return settingDifferences.map(({ setting, groups }) => {
     const places = groups.map((nodes) => nodes.join(' and ')).join(', another on ')

@@ -5,12 +5,12 @@ export const MESSAGING = 'messaging'
 
 export const MessagingKind = z.enum(['queue', 'topic', 'stream'])
 
-/** A queue's consumers, a subscription to a topic, or a consumer group of a stream. */
+/** The consumers of a queue, a topic subscription, or a consumer group of a stream. */
 export const ConsumerSummary = z.object({
   name: z.string(),
-  /** The blueprint that consumes. */
+  /** The blueprint that the consumer belongs to. */
   blueprint: z.string(),
-  /** The messages that it has not acknowledged or committed. */
+  /** Number of messages that the consumer has not acknowledged or committed. */
   lag: z.int(),
   inFlight: z.int(),
   deadLetters: z.int(),
@@ -21,7 +21,7 @@ export const DestinationSummary = z.object({
   kind: MessagingKind,
   name: z.string(),
   partitions: z.int(),
-  /** The unacknowledged messages of a queue; the offsets that a topic or stream keeps. */
+  /** Number of unacknowledged messages in a queue, or of retained offsets in a topic or stream. */
   depth: z.int(),
   sizeBytes: z.int(),
   /** The lag of the consumer that is furthest behind. */
@@ -35,7 +35,9 @@ export const DestinationDetails = z.extend(DestinationSummary, {
   config: z.record(z.string(), z.string()),
 })
 
-/** With `encoding`, its key, its value and the values of its headers are in base64. */
+/**
+ * A stored message. If `encoding` is set, the key, the value and the header values are in base64.
+ */
 export const StoredMessage = z.object({
   partition: z.int(),
   offset: z.int(),
@@ -50,8 +52,11 @@ const Name = z
   .string()
   .check(z.describe('shop/orders, or just orders if only one blueprint uses that name'))
 
-/** `kind` is needed to create something, and where a name has several. */
-const Named = { name: Name, kind: z.optional(MessagingKind) }
+/**
+ * Fields that identify a destination. `kind` is required to create one, or if the name is
+ * ambiguous.
+ */
+const DestinationSelector = { name: Name, kind: z.optional(MessagingKind) }
 
 const Subscription = z.optional(
   z
@@ -69,9 +74,9 @@ export const listDestinations = adminSpec({
   input: z.object({}),
   output: z.object({
     destinations: z.array(DestinationSummary),
-    /** The blueprints whose owner did not answer. */
+    /** The blueprints whose owning node did not respond. */
     unavailable: z.array(z.string()),
-    /** About quotas that are nearly used. Absent up to 0.3.0. */
+    /** Warnings about quotas that are nearly exhausted. Absent up to 0.3.0. */
     warnings: z.optional(z.array(z.string())),
     total: z.object({ sizeBytes: z.int(), lag: z.int(), deadLetters: z.int() }),
   }),
@@ -82,7 +87,7 @@ export const getDestination = adminSpec({
   description: 'Show the partitions and consumers of a queue, topic or stream',
   right: 'administer',
   readOnly: true,
-  input: z.strictObject(Named),
+  input: z.strictObject(DestinationSelector),
   output: DestinationDetails,
 })
 
@@ -92,9 +97,12 @@ export const tailMessages = adminSpec({
   right: 'administer',
   readOnly: true,
   input: z.strictObject({
-    ...Named,
+    ...DestinationSelector,
     count: z.optional(z.int().check(z.gte(0), z.lte(1_000))),
-    /** The `next` of the answer before: waits a while for the messages from there on. */
+    /**
+     * The `next` value of the previous response. If set, the request waits briefly for messages
+     * from those offsets on.
+     */
     from: z.optional(z.array(z.int().check(z.gte(0)))),
   }),
   output: z.object({ messages: z.array(StoredMessage), next: z.array(z.int()) }),
@@ -105,7 +113,7 @@ export const listDeadLetters = adminSpec({
   description: 'Show the oldest dead letters of a queue or topic',
   right: 'administer',
   readOnly: true,
-  input: z.strictObject({ ...Named, subscription: Subscription }),
+  input: z.strictObject({ ...DestinationSelector, subscription: Subscription }),
   output: z.object({
     messages: z.array(z.extend(StoredMessage, { subscription: z.string(), error: z.string() })),
   }),
@@ -116,7 +124,7 @@ export const sendMessages = adminSpec({
   description: 'Send a message',
   right: 'administer',
   audit: { action: 'send', subject: 'a message to {name}' },
-  input: z.strictObject({ ...Named, value: z.string(), key: z.optional(z.string()) }),
+  input: z.strictObject({ ...DestinationSelector, value: z.string(), key: z.optional(z.string()) }),
   output: z.object({ name: z.string(), partition: z.int(), offset: z.int() }),
 })
 
@@ -125,7 +133,7 @@ export const redriveDeadLetters = adminSpec({
   description: 'Deliver the dead letters of a queue or topic again',
   right: 'administer',
   audit: { action: 'redrive', subject: 'dead letters of {name}' },
-  input: z.strictObject({ ...Named, subscription: Subscription }),
+  input: z.strictObject({ ...DestinationSelector, subscription: Subscription }),
   output: z.object({ name: z.string(), count: z.int() }),
 })
 
@@ -134,7 +142,7 @@ export const deleteDestination = adminSpec({
   description: 'Delete a queue, topic or stream with all its messages',
   right: 'administer',
   audit: { action: 'delete', subject: 'messages of {name}' },
-  input: z.strictObject(Named),
+  input: z.strictObject(DestinationSelector),
   output: z.object({ name: z.string() }),
 })
 

@@ -1,15 +1,15 @@
-/** Admin methods of the artifact repository for closed networks: recordings, parts and keys. */
+/** The admin methods of `artifact-repo` for air-gapped sites: recordings, bundle parts and keys. */
 import * as z from 'zod/mini'
 import { SITE_NAME } from '../bundle-format/index.ts'
 import { adminSpec } from '../slice/index.ts'
 import type { Infer } from './endpoint.ts'
 
 const Texts = z.array(z.string())
-const Nothing = z.object({})
+const EmptyObject = z.object({})
 
 export const Site = z.object({
   name: z.string(),
-  /** Files that recorded builds have asked for, and how many of them were exported. */
+  /** Number of files that recorded builds requested. `sent` is how many of them were exported. */
   files: z.number(),
   sent: z.number(),
 })
@@ -20,7 +20,7 @@ export const listSites = adminSpec({
   description: 'List air-gapped sites with recorded builds',
   right: 'deploy',
   readOnly: true,
-  input: Nothing,
+  input: EmptyObject,
   output: z.object({ sites: z.array(Site) }),
   aliases: [{ method: 'GET', path: '/mirror/sites' }],
 })
@@ -45,7 +45,10 @@ export const endRecording = adminSpec({
   right: 'deploy',
   audit: { action: 'revoke', subject: 'token {name}' },
   input: z.object({ name: z.string() }),
-  /** `files`: how many this recording was served, whether or not the site needed them before. */
+  /**
+   * `files` counts all files served to this recording, including files that the site already
+   * needed.
+   */
   output: z.object({ name: z.string(), site: z.string(), files: z.optional(z.number()) }),
   aliases: [{ method: 'DELETE', path: '/mirror/recordings/{name}' }],
 })
@@ -56,7 +59,10 @@ export const nextPart = adminSpec({
     'Get the next bundle part for a site. The response is one line of JSON, followed by the file contents',
   right: 'administer',
   streams: 'response',
-  /** With `advisories`, the last part has those of this server, if the site lacks them. */
+  /**
+   * If `advisories` is set, the last part includes this server's advisories, unless the site
+   * already has them.
+   */
   input: z.object({ site: z.string(), advisories: z.optional(z.boolean()) }),
   output: z.object({ isComplete: z.literal(true) }),
   aliases: [{ method: 'GET', path: '/mirror/sites/{site}/next' }],
@@ -69,8 +75,8 @@ export const confirmPart = adminSpec({
   right: 'administer',
   audit: { action: 'export' },
   streams: 'request',
-  input: Nothing,
-  output: Nothing,
+  input: EmptyObject,
+  output: EmptyObject,
   aliases: [{ method: 'PUT', path: '/mirror/sent' }],
 })
 
@@ -80,29 +86,32 @@ export const resetSite = adminSpec({
   right: 'administer',
   audit: { action: 'reset', subject: 'site {site}' },
   input: z.object({ site: z.string() }),
-  output: Nothing,
+  output: EmptyObject,
   aliases: [{ method: 'POST', path: '/mirror/sites/{site}/again' }],
 })
 
-/** What a part would change here. */
+/** The changes that importing a bundle part would make on this server. */
 export const Examined = z.object({
-  /** The files to send, by their position in the manifest. */
+  /** The files that the client must send, by their index in the manifest. */
   lacking: z.array(z.number()),
-  /** The list of the whole set is wanted too. */
+  /** Whether the client must also send the file list of the whole bundle. */
   wantsSet: z.boolean(),
   refused: z.array(z.object({ name: z.string(), why: z.string() })),
   /** Files that a later part has withdrawn. */
   withdrawn: Texts,
-  /** Files of the server that the part withdraws, and so moves to the trash. */
+  /** Files on the server that the part withdraws, and so moves to the trash. */
   removes: z.optional(Texts),
-  /** Proxy and hosted repositories to add. */
+  /** The proxy repositories (`repositories`) and `hosted` repositories to add. */
   repositories: z.array(z.object({ name: z.string(), url: z.string() })),
   hosted: z.optional(Texts),
-  /** Proxy repositories that get SNAPSHOT versions, and so far list only releases. */
+  /** Proxy repositories that would receive SNAPSHOT versions, but currently list only releases. */
   forSnapshots: z.optional(Texts),
   /** Proxy repositories that are not offline. */
   online: z.optional(Texts),
-  /** Of a part with advisories. `outdated`: the server has newer ones. */
+  /**
+   * The state of the part's advisories, if it has any. `outdated` means that the server's are
+   * newer.
+   */
   advisories: z.optional(z.enum(['lacking', 'present', 'outdated'])),
   signers: z.optional(Texts),
 })
@@ -114,7 +123,7 @@ export const examinePart = adminSpec({
     'Preview what a bundle part would change. The request body is one line of JSON that contains the manifest',
   right: 'administer',
   streams: 'request',
-  input: Nothing,
+  input: EmptyObject,
   output: Examined,
   aliases: [{ method: 'POST', path: '/mirror/parts' }],
 })
@@ -126,8 +135,8 @@ export const importPart = adminSpec({
   right: 'administer',
   audit: { action: 'import' },
   streams: 'request',
-  input: Nothing,
-  output: Nothing,
+  input: EmptyObject,
+  output: EmptyObject,
   aliases: [{ method: 'PUT', path: '/mirror/parts' }],
 })
 
@@ -139,7 +148,7 @@ export const listMissing = adminSpec({
     'List the files that are missing because their bundle part has not been imported yet',
   right: 'read',
   readOnly: true,
-  input: Nothing,
+  input: EmptyObject,
   output: z.object({
     sites: z.array(
       z.object({ site: z.string(), files: z.number(), missing: z.array(MissingFile) }),
@@ -153,7 +162,7 @@ export const getSigningKey = adminSpec({
   description: 'Get the public key for verifying exported bundle parts',
   right: 'administer',
   readOnly: true,
-  input: Nothing,
+  input: EmptyObject,
   output: z.object({ publicKey: z.string() }),
   aliases: [{ method: 'GET', path: '/mirror/key' }],
 })
@@ -163,7 +172,7 @@ export const listTrustedKeys = adminSpec({
   description: 'List the keys that are trusted to sign imported bundle parts',
   right: 'administer',
   readOnly: true,
-  input: Nothing,
+  input: EmptyObject,
   output: z.object({ keys: Texts }),
   aliases: [{ method: 'GET', path: '/mirror/trusted' }],
 })
