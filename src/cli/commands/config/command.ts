@@ -2,9 +2,9 @@ import type { Command } from 'commander'
 import type { Outcome, Session } from '../../session/session.ts'
 import type { ConfigFlags } from './config.ts'
 
-const PRUNE = 'also remove configuration that is not in the file; never deletes artifacts'
+const PRUNE_HELP = 'also remove configuration that is not in the file; never deletes artifacts'
 
-/** Adds `aether config …`. `run` runs commands that ask a server. */
+/** Adds the `aether config` commands. `run` executes a command and prints its result. */
 export function defineConfig(
   program: Command,
   run: (work: (session: Session) => Outcome) => Promise<void>,
@@ -15,23 +15,23 @@ export function defineConfig(
   config
     .command('export')
     .description('print repositories, blocks, grants, trust rules and webhooks as TOML; no secrets')
-    .action(() => run(async (session) => (await load()).configExport(session)))
+    .action(() => run(async (session) => (await loadCommands()).configExport(session)))
   config
     .command('plan <file>')
     .description('preview the changes that apply would make; exits with 4 if there are any')
-    .option('--prune', PRUNE)
+    .option('--prune', PRUNE_HELP)
     .action((file: string, flags: ConfigFlags) =>
-      run(async (session) => (await load()).configPlan(file, flags, session)),
+      run(async (session) => (await loadCommands()).configPlan(file, flags, session)),
     )
   config
     .command('apply <file>')
     .description('update the server to match the file; an invalid file changes nothing')
-    .option('--prune', PRUNE)
+    .option('--prune', PRUNE_HELP)
     .action((file: string, flags: ConfigFlags) =>
-      run(async (session) => (await load()).configApply(file, flags, session)),
+      run(async (session) => (await loadCommands()).configApply(file, flags, session)),
     )
 }
 
-function load(): Promise<typeof import('./config.ts')> {
+function loadCommands(): Promise<typeof import('./config.ts')> {
   return import('./config.ts')
 }

@@ -1,4 +1,4 @@
-/** `aether config export`, `plan` and `apply`: one more client of the management API. */
+/** `aether config export`, `plan` and `apply`. These commands use only the management API. */
 import { readFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { err, ok, type Result } from '../../../base/result.ts'
@@ -22,7 +22,7 @@ import { showChanges } from './show-plan.ts'
 
 export type ConfigFlags = { readonly prune?: boolean }
 
-/** 1 to 3 are failures. */
+/** Exit code of `plan` when the server differs from the file. Codes 1 to 3 mean errors. */
 const DRIFT_EXIT_CODE = 4
 
 const HEADER = '# Aether server configuration. To preview changes: aether config plan <file>'
@@ -45,12 +45,13 @@ export async function configPlan(path: string, flags: ConfigFlags, session: Sess
   const shown = await showChanges(plan.value, session)
   if (!shown.ok) return shown
   const changes = shown.value
-  const apply = `aether config apply ${shellWord(path)}${prune ? ' --prune' : ''}`
+  const applyCommand = `aether config apply ${shellWord(path)}${prune ? ' --prune' : ''}`
+  const pronoun = changes.length === 1 ? 'it' : 'them'
   const summary =
     changes.length === 0
       ? `The server matches ${path}.`
-      : `${showCount(changes.length, 'change')}. To apply ${changes.length === 1 ? 'it' : 'them'}: ${apply}`
-  const lines = [...linesOf(changes), summary, ...notesOn(plan.value, prune, session)]
+      : `${showCount(changes.length, 'change')}. To apply ${pronoun}: ${applyCommand}`
+  const lines = [...linesOf(changes), summary, ...comparisonNotes(plan.value, prune, session)]
   const exitCode = changes.length === 0 ? 0 : DRIFT_EXIT_CODE
   return ok({ data: { changes }, text: lines.join('\n'), exitCode })
 }
@@ -76,18 +77,24 @@ export async function configApply(path: string, flags: ConfigFlags, session: Ses
   const after = changes.length === 0 ? plan : await planFile(path, options, session)
   if (!after.ok)
     return err({ ...after.error, lines: [...lines, ...(after.error.lines ?? [])], data })
-  const [left] = after.value.changes
-  if (left !== undefined) {
-    const message = `the server still differs from ${path}: ${headingOf(left)}`
+  const [remainingChange] = after.value.changes
+  if (remainingChange !== undefined) {
+    const message = `the server still differs from ${path}: ${headingOf(remainingChange)}`
     const next = 'Someone else may be changing the server configuration. Run the command again.'
     return err({ ...refused(message, next), lines, data })
   }
-  const made = changes.length === 0 ? '' : `Made ${showCount(changes.length, 'change')}. `
-  lines.push(`${made}The server matches ${path}.`, ...notesOn(after.value, options.prune, session))
+  const summaryPrefix = changes.length === 0 ? '' : `Made ${showCount(changes.length, 'change')}. `
+  lines.push(
+    `${summaryPrefix}The server matches ${path}.`,
+    ...comparisonNotes(after.value, options.prune, session),
+  )
   return ok({ data, text: lines.join('\n') })
 }
 
-/** Reads the file and the server. The failure has all faults of the file, with their lines. */
+/**
+ * Compares the file with the server, and returns the changes to apply. If the file is invalid, the
+ * failure lists every error with its line number.
+ */
 export async function planFile(
   path: string,
   { prune, needsSecrets }: Omit<CheckOptions, 'variables'>,
@@ -97,44 +104,55 @@ export async function planFile(
   if (!bytes.ok) return err(fileFailure(path, bytes.error))
   const toml = TomlFile.read(bytes.value)
   if (!toml.ok) {
-    // The parser quotes the lines around the fault, which may have a secret.
+    // The rest of the parser's message quotes nearby lines, which may contain a secret.
     const [detail] = toml.error.detail.split('\n')
     return err(refused(`${path}:${toml.error.line}: ${detail}`, UNCHANGED))
   }
   const file = new ConfigurationFile(toml.value.table)
   const state = await readServerState(server)
   if (!state.ok) return state
-  // A section that was not understood is no reason to name all that --prune would remove.
-  const isUnderstood = file.faults.every((fault) => fault.path.length > 1)
-  const options = { prune: prune && isUnderstood, needsSecrets, variables: environment.env }
+  // Don't prune if a whole section is invalid: all of its entries would be planned for removal.
+  const areSectionsValid = file.faults.every((fault) => fault.path.length > 1)
+  const options = { prune: prune && areSectionsValid, needsSecrets, variables: environment.env }
   const changes = planChanges(file, state.value, options)
   const faults = [...file.faults, ...new PlanCheck(file, state.value, options).faultsOf(changes)]
-  const warnings = faultLines(path, toml.value, file.warnings).map((line) => line.trim())
+  const warnings = formatErrors(path, toml.value, file.warnings).map((line) => line.trim())
   if (faults.length === 0) return ok({ file, state: state.value, changes, warnings })
-  const lines = faultLines(path, toml.value, faults)
+  const lines = formatErrors(path, toml.value, faults)
   return err({ ...refused(`${path} has ${showCount(lines.length, 'error')}`, UNCHANGED), lines })
 }
 
 const UNCHANGED = 'Nothing was changed.'
 
-function faultLines(path: string, toml: TomlFile, faults: readonly FileFault[]): readonly string[] {
-  const placed = faults.map(({ path: place, message }) => {
+function formatErrors(
+  path: string,
+  toml: TomlFile,
+  faults: readonly FileFault[],
+): readonly string[] {
+  const located = faults.map(({ path: place, message }) => {
     return { line: place.length === 0 ? 0 : toml.lineOf(place), message: plain(message) }
   })
-  const lines = placed
+  const lines = located
     .sort((a, b) => a.line - b.line)
     .map(({ line, message }) => `  ${path}${line === 0 ? '' : `:${line}`}: ${message}`)
   return [...new Set(lines)]
 }
 
-/** What "matches" does not say. */
-function notesOn({ file, state }: Plan, prune: boolean, session: Session): readonly string[] {
-  const unnamed = (Object.keys(NOUNS) as Section[]).flatMap((section) => {
-    const { length } = prune ? [] : unnamedIn(section, file, state)
+/**
+ * Returns notes on what the comparison left out: server entries that are not in the file, and
+ * secrets that cannot be compared.
+ */
+function comparisonNotes(
+  { file, state }: Plan,
+  prune: boolean,
+  session: Session,
+): readonly string[] {
+  const unlisted = (Object.keys(NOUNS) as Section[]).flatMap((section) => {
+    const count = prune ? 0 : unnamedIn(section, file, state).length
     const plural = section === 'repositories' ? section : undefined
-    return length === 0 ? [] : [showCount(length, NOUNS[section], plural)]
+    return count === 0 ? [] : [showCount(count, NOUNS[section], plural)]
   })
-  const stored = [...file.repositories]
+  const passwords = [...file.repositories]
     .filter(([name, { password }]) => password && state.repositories.get(name)?.password)
     .map(([name]) => `the password of ${name}`)
   const urls = [...file.webhooks]
@@ -144,13 +162,13 @@ function notesOn({ file, state }: Plan, prune: boolean, session: Session): reado
         !state.webhookDigests.get(name) || !resolveSecret(url, session.environment.env),
     )
     .map(([name]) => `the URL of the webhook ${name}`)
-  const secrets = [...stored, ...urls]
-  return [
-    ...(unnamed.length > 0
-      ? [
-          `Kept on the server, although not in the file (--prune removes them): ${unnamed.join(', ')}.`,
-        ]
-      : []),
-    ...(secrets.length > 0 ? [`Not compared: ${secrets.join(', ')}.`] : []),
-  ]
+  const secrets = [...passwords, ...urls]
+  const notes: string[] = []
+  if (unlisted.length > 0) {
+    notes.push(
+      `Kept on the server, although not in the file (--prune removes them): ${unlisted.join(', ')}.`,
+    )
+  }
+  if (secrets.length > 0) notes.push(`Not compared: ${secrets.join(', ')}.`)
+  return notes
 }

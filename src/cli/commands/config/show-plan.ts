@@ -1,4 +1,4 @@
-/** A plan as people read it, with all that follows from its changes. */
+/** Prepares a configuration plan for display, and adds the side effects of each change. */
 
 import { cleanUp } from '../../../api-types/lifecycle.ts'
 import { ARTIFACT_REPO, previewRepository } from '../../../api-types/repositories.ts'
@@ -16,12 +16,15 @@ import { rightOfGrant } from '../../../node/access/repository-rights.ts'
 import { callAdmin } from '../../session/call-admin.ts'
 import type { Session } from '../../session/session.ts'
 
-/** Enough to see of what kind they are. */
+/** Maximum number of versions in a cleanup preview: enough to show what kind the rules select. */
 const VERSIONS_SHOWN_MAX = 10
 
-type Sentences = Promise<Result<readonly string[], Failure>>
+type DetailLines = Promise<Result<readonly string[], Failure>>
 
-/** The changes that are worth a line, with their effects. Fails if the server would refuse one. */
+/**
+ * Returns the changes to display, each with its side effects. Fails if the server would reject a
+ * change.
+ */
 export async function showChanges(
   plan: Plan,
   session: Session,
@@ -30,7 +33,7 @@ export async function showChanges(
   const shown: ShownChange[] = []
   for (const change of plan.changes) {
     const { calls: _, ...heading } = change
-    // The first half of a replacement has nothing to show.
+    // A trust rule is replaced in two changes. The first removes it, and has no details to show.
     if (change.action === 'change' && change.details.length === 0) continue
     const cleanup = await cleanupPreview(plan, change, session)
     if (!cleanup.ok) return cleanup
@@ -42,23 +45,23 @@ export async function showChanges(
   return ok(shown)
 }
 
-/** New clean-up rules are tried in a dry run. */
-async function cleanupPreview(plan: Plan, { name, calls }: Change, session: Session): Sentences {
+/** Describes what a change's new cleanup rules would delete, based on a dry run. */
+async function cleanupPreview(plan: Plan, { name, calls }: Change, session: Session): DetailLines {
   const [call] = calls
   if (call?.kind !== 'set-cleanup' || !hasRules(plan.file.repositories.get(name) ?? {})) {
     return ok([])
   }
   const input = { repository: name, dryRun: true, settings: call.settings }
-  const isFilled = plan.state.filled.has(name)
-  const tried = isFilled ? await callAdmin(session, ARTIFACT_REPO, cleanUp, input) : undefined
-  if (tried?.ok === false) return tried
+  const hasFiles = plan.state.filled.has(name)
+  const preview = hasFiles ? await callAdmin(session, ARTIFACT_REPO, cleanUp, input) : undefined
+  if (preview?.ok === false) return preview
   const {
     versions = 0,
     bytes = 0,
     keptVersions = 0,
     listed = [],
     warnings = [],
-  } = tried?.value ?? {}
+  } = preview?.value ?? {}
   const first = listed.slice(0, VERSIONS_SHOWN_MAX).map(({ artifact }) => `  ${artifact}`)
   return ok([
     `The next cleanup would move ${showCount(versions, 'version')} (${showBytes(bytes)}) to the trash, and keep ${keptVersions}.`,
@@ -71,11 +74,14 @@ async function cleanupPreview(plan: Plan, { name, calls }: Change, session: Sess
 const NOT_PREVIEWED =
   'If an earlier repository had this name, its cached files, trash items and permissions may still exist. This server cannot list them in the plan.'
 
-/** What a repository takes over or leaves behind, and settings that have no effect. */
-async function serverWarnings(plan: Plan, change: Change, { server }: Session): Sentences {
+/**
+ * Returns the server's warnings about a repository change: data and permissions that the repository
+ * inherits or leaves behind, and settings that have no effect.
+ */
+async function serverWarnings(plan: Plan, change: Change, { server }: Session): DetailLines {
   const { section, name } = change
   const settings = plan.file.repositories.get(name)
-  // New clean-up rules are a further change of the repository.
+  // New cleanup rules are a second change of the same repository. Warn only on the first change.
   const first = plan.changes.find((it) => it.section === section && it.name === name)
   if (section !== 'repositories' || settings?.type === 'group' || change !== first) return ok([])
   const previewed = await callRepository(server, previewRepository, { name, settings })
@@ -84,12 +90,16 @@ async function serverWarnings(plan: Plan, change: Change, { server }: Session): 
     const message = `cannot ${headingOf(change)}: ${previewed.error.message}`
     return err({ ...previewed.error, message })
   }
-  const ended = plan.changes.flatMap(commandsThatEnd)
-  return ok(previewed.value.warnings.filter((it) => !ended.some((command) => it.endsWith(command))))
+  const revocations = plan.changes.flatMap(revokeCommandsOf)
+  const isResolved = (warning: string) => revocations.some((command) => warning.endsWith(command))
+  return ok(previewed.value.warnings.filter((warning) => !isResolved(warning)))
 }
 
-/** A warning on a right names its command, and is void if the plan ends that right itself. */
-function commandsThatEnd({ action, name, calls: [call] }: Change): readonly string[] {
+/**
+ * Returns the commands that revoke the same permissions as this change. A warning about a
+ * permission ends with such a command, and is irrelevant if the plan already revokes it.
+ */
+function revokeCommandsOf({ action, name, calls: [call] }: Change): readonly string[] {
   if (call?.kind === 'revoke') return [rightOfGrant(call.grant).revokeCommand]
   const isDistrusted = action === 'remove' && call?.kind === 'distrust'
   return isDistrusted ? [`aether trust remove ${shellWord(name)}`] : []

@@ -18,7 +18,10 @@ import type { Outcome, Session } from '../../session/session.ts'
 import { describeSet } from '../advisories/set-status.ts'
 import { showTime } from '../lifecycle/format.ts'
 
-/** `aether affected CVE-2021-44228`, or `aether affected 'g:a:[2.0,2.17.1)'` */
+/**
+ * Implements `aether affected`. The target is an advisory, such as `CVE-2021-44228`, or a library,
+ * such as `g:a:[2.0,2.17.1)`.
+ */
 export async function affected(
   target: string,
   { limit }: { readonly limit?: number },
@@ -29,26 +32,26 @@ export async function affected(
   return found.ok ? ok({ data: found.value, text: describeAffected(found.value) }) : found
 }
 
-/** The parts, and then what they may lack. */
-export function describeAffected(answer: Affected): string {
-  const { records = [], advisories } = answer
+/** Formats the matches by section, followed by notes on what the search may have missed. */
+export function describeAffected(result: Affected): string {
+  const { records = [], advisories } = result
   const titles = records.map((it) =>
     plain(`${[it.id, ...it.aliases].join(', ')} (${it.severity}): ${it.summary}`),
   )
-  const notes = describeCoverage(answer).map(plain)
+  const notes = describeCoverage(result).map(plain)
   if (advisories !== undefined) notes.push(describeSet(advisories, Date.now()))
-  const parts = [
+  const sections = [
     titles.join('\n'),
-    runningOf(answer),
-    hostedOf(answer),
-    suspectsOf(answer),
-    downloadsOf(answer),
+    runningSection(result),
+    hostedSection(result),
+    suspectsSection(result),
+    downloadsSection(result),
     notes.join('\n'),
   ]
-  return parts.filter(Boolean).join('\n\n')
+  return sections.filter(Boolean).join('\n\n')
 }
 
-function runningOf({ running }: Affected): string {
+function runningSection({ running }: Affected): string {
   if (running.length === 0) return 'Running: none found'
   const rows = running.map((it) => [
     `${it.blueprint}.${it.slice}`,
@@ -62,7 +65,7 @@ function runningOf({ running }: Affected): string {
   return `Running: ${showCount(instances.size, 'instance')} of ${slices}\n${table}`
 }
 
-function hostedOf({ hosted, totalArtifacts, next, coverage }: Affected): string {
+function hostedSection({ hosted, totalArtifacts, next, coverage }: Affected): string {
   const indexed = showCount(coverage.versions - coverage.notIndexed, 'indexed version')
   if (hosted.length === 0) return `Hosted: none found in ${indexed}`
   const rows = hosted.map((it) => [
@@ -80,7 +83,7 @@ function hostedOf({ hosted, totalArtifacts, next, coverage }: Affected): string 
   return lines.join('\n')
 }
 
-function suspectsOf({ suspects = [], totalSuspects = 0 }: Affected): string {
+function suspectsSection({ suspects = [], totalSuspects = 0 }: Affected): string {
   if (suspects.length === 0) return ''
   const rows = suspects.map((it) => [
     it.holder,
@@ -97,7 +100,7 @@ function suspectsOf({ suspects = [], totalSuspects = 0 }: Affected): string {
   return lines.join('\n')
 }
 
-function downloadsOf({ downloads }: Affected): string {
+function downloadsSection({ downloads }: Affected): string {
   const title = `Downloaded in the last ${RECENT_DAYS} days`
   if (downloads.length === 0) return `${title}: none found`
   const rows = downloads.map(({ library, repository, downloads, lastUsedMs, users }) => [

@@ -7,7 +7,7 @@ import { warn } from '../../output/warn.ts'
 import { callAdmin } from '../../session/call-admin.ts'
 import type { Outcome, Session } from '../../session/session.ts'
 
-/** `aether sbom com.acme:shop:1.4`. What the document lacks is also said on stderr. */
+/** Implements `aether sbom`. Gaps in the SBOM are also reported on stderr. */
 export async function sbom(coordinates: string, session: Session): Outcome {
   const [groupId, artifactId, version, ...rest] = coordinates.split(':')
   if (!groupId || !artifactId || !version || rest.length > 0) {

@@ -11,16 +11,20 @@ import { askYesNo } from '../../input/prompt.ts'
 import { warn } from '../../output/warn.ts'
 import type { Session } from '../../session/session.ts'
 
-/** A file that is about to be stored. `bytes` is its POM, if that is new and not generated. */
+/**
+ * A file that is about to be uploaded. `bytes` is its POM, unless the POM is generated or already
+ * on the server.
+ */
 export type NewUpload = Omit<NewPom, 'bytes'> & { readonly bytes: Uint8Array | undefined }
 
 /**
- * Warns of an upload that could break builds. On a terminal it asks before a release, which cannot
- * be fixed later. `companions` are the POM files that the same command deploys.
+ * Warns about an upload that could break builds. On a terminal it also prompts for confirmation if
+ * the upload is a release, which cannot be fixed later. `siblingPoms` are the POM files that the
+ * same command deploys.
  */
 export async function confirmUpload(
   upload: NewUpload,
-  companions: readonly string[],
+  siblingPoms: readonly string[],
   session: Session,
 ): Promise<Result<void, Failure>> {
   const { server, environment } = session
@@ -29,30 +33,33 @@ export async function confirmUpload(
   const shadowing = source.ok ? shadowingWarning(source.value) : undefined
   if (shadowing !== undefined) warn(session, shadowing)
   const read: ReadFile = (repository, path) => server.read(server.urlOf(repository, path))
-  const ofPom =
+  const pomProblem =
     bytes &&
-    (await pomWarning({ ...upload, bytes }, read, await readPoms(companions, environment.cwd)))
-  if (ofPom !== undefined) {
-    warn(session, ofPom.message)
-    environment.stderr.write(`  ${ofPom.next}\n`)
+    (await pomWarning({ ...upload, bytes }, read, await readPoms(siblingPoms, environment.cwd)))
+  if (pomProblem !== undefined) {
+    warn(session, pomProblem.message)
+    environment.stderr.write(`  ${pomProblem.next}\n`)
   }
-  if ((shadowing ?? ofPom) === undefined) return ok(undefined)
+  if (shadowing === undefined && pomProblem === undefined) return ok(undefined)
   if (environment.stdin.isTTY !== true || isSnapshot(gav.version)) return ok(undefined)
-  const isWanted = await askYesNo(
+  const isConfirmed = await askYesNo(
     'A release cannot be changed later. Deploy it anyway?',
     environment,
   )
-  return isWanted ? ok(undefined) : err(refused(`${file} was not deployed`))
+  return isConfirmed ? ok(undefined) : err(refused(`${file} was not deployed`))
 }
 
-/** By coordinates. A file that cannot be read fails when its own turn comes. */
+/**
+ * Reads POM files into a map keyed by coordinates. Skips unreadable files, which are reported when
+ * they are deployed.
+ */
 async function readPoms(files: readonly string[], cwd: string): Promise<Map<string, Uint8Array>> {
   const poms = new Map<string, Uint8Array>()
   for (const file of files) {
     const bytes = await readFile(resolve(cwd, file)).catch(() => undefined)
-    const facts = bytes && parsePom(bytes)
-    if (!bytes || !facts?.ok) continue
-    const { groupId = '', artifactId = '', version = '' } = facts.value
+    const parsed = bytes && parsePom(bytes)
+    if (!bytes || !parsed?.ok) continue
+    const { groupId = '', artifactId = '', version = '' } = parsed.value
     poms.set(formatGav({ groupId, artifactId, version }), bytes)
   }
   return poms

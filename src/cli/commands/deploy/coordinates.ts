@@ -10,7 +10,7 @@ import { versionMismatch } from '../../../safeguards/upload/version-checks.ts'
 
 /** Coordinates from the command line, which override those in the jar. */
 export type CoordinateFlags = {
-  /** The POM file that describes the project, instead of the jar. */
+  /** POM file to read the project from, instead of the jar. */
   readonly pom?: string
   readonly group?: string
   readonly artifact?: string
@@ -18,16 +18,16 @@ export type CoordinateFlags = {
   readonly classifier?: string
 }
 
-/** The coordinates for a file, and the project in it that they come from, if any. */
+/** The coordinates to deploy a file under, and the project that supplied them, if any. */
 export type Target = {
   readonly coordinates: Coordinates
   readonly project: EmbeddedProject | undefined
 }
 
 /**
- * Decides the coordinates of the file `fileName` from the flags and the projects found in it. Of
- * several projects it takes the one that the flags name, otherwise the one that the file is named
- * after.
+ * Determines the coordinates of `fileName` from the flags and the projects embedded in the file. If
+ * there are several projects, it picks the project that the flags select, or else the project that
+ * matches the file name.
  */
 export function chooseCoordinates(
   fileName: string,
@@ -66,8 +66,8 @@ export function chooseCoordinates(
 }
 
 /**
- * Refuses a POM of another artifact or version than the file is deployed as, which could not be
- * resolved.
+ * Rejects a POM whose artifact or version differs from the target coordinates, because builds could
+ * not resolve the result.
  */
 export function checkProject(
   { coordinates, project }: Target,
@@ -88,22 +88,23 @@ export function checkProject(
   )
 }
 
-/** Suffixes that build tools give to additional files, whose names may lack the version. */
-const CLASSIFIER = /^(?:sources|javadoc|tests|test-sources|test-javadoc)$/
+/** Standard classifiers. They are recognized even in a file name without a version. */
+const STANDARD_CLASSIFIER = /^(?:sources|javadoc|tests|test-sources|test-javadoc)$/
 
 /**
- * The part after artifactId and version in a file's name, such as `sources` or `shaded`. The
- * version may be that of a SNAPSHOT build, or be missing; anything else in its place is no
- * classifier.
+ * Returns the classifier in a file name: the part after the artifactId and version, such as
+ * `sources` or `shaded`. The version may be a timestamped SNAPSHOT, or be omitted before a standard
+ * classifier. Returns undefined if the name has any other form.
  */
 function classifierIn(stem: string, artifactId: string, version: string): string | undefined {
   if (!stem.startsWith(`${artifactId}-`)) return undefined
   const rest = stem.slice(artifactId.length + 1)
-  if (CLASSIFIER.test(rest)) return rest
+  if (STANDARD_CLASSIFIER.test(rest)) return rest
   const release = version.replace(/-SNAPSHOT$/, '')
   if (!rest.startsWith(release)) return undefined
-  const ending = rest
+  const suffix = rest
     .slice(release.length)
     .replace(/^-(?:SNAPSHOT|[0-9]{8}\.[0-9]{6}-[0-9]+)(?=-|$)/, '')
-  return ending.startsWith('-') ? ending.slice(1) || undefined : undefined
+  if (!suffix.startsWith('-')) return undefined
+  return suffix.slice(1) || undefined
 }

@@ -7,21 +7,23 @@ import type { Outcome, Report, Session } from '../../session/session.ts'
 import { confirmUpload, type NewUpload } from './confirmation.ts'
 import { type DeployFlags, deploy, POM } from './deploy.ts'
 
-/** `aether deploy *.jar`: stores one file after the other, until one is refused. */
+/** Implements `aether deploy`. Deploys the files in order, and stops at the first failure. */
 export async function deployAll(
   files: readonly string[],
   flags: DeployFlags,
   session: Session,
 ): Outcome {
-  const mistake = refuseCoordinates(files, session.environment.cwd)
-  if (mistake !== undefined) return err(mistake)
+  const usageError = checkForCoordinates(files, session.environment.cwd)
+  if (usageError !== undefined) return err(usageError)
   const [first = ''] = files
   const poms = files.filter((file) => POM.test(file))
   const confirm = (upload: NewUpload) => confirmUpload(upload, poms, session)
   if (files.length === 1) return deploy(first, flags, session, confirm)
-  const single = (['artifact', 'classifier', 'pom'] as const).find((name) => flags[name])
-  if (single !== undefined) {
-    return err(badUsage(`--${single} requires a single file, but ${files.length} were given`))
+  const singleFileFlag = (['artifact', 'classifier', 'pom'] as const).find((name) => flags[name])
+  if (singleFileFlag !== undefined) {
+    return err(
+      badUsage(`--${singleFileFlag} requires a single file, but ${files.length} were given`),
+    )
   }
   const reports: Report[] = []
   for (const file of files) {
@@ -34,13 +36,16 @@ export async function deployAll(
     }
     reports.push(deployed.value)
   }
-  // How to depend on each would fill the terminal.
+  // Print only the first line of each report: all dependency snippets would flood the terminal.
   const text = reports.map((report) => report.text.split('\n', 1)[0]).join('\n')
   return ok({ data: { artifacts: reports.map(({ data }) => data) }, text })
 }
 
-/** For `aether deploy app.jar com.acme:app:1.0`, before the jar is stored as something else. */
-function refuseCoordinates(files: readonly string[], cwd: string): Failure | undefined {
+/**
+ * Rejects coordinates that are passed as a file, as in `aether deploy app.jar com.acme:app:1.0`.
+ * The check runs first, so that the jar is not stored under other coordinates.
+ */
+function checkForCoordinates(files: readonly string[], cwd: string): Failure | undefined {
   const gav = files.find((file) => GAV.test(file) && !existsSync(resolve(cwd, file)))
   if (gav === undefined) return undefined
   const [group = '', artifact = '', version = ''] = gav.split(':')

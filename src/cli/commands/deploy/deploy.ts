@@ -42,37 +42,37 @@ import { gradleSnippet, mavenSnippet } from './pom.ts'
 
 export type DeployFlags = CoordinateFlags & {
   /**
-   * The packaging of a generated POM; the file's extension if absent. A file with a classifier gets
-   * a generated POM only with this.
+   * Packaging of a generated POM. Defaults to the file extension. For a file with a classifier, a
+   * POM is generated only if this flag is set.
    */
   readonly packaging?: string
-  /** A file to use instead of the POM in the jar. */
+  /** POM file to use instead of the POM in the jar. */
   readonly pom?: string
 }
 
-/** Called before anything is stored. */
+/** A callback that runs before anything is uploaded, and can cancel the deploy. */
 type ConfirmUpload = (upload: NewUpload) => Promise<Result<void, Failure>>
 
 /**
- * `aether deploy <jar>`: stores a file with its POM and checksums, and prints how to depend on it.
- * An infrastructure service goes to the repository `infra`.
+ * Uploads a file with its POM and checksums, and returns dependency snippets for it. An
+ * infrastructure service goes to the repository `infra`.
  */
 export async function deploy(
   file: string,
-  given: DeployFlags,
+  givenFlags: DeployFlags,
   session: Session,
   confirm?: ConfirmUpload,
 ): Outcome {
-  const isNamed = Object.values(given).some((flag) => flag !== undefined)
+  const hasFlags = Object.values(givenFlags).some((flag) => flag !== undefined)
   const path = resolvePath(session.environment.cwd, file)
-  const slice = isNamed || !file.endsWith('.jar') ? undefined : await readSliceManifest(path)
-  if (slice === undefined) return store(file, given, session, confirm)
+  const slice = hasFlags || !file.endsWith('.jar') ? undefined : await readSliceManifest(path)
+  if (slice === undefined) return store(file, givenFlags, session, confirm)
   if (slice.groupId === SERVICE_GROUP) return deployService(file, slice, session)
   const { groupId: group, artifactId: artifact, version } = slice
   return store(file, { group, artifact, version }, session)
 }
 
-/** The manifest has its coordinates: there need not be a POM. */
+/** Deploys a service jar under the coordinates in its manifest, so the jar needs no POM. */
 export async function deployService(
   file: string,
   { groupId: group, artifactId: artifact, version }: SliceManifest,
@@ -91,12 +91,13 @@ export async function deployService(
 
 async function store(
   file: string,
-  given: DeployFlags,
+  givenFlags: DeployFlags,
   session: Session,
   confirm?: ConfirmUpload,
 ): Outcome {
   // A POM contains its own coordinates.
-  const flags = POM.test(file) && given.pom === undefined ? { ...given, pom: file } : given
+  const flags =
+    POM.test(file) && givenFlags.pom === undefined ? { ...givenFlags, pom: file } : givenFlags
   const path = resolvePath(session.environment.cwd, file)
   const projects = await findProjects(path, flags, session)
   if (!projects.ok) return projects
@@ -108,15 +109,15 @@ async function store(
   const parts = await collectParts(path, target.value, flags)
   if (!parts.ok) return parts
   const repository = destinationOf(coordinates, session)
-  const misspelt = misspeltSnapshotWarning(coordinates.version)
-  if (misspelt !== undefined) warn(session, misspelt)
+  const spellingWarning = misspeltSnapshotWarning(coordinates.version)
+  if (spellingWarning !== undefined) warn(session, spellingWarning)
 
   const usable = await checkMainFile(file, target.value, repository, session)
-  if (!usable.ok) return err(withDeployRight(usable.error))
+  if (!usable.ok) return err(withDeployPermission(usable.error))
   const ownPom = target.value.project?.pom
-  const origin = { coordinates, hasOwnPom: ownPom !== undefined }
-  const missing = await findMissing(parts.value, origin, repository, session)
-  if (!missing.ok) return err(withDeployRight(missing.error))
+  const deployed = { coordinates, hasOwnPom: ownPom !== undefined }
+  const missing = await findMissing(parts.value, deployed, repository, session)
+  if (!missing.ok) return err(withDeployPermission(missing.error))
   if (confirm && missing.value.length > 0) {
     const isPomNew = missing.value.some(({ path }) => path === pomPathOf(coordinates))
     const bytes = isPomNew ? ownPom : undefined
@@ -125,13 +126,15 @@ async function store(
   }
   const stored = await storeParts(parts.value, missing.value, repository, session)
   if (!stored.ok) return stored
-  const hasPom = await findPom(parts.value, coordinates, repository, session)
+  const hasPom = await versionHasPom(parts.value, coordinates, repository, session)
   if (!hasPom.ok) return hasPom
   if (hasPom.value) {
     const completed = await completeVersion(coordinates, repository, session)
     if (!completed.ok) return completed
   }
-  return ok(report(coordinates, repository, session, { files: stored.value, hasPom: hasPom.value }))
+  return ok(
+    buildReport(coordinates, repository, session, { files: stored.value, hasPom: hasPom.value }),
+  )
 }
 
 /** Chooses the repository. Inside `aether stage run`, a release goes through that stage. */
@@ -146,8 +149,11 @@ function destinationOf(
   return repository === undefined || repository === stage ? stage : stageView(stage, repository)
 }
 
-/** A deploy first reads what is stored, so the server names a smaller right than it takes. */
-function withDeployRight(failure: Failure): Failure {
+/**
+ * Corrects the permission in an access error. A deploy starts with a read, so the server reports a
+ * missing read permission although the user needs deploy permission.
+ */
+function withDeployPermission(failure: Failure): Failure {
   const message = failure.message.replace(
     /needs (?:permission|the right) to read /,
     'needs permission to deploy ',
@@ -155,8 +161,8 @@ function withDeployRight(failure: Failure): Failure {
   return { ...failure, message }
 }
 
-/** A part, and whether it was uploaded; the server may have had it already. */
-type Stored = Part & { readonly uploaded: boolean }
+/** A part of a deploy. `uploaded` is false if the server already had it. */
+type StoredPart = Part & { readonly uploaded: boolean }
 
 export const POM = /(?:^|[/\\])pom\.xml$|\.pom$/
 
@@ -172,10 +178,10 @@ async function findProjects(
   } catch (error) {
     return err(fileFailure(flags.pom, error))
   }
-  const facts = parsePom(pom)
-  if (!facts.ok) return err(refused(`${flags.pom} is not a POM: ${facts.error.detail}`))
-  // Coordinates made of properties are unknown; then the flags are needed.
-  const { groupId = flags.group, artifactId = flags.artifact, version } = facts.value
+  const parsed = parsePom(pom)
+  if (!parsed.ok) return err(refused(`${flags.pom} is not a POM: ${parsed.error.detail}`))
+  // Coordinates that use POM properties cannot be resolved here, so fall back to the flags.
+  const { groupId = flags.group, artifactId = flags.artifact, version } = parsed.value
   if (groupId === undefined || artifactId === undefined) {
     return err(badUsage(`${flags.pom} has incomplete coordinates`, 'Add --group and --artifact.'))
   }
@@ -188,20 +194,21 @@ async function collectParts(
   flags: DeployFlags,
 ): Promise<Result<readonly Part[], Failure>> {
   const main = await partOfFile(artifactPath(coordinates), path)
-  if (!main.ok || coordinates.extension === 'pom') return main.ok ? ok([main.value]) : main
+  if (!main.ok) return main
+  if (coordinates.extension === 'pom') return ok([main.value])
   const { classifier, extension } = coordinates
-  // The version's POM comes with its main file. A generated one would keep the real one out of a
-  // release for good.
-  const isBeside = classifier !== undefined || extension.endsWith('.asc')
-  const isJoining = isBeside && flags.packaging === undefined
-  if (project?.pom === undefined && isJoining) return ok([main.value])
+  // Don't generate a POM for an attached file unless --packaging is given. The real POM comes with
+  // the main file, and a generated POM would permanently take its place in a release.
+  const isAttached = classifier !== undefined || extension.endsWith('.asc')
+  const mayGeneratePom = !isAttached || flags.packaging !== undefined
+  if (project?.pom === undefined && !mayGeneratePom) return ok([main.value])
   const pom = project?.pom ?? utf8(synthesizePom(coordinates, flags.packaging ?? extension))
   return ok([main.value, partOfBytes(pomPathOf(coordinates), pom)])
 }
 
 /**
- * Refuses a single POM when the file that it describes is missing: the version would be listed but
- * unusable.
+ * Rejects a standalone POM if the main file that it describes is missing, because the version would
+ * be listed but unusable.
  */
 async function checkMainFile(
   file: string,
@@ -230,13 +237,13 @@ function pomPathOf({ groupId, artifactId, version }: Coordinates): string {
   return artifactPath({ groupId, artifactId, version, extension: 'pom' })
 }
 
-/** Stores the missing parts in the order in which Maven does it. */
+/** Uploads the missing parts in the same order as Maven. */
 async function storeParts(
   parts: readonly Part[],
   missing: readonly Part[],
   repository: string,
   session: Session,
-): Promise<Result<readonly Stored[], Failure>> {
+): Promise<Result<readonly StoredPart[], Failure>> {
   for (const part of missing) {
     const stored = await storePart(part, repository, session)
     if (!stored.ok) return stored
@@ -244,11 +251,11 @@ async function storeParts(
   return ok(parts.map((part) => ({ ...part, uploaded: missing.includes(part) })))
 }
 
-/** `hasOwnPom`: the POM comes with the artifact and was not generated here. */
-type Origin = { readonly coordinates: Coordinates; readonly hasOwnPom: boolean }
+/** The artifact being deployed. `hasOwnPom` is true if its POM was supplied, not generated. */
+type DeployedArtifact = { readonly coordinates: Coordinates; readonly hasOwnPom: boolean }
 
-/** Whether the version has a POM: one of the stored parts, or one that came before. */
-async function findPom(
+/** Reports whether the version has a POM, either from this deploy or from an earlier deploy. */
+async function versionHasPom(
   parts: readonly Part[],
   coordinates: Coordinates,
   repository: string,
@@ -261,8 +268,8 @@ async function findPom(
 }
 
 /**
- * Uploads the artifact's metadata last: it signals to the server that the version is complete, so
- * that it is listed. Not for a version without a POM.
+ * Uploads `maven-metadata.xml`, which signals that the version is complete and can be listed. Must
+ * be called last, and only for a version that has a POM.
  */
 async function completeVersion(
   { groupId, artifactId, version }: Coordinates,
@@ -281,30 +288,30 @@ async function completeVersion(
   return server.put(server.urlOf(repository, `${directory}/maven-metadata.xml`), metadata)
 }
 
-/** The parts to send: those that the server does not have with the same bytes. */
+/** Returns the parts to upload: parts that are missing on the server or have different content. */
 async function findMissing(
   parts: readonly Part[],
-  { coordinates: { version, classifier }, hasOwnPom }: Origin,
+  { coordinates: { version, classifier }, hasOwnPom }: DeployedArtifact,
   repository: string,
   session: Session,
 ): Promise<Result<readonly Part[], Failure>> {
   const missing: Part[] = []
-  const standing = new Set<Part>()
+  const keptOnServer = new Set<Part>()
   for (const part of parts) {
     const stat = await session.server.stat(session.server.urlOf(repository, part.path))
     if (!stat.ok) return stat
     if (stat.value !== undefined && stat.value.sha256 === undefined) {
       return err(refused(`${session.server.url} is not an Aether server: it sends no checksum`))
     }
-    // The version may have its POM already, which wins over a generated one and over one that comes
-    // with an additional file.
-    const isSpare = part !== parts[0] && (classifier !== undefined || !hasOwnPom)
-    if (isSpare && stat.value !== undefined) standing.add(part)
+    // A POM on the server takes precedence over a generated POM, and over a POM that comes with a
+    // classified file.
+    const isFallbackPom = part !== parts[0] && (classifier !== undefined || !hasOwnPom)
+    if (isFallbackPom && stat.value !== undefined) keptOnServer.add(part)
     else if (stat.value?.sha256 !== part.sha256) missing.push(part)
   }
-  // The files of one snapshot build belong together, so a changed one brings the others along.
-  const isWhole = isSnapshot(version) && missing.length > 0
-  return ok(isWhole ? parts.filter((part) => !standing.has(part)) : missing)
+  // The files of a snapshot build belong together, so if any has changed, upload them all.
+  const needsFullUpload = isSnapshot(version) && missing.length > 0
+  return ok(needsFullUpload ? parts.filter((part) => !keptOnServer.has(part)) : missing)
 }
 
 async function storePart(
@@ -329,11 +336,11 @@ async function storePart(
   return ok(undefined)
 }
 
-function report(
+function buildReport(
   coordinates: Coordinates,
   repository: string,
   { server }: Session,
-  stored: { readonly files: readonly Stored[]; readonly hasPom: boolean },
+  stored: { readonly files: readonly StoredPart[]; readonly hasPom: boolean },
 ) {
   const name = formatCoordinates(coordinates)
   const isNew = stored.files.some(({ uploaded }) => uploaded)
@@ -342,7 +349,7 @@ function report(
   })
   const text = [
     `${name} ${isNew ? 'is deployed to' : 'is already in'} ${repository} of ${server.url}`,
-    ...(stored.hasPom ? [] : [`\n${pomMissing(coordinates)}`]),
+    ...(stored.hasPom ? [] : [`\n${describeMissingPom(coordinates)}`]),
     `\npom.xml:\n${indent(mavenSnippet(coordinates))}`,
     `\nbuild.gradle:\n${indent(gradleSnippet(coordinates))}`,
   ]
@@ -350,7 +357,7 @@ function report(
   return { data, text: text.join('\n') }
 }
 
-function pomMissing(coordinates: Coordinates): string {
+function describeMissingPom(coordinates: Coordinates): string {
   return [
     missingPomWarning(coordinates),
     'Deploy the main artifact (the file without a classifier), which adds the POM. If there is no main artifact, repeat this deploy with --packaging jar. That option makes Aether generate a POM.',

@@ -1,6 +1,6 @@
 import { type Coordinates, escapeXml } from '../../../maven/index.ts'
 
-/** What to paste into a `pom.xml` to depend on an artifact. */
+/** Returns the `<dependency>` element for an artifact, to paste into a `pom.xml`. */
 export function mavenSnippet(coordinates: Coordinates): string {
   const { groupId, artifactId, version, classifier, extension } = coordinates
   const optional = [
@@ -17,9 +17,10 @@ export function mavenSnippet(coordinates: Coordinates): string {
   ].join('\n')
 }
 
-/** The line to paste into the dependencies of a `build.gradle`. */
+/** Returns the dependency line for an artifact, to paste into a `build.gradle`. */
 export function gradleSnippet(coordinates: Coordinates): string {
   const { groupId, artifactId, version, classifier, extension } = coordinates
-  const suffix = `${classifier === undefined ? '' : `:${classifier}`}${extension === 'jar' ? '' : `@${extension}`}`
-  return `implementation '${groupId}:${artifactId}:${version}${suffix}'`
+  const classifierSuffix = classifier === undefined ? '' : `:${classifier}`
+  const extensionSuffix = extension === 'jar' ? '' : `@${extension}`
+  return `implementation '${groupId}:${artifactId}:${version}${classifierSuffix}${extensionSuffix}'`
 }

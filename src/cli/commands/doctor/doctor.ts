@@ -10,15 +10,17 @@ import { ask } from './facts.ts'
 
 const LABELS = { ok: 'ok', warning: 'warning', problem: 'PROBLEM', 'not-checked': 'not checked' }
 
-/** `aether doctor`. Exits with 1 on a problem, and when the server has not answered everything. */
+/** Implements `aether doctor`. Exits with 1 if a check finds a problem or a request fails. */
 export async function doctor(bundle: string | true | undefined, session: Session): Outcome {
   const { url } = session.server
-  const answers = await ask(session.server)
-  if (!answers.cluster.ok && answers.cluster.error.kind === 'no-connection') return answers.cluster
-  const facts = { ...answers, url, nowMs: Date.now() }
+  const responses = await ask(session.server)
+  const { cluster } = responses
+  if (!cluster.ok && cluster.error.kind === 'no-connection') return cluster
+  const facts = { ...responses, url, nowMs: Date.now() }
   const findings = runChecklist(facts)
   const hasProblem = findings.some(({ status }) => status === 'problem')
-  const exitCode = hasProblem || Object.values(answers).some((answer) => !answer.ok) ? 1 : 0
+  const hasFailedRequest = Object.values(responses).some((response) => !response.ok)
+  const exitCode = hasProblem || hasFailedRequest ? 1 : 0
   const lines = [...findings.flatMap(linesOf), '', summaryOf(findings)]
   const data = { server: url, findings }
   if (bundle === undefined) return ok({ data, text: lines.join('\n'), exitCode })

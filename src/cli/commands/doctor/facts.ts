@@ -13,7 +13,7 @@ import type { Server } from '../../../client/server.ts'
 import { CHECKED_CLAIMS_MAX } from '../../../safeguards/doctor/facts.ts'
 import { readClaims } from '../claim/claim.ts'
 
-/** Only reads. */
+/** Fetches the server state that the checklist needs. Sends only read requests. */
 export async function ask(server: Server) {
   const [
     cluster,

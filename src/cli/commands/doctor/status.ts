@@ -1,18 +1,19 @@
 import { getStatus } from '../../../api-types/node.ts'
 import { whoAmI } from '../../../api-types/users.ts'
-import { ok } from '../../../base/result.ts'
+import { ok, type Result } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import { callApi } from '../../../client/api.ts'
+import type { Failure } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
 import { type NamedFinding, runChecklist } from '../../../safeguards/doctor/checklist.ts'
 import type { Outcome, Session } from '../../session/session.ts'
 import { describeRights } from '../access/users.ts'
 import { ask } from './facts.ts'
 
-/** Each of the two lists, so that the answer fits on a screen. */
+/** Maximum lines in the permission list and in the findings list, so that both fit on a screen. */
 const LINES_MAX = 8
 
-/** `aether status`. Exits with 1 when the node is not ready, or the checklist finds a problem. */
+/** Implements `aether status`. Exits with 1 if the node is not ready or a check finds a problem. */
 export async function status({ server }: Session): Outcome {
   const { url } = server
   const [me, node] = await Promise.all([callApi(server, whoAmI), callApi(server, getStatus)])
@@ -21,17 +22,13 @@ export async function status({ server }: Session): Outcome {
   const findings = isAdministrator
     ? runChecklist({ ...(await ask(server)), url, nowMs: Date.now() })
     : undefined
-  const state = node.ok
-    ? `Aether ${node.value.version}, ${node.value.ready ? 'ready' : 'NOT READY'}`
-    : node.error.statusCode === 401
-      ? 'a valid token is required to see the server status'
-      : `its state is unknown: ${node.error.message}`
-  const rights = describeRights(me.value)
-  const login = `have no permissions. Sign in: aether login --server ${shellWord(url)}`
+  const state = describeNode(node)
+  const permissions = describeRights(me.value)
+  const noPermissions = `have no permissions. Sign in: aether login --server ${shellWord(url)}`
   const lines = [
     `Server: ${url} (${state})`,
-    `You are ${me.value.name}, and ${rights.length === 0 ? login : 'may do the following:'}`,
-    ...shortList(rights, 'aether whoami'),
+    `You are ${me.value.name}, and ${permissions.length === 0 ? noPermissions : 'may do the following:'}`,
+    ...shortList(permissions, 'aether whoami'),
     ...(findings === undefined ? [NOT_CHECKED] : attentionLines(findings)),
   ]
   const hasProblem = findings?.some((finding) => finding.status === 'problem') === true
@@ -41,6 +38,14 @@ export async function status({ server }: Session): Outcome {
 }
 
 const NOT_CHECKED = 'Only administrators can see problems and warnings.'
+
+function describeNode(
+  node: Result<{ readonly version: string; readonly ready: boolean }, Failure>,
+): string {
+  if (node.ok) return `Aether ${node.value.version}, ${node.value.ready ? 'ready' : 'NOT READY'}`
+  if (node.error.statusCode === 401) return 'a valid token is required to see the server status'
+  return `its state is unknown: ${node.error.message}`
+}
 
 function attentionLines(findings: readonly NamedFinding[]): string[] {
   const lines = (['problem', 'warning', 'not-checked'] as const).flatMap((status) =>

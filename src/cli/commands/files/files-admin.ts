@@ -17,7 +17,7 @@ import type { Outcome, Session } from '../../session/session.ts'
 
 const FILES = 'files'
 
-/** `aether files list` */
+/** Implements `aether files list`. */
 export async function filesList(session: Session): Outcome {
   const listed = await callAdmin(session, FILES, listBuckets, {})
   if (!listed.ok) return listed
@@ -29,14 +29,14 @@ export async function filesList(session: Session): Outcome {
     `${each.uploads}`,
     each.publicNames?.join(', ') ?? '',
   ])
-  const none =
+  const emptyText =
     'No buckets yet. Create one: eval "$(aether files key BLUEPRINT)"; aws s3 mb s3://NAME'
   const headings = ['blueprint', 'bucket', 'objects', 'size', 'open uploads', 'public name']
   const table = plainTable(headings, rows)
-  return ok({ data: listed.value, text: rows.length === 0 ? none : table })
+  return ok({ data: listed.value, text: rows.length === 0 ? emptyText : table })
 }
 
-/** `aether files stats shop` */
+/** Implements `aether files stats`. */
 export async function filesStats(blueprint: string | undefined, session: Session): Outcome {
   const input = blueprint === undefined ? {} : { blueprint }
   const found = await callAdmin(session, FILES, getFileStats, input)
@@ -53,7 +53,7 @@ export async function filesStats(blueprint: string | undefined, session: Session
   return ok({ data: found.value, text: plainTable(headings, rows) })
 }
 
-/** `aether files key shop` */
+/** Implements `aether files key`. Prints the S3 endpoint and keys as shell exports. */
 export async function filesKey(blueprint: string, session: Session): Outcome {
   const key = await callAdmin(session, FILES, getAccessKey, { blueprint })
   if (!key.ok) return key
@@ -69,7 +69,7 @@ export async function filesKey(blueprint: string, session: Session): Outcome {
   return ok({ data: key.value, text: lines.join('\n') })
 }
 
-/** `aether files rotate-key shop` */
+/** Implements `aether files rotate-key`. */
 export async function filesRotateKey(name: string, { server }: Session): Outcome {
   const rotated = await callApi(server, rotateS3Key, { params: { name } })
   if (!rotated.ok) return rotated
@@ -82,7 +82,7 @@ export async function filesRotateKey(name: string, { server }: Session): Outcome
   return ok({ data: rotated.value, text: text.map(plain).join('\n') })
 }
 
-/** `aether files retire-key shop` */
+/** Implements `aether files retire-key`. */
 export async function filesRetireKey(
   name: string,
   force: true | undefined,
@@ -97,7 +97,7 @@ export async function filesRetireKey(
   return ok({ data: retired.value, text: plain(`The old key of ${name} no longer works.${next}`) })
 }
 
-/** `aether files publish shop uploads --as shop-uploads` */
+/** Implements `aether files publish`. `name` is the bucket's public name. */
 export async function filesPublish(
   blueprint: string,
   bucket: string,
@@ -113,7 +113,7 @@ export async function filesPublish(
   return ok({ data: published.value, text: text.map(plain).join('\n') })
 }
 
-/** `aether files unpublish shop uploads` */
+/** Implements `aether files unpublish`. */
 export async function filesUnpublish(blueprint: string, bucket: string, session: Session): Outcome {
   const removed = await callAdmin(session, FILES, unpublishBucket, { blueprint, bucket })
   if (!removed.ok) return removed

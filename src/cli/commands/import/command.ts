@@ -18,9 +18,9 @@ import { ImportProgress } from './progress.ts'
 import { ImportReport } from './report.ts'
 
 /**
- * `aether import <directory or URL>`: brings the repositories of another server, or of Maven on
- * this machine, to this one, with their history. It takes only what is new, and ends by comparing
- * both servers: it succeeds only if all files are here.
+ * Implements `aether import`. Copies the repositories of another server, or a local Maven
+ * repository, with their history. Only new files are transferred. A final comparison of both
+ * servers fails the command if any file is missing.
  */
 export async function importFrom(from: string, flags: ImportFlags, session: Session): Outcome {
   const source = await sourceAt(from, flags, session)
@@ -32,7 +32,7 @@ export async function importFrom(from: string, flags: ImportFlags, session: Sess
   }
 }
 
-/** The same for a source that is open, and stays so. */
+/** Imports from a source that is already open. The caller closes the source. */
 export async function importSource(
   from: string,
   source: Source,
@@ -47,8 +47,8 @@ export async function importSource(
   if (!known.ok) return known
   const proxies = await proxiesOf(known.value, session)
   const asCached = flags.asCached === true
-  const isOfCopies = asCached || (source.kind === GRADLE && repository === undefined)
-  if (isOfCopies && known.value === USUAL && proxies.length > 0) {
+  const importsCachedFiles = asCached || (source.kind === GRADLE && repository === undefined)
+  if (importsCachedFiles && known.value === USUAL && proxies.length > 0) {
     return err(
       refused(
         'only an administrator may import cached files',
@@ -67,7 +67,7 @@ export async function importSource(
   const targets = new Targets(known.value, repository, source.isSingle, flags.repositories)
   const progress = new ImportProgress(session)
   const report = new ImportReport(from, source, session, progress, isAccepted)
-  if (isOfCopies && proxies.length === 0) report.warn(NO_PROXY)
+  if (importsCachedFiles && proxies.length === 0) report.warn(NO_PROXY_WARNING)
   const { findAgain } = source
   const opened = await StoredFiles.open(server)
   if (!opened.ok) return opened
@@ -87,43 +87,46 @@ export async function importSource(
     asCached,
     isNamed: repository !== undefined,
   })
-  const small = server.smallUploads(UPLOADS_MAX)
-  const upload = new ImportUpload(server, small, targets, stored, flags.overwrite === true)
+  const smallUploads = server.smallUploads(UPLOADS_MAX)
+  const upload = new ImportUpload(server, smallUploads, targets, stored, flags.overwrite === true)
   const parts = { server, source, targets, copies, upload, report, progress, isAccepted }
   const run = new ImportRun(parts)
   try {
     let failure = await run.copy(flags.dryRun === true)
     if (findAgain && stored && !flags.dryRun) failure ??= await run.compare(findAgain())
     for (const { name, keepAge, keepUsed } of known.value) {
-      if (stored && (keepAge ?? keepUsed) && report.hasNewFilesIn(name))
-        report.warn(oldDatesIn(name))
+      const hasAgeRule = Boolean(keepAge ?? keepUsed)
+      if (stored && hasAgeRule && report.hasNewFilesIn(name))
+        report.warn(originalDatesWarning(name))
     }
     const others = report.repositories().filter((name) => name !== repository)
-    if (repository !== undefined && others.length > 0) report.warn(elsewhere(repository, others))
+    if (repository !== undefined && others.length > 0)
+      report.warn(otherTargetsWarning(repository, others))
     const hidden = await copies.hidden()
-    const unended = await copies.endClaims()
-    return report.end(failure ?? unended, hidden, flags)
+    const claimFailure = await copies.endClaims()
+    return report.end(failure ?? claimFailure, hidden, flags)
   } finally {
-    small.close()
+    smallUploads.close()
   }
 }
 
-function elsewhere(named: string, others: readonly string[]): string {
-  return `Files are imported into ${others.join(', ')} instead of ${named}. A file goes to the repository that has the same name as its source repository. A file also goes elsewhere if ${named} does not accept it.`
+function otherTargetsWarning(requested: string, others: readonly string[]): string {
+  return `Files are imported into ${others.join(', ')} instead of ${requested}. A file goes to the repository that has the same name as its source repository. A file also goes elsewhere if ${requested} does not accept it.`
 }
 
-function oldDatesIn(repository: string): string {
+function originalDatesWarning(repository: string): string {
   const preview = `aether repo cleanup ${shellWord(repository)} --dry-run`
   return `The cleanup rules of ${repository} use the original dates of imported files. Preview what they would remove: ${preview}`
 }
 
-const NO_PROXY =
+const NO_PROXY_WARNING =
   'The server has no proxy repository, so these cached files are imported as hosted artifacts. ' +
   'They will hide all upstream versions of the same artifacts. To prevent that, run ' +
   'aether repo add central, and repeat the import with --as-cached.'
 
 /**
- * The server's repositories. Only an administrator may see them, and bring copies of other servers.
+ * Lists the server's repositories. Only administrators may do that, so other users get the default
+ * list `USUAL`, and cannot import cached files.
  */
 async function repositoriesOf({ server }: Session): Promise<Result<readonly Known[], Failure>> {
   const listed = await callRepository(server, listRepositories, {})
@@ -132,9 +135,13 @@ async function repositoriesOf({ server }: Session): Promise<Result<readonly Know
   return statusCode === 401 || statusCode === 403 ? ok(USUAL) : listed
 }
 
-/** The names of the `proxy` repositories, `central` first: it has most of what others have. */
+/**
+ * Returns the names of the proxy repositories. `central` comes first, because it is the most likely
+ * to have a file.
+ */
 async function proxiesOf(known: readonly Known[], { server }: Session): Promise<readonly string[]> {
   const listed = known === USUAL ? await upstreamsOf(server) : ok(known)
-  const names = (listed.ok ? listed.value : []).filter(({ url }) => url).map(({ name }) => name)
+  const repositories = listed.ok ? listed.value : []
+  const names = repositories.filter(({ url }) => url).map(({ name }) => name)
   return names.toSorted((a, b) => Number(b === 'central') - Number(a === 'central'))
 }

@@ -4,21 +4,24 @@ import { megabytes } from '../../output/progress.ts'
 import { TaskProgress } from '../../output/task-progress.ts'
 import type { Session } from '../../session/session.ts'
 
-/** A terminal needs no more than ten updates a second. */
+/** Minimum time between progress updates. Ten updates a second are enough for a terminal. */
 const INTERVAL_MS = 100
 
-/** A shorter import leaves no progress in a log file. */
+/** Delay before the first update if stderr is not a terminal, so short imports log no progress. */
 const LOG_DELAY_MS = 10_000
 
-/** The time left goes by the last one or two of these: a repeated import begins very fast. */
+/**
+ * Sampling window for the rate. Only the last one to two windows count, because a repeated import
+ * starts very fast.
+ */
 const WINDOW_MS = 20_000
 
-/** Before this the rate says little. */
+/** Minimum sampling time. The rate of a shorter period is unreliable. */
 const ESTIMATE_AFTER_MS = 2_000
 
 type Sample = { readonly timeMs: number; readonly done: number }
 
-/** Estimates the time left from the recent rate. Pure. */
+/** Estimates the remaining time from the recent rate. The caller supplies the clock readings. */
 export class TimeLeft {
   #older: Sample
   #newer: Sample
@@ -28,30 +31,30 @@ export class TimeLeft {
     this.#newer = this.#older
   }
 
-  /** Undefined while there is no rate to go by. */
+  /** Returns the estimated remaining time, or undefined if no rate can be measured yet. */
   estimateMs(nowMs: number, done: number, total: number): number | undefined {
     if (nowMs - this.#newer.timeMs >= WINDOW_MS) {
       this.#older = this.#newer
       this.#newer = { timeMs: nowMs, done }
     }
     const elapsedMs = nowMs - this.#older.timeMs
-    const recent = done - this.#older.done
-    if (elapsedMs < ESTIMATE_AFTER_MS || recent === 0) return undefined
-    return (Math.max(0, total - done) * elapsedMs) / recent
+    const recentlyDone = done - this.#older.done
+    if (elapsedMs < ESTIMATE_AFTER_MS || recentlyDone === 0) return undefined
+    return (Math.max(0, total - done) * elapsedMs) / recentlyDone
   }
 }
 
-/** The progress of an import on stderr, with the time left once the number of files is known. */
+/** Shows the progress of an import on stderr, with the remaining time once the total is known. */
 export class ImportProgress implements Progress {
   total: number | undefined
   readonly #line: TaskProgress
   #step = ''
   #timeLeft = new TimeLeft(performance.now())
-  #nextMs: number
+  #nextUpdateMs: number
 
   constructor(session: Session) {
     this.#line = new TaskProgress(session)
-    this.#nextMs = performance.now() + (session.environment.stderr.isTTY ? 0 : LOG_DELAY_MS)
+    this.#nextUpdateMs = performance.now() + (session.environment.stderr.isTTY ? 0 : LOG_DELAY_MS)
   }
 
   begin(step: 'listing' | 'copying' | 'comparing'): void {
@@ -61,8 +64,8 @@ export class ImportProgress implements Progress {
 
   show(done: number, sizeBytes?: number): void {
     const nowMs = performance.now()
-    if (nowMs < this.#nextMs) return
-    this.#nextMs = nowMs + INTERVAL_MS
+    if (nowMs < this.#nextUpdateMs) return
+    this.#nextUpdateMs = nowMs + INTERVAL_MS
     const { total } = this
     const leftMs = total === undefined ? undefined : this.#timeLeft.estimateMs(nowMs, done, total)
     const parts = [
@@ -73,7 +76,7 @@ export class ImportProgress implements Progress {
     this.#line.show({ message: `${this.#step}: ${parts.join(', ')}` })
   }
 
-  /** Removes the line from a terminal. */
+  /** Clears the progress line from the terminal. */
   clear(): void {
     this.#line[Symbol.dispose]()
   }

@@ -15,18 +15,15 @@ import { table } from '../../output/table.ts'
 import type { Report, Session } from '../../session/session.ts'
 import type { ImportProgress } from './progress.ts'
 
-/** The JSON document lists no more; all are on stderr. */
+/** Maximum number of missing files in the JSON output. The list on stderr is complete. */
 const LISTED_MAX = 10_000
 
-type Count = { files: number; newFiles: number; bytes: number }
+type RepositoryCounts = { files: number; newFiles: number; bytes: number }
 
-/** Files that are missing for one reason, which one command mends. */
-type Group = { files: number; readonly next: string }
+/** Files that are missing for the same reason. `next` is the fix for all of them. */
+type MissingGroup = { files: number; readonly next: string }
 
-/**
- * Counts what becomes of the files of an import, and lists those that the server does not have
- * after it.
- */
+/** Counts the outcomes of an import's files, and lists the files that were not imported. */
 export class ImportReport implements Results {
   compared: Compared | undefined
   readonly #from: string
@@ -34,8 +31,8 @@ export class ImportReport implements Results {
   readonly #session: Session
   readonly #progress: ImportProgress
   readonly #isAccepted: IsAccepted
-  readonly #counts = new Map<string, Count>()
-  readonly #groups = new Map<string, Group>()
+  readonly #counts = new Map<string, RepositoryCounts>()
+  readonly #groups = new Map<string, MissingGroup>()
   readonly #missing: { readonly file: string; readonly why: string }[] = []
   readonly #skipped = new Map<string, number>()
   readonly #warnings: string[] = []
@@ -62,11 +59,14 @@ export class ImportReport implements Results {
     return this.#files
   }
 
-  add({ place }: { readonly place: string }, taken: Exclude<Taken, { skipped: string }>): void {
+  add(
+    { place }: { readonly place: string },
+    fileResult: Exclude<Taken, { skipped: string }>,
+  ): void {
     this.#files += 1
-    if ('missing' in taken) this.#miss(place, taken)
+    if ('missing' in fileResult) this.#addMissing(place, fileResult)
     else {
-      const { repository, isNew, sizeBytes } = taken
+      const { repository, isNew, sizeBytes } = fileResult
       const count = this.#counts.get(repository) ?? { files: 0, newFiles: 0, bytes: 0 }
       count.files += 1
       if (isNew) count.newFiles += 1
@@ -81,7 +81,7 @@ export class ImportReport implements Results {
     return (this.#counts.get(repository)?.newFiles ?? 0) > 0
   }
 
-  /** The repositories that have got files. */
+  /** Returns the repositories that files were imported into. */
   repositories(): readonly string[] {
     return [...this.#counts.keys()]
   }
@@ -94,7 +94,7 @@ export class ImportReport implements Results {
     this.#skipped.set(why, (this.#skipped.get(why) ?? 0) + 1)
   }
 
-  /** `failure` is what ended it early. */
+  /** Builds the final report. `failure` is the error that stopped the import early, if any. */
   end(failure: Failure | undefined, hidden: Hidden, flags: ImportFlags): Result<Report, Failure> {
     this.#progress.clear()
     const data = {
@@ -112,16 +112,16 @@ export class ImportReport implements Results {
       unchecked: hidden.unchecked,
       comparison: this.compared,
     }
-    const counts = this.#lines(flags.dryRun ? 'to import' : 'are new')
+    const counts = this.#summaryLines(flags.dryRun ? 'to import' : 'are new')
     const more = [
-      ...comparisonOf(this.compared),
-      // A migration has these in its plan.
-      ...(flags.repositories ? [] : warningsOf(hidden, this.#command(), flags)),
+      ...comparisonLines(this.compared),
+      // A migration already shows these warnings in its plan.
+      ...(flags.repositories ? [] : hiddenArtifactWarnings(hidden, this.#command(), flags)),
     ]
     const lines = [...counts, ...more.map(plain)]
     if (failure !== undefined) {
       const message = `the import stopped early: ${failure.message}`
-      return err({ ...failure, message, lines, next: failure.next ?? REPEAT, data })
+      return err({ ...failure, message, lines, next: failure.next ?? RETRY_HINT, data })
     }
     const different = this.compared?.differentFiles ?? 0
     if (this.#missingFiles + different === 0) return ok({ data, text: lines.join('\n') })
@@ -129,17 +129,18 @@ export class ImportReport implements Results {
       this.#missingFiles > 0
         ? `${this.#missingFiles} of ${this.#files} files are missing on the server`
         : `${showCount(different, 'file differs', 'files differ')} after the copy, which can happen if builds are still deploying to the source server`
-    const next = this.#missing.length === 0 ? REPEAT : `${REPEAT}\n  ${ACCEPT}`
+    const next = this.#missing.length === 0 ? RETRY_HINT : `${RETRY_HINT}\n  ${ACCEPT_HINT}`
     return err({ kind: 'refused', message, lines, next, data })
   }
 
-  /** This import as it is typed. */
+  /** Returns the command line that repeats this import. */
   #command(): string {
     const { repository } = this.#session
-    return `aether import ${shellWord(this.#from)}${repository === undefined ? '' : ` --repository ${shellWord(repository)}`}`
+    const command = `aether import ${shellWord(this.#from)}`
+    return repository === undefined ? command : `${command} --repository ${shellWord(repository)}`
   }
 
-  #miss(place: string, { missing: why, next }: Extract<Taken, { missing: string }>): void {
+  #addMissing(place: string, { missing: why, next }: Extract<Taken, { missing: string }>): void {
     if (this.#isAccepted(place)) {
       this.#acceptedFiles += 1
       return
@@ -156,12 +157,12 @@ export class ImportReport implements Results {
     if (this.#missing.length < LISTED_MAX) this.#missing.push({ file: place, why })
   }
 
-  #lines(newText: string): string[] {
+  #summaryLines(newFilesLabel: string): string[] {
     const { kind, others = [] } = this.#source
     const rows = [...this.#counts].map(([name, { files, newFiles, bytes }]) => [
       name,
       showCount(files, 'file'),
-      `${newFiles} ${newText}`,
+      `${newFiles} ${newFilesLabel}`,
       `${megabytes(bytes)} MB`,
     ])
     const overwrite = `  To import all of them anyway: ${this.#command()} --overwrite`
@@ -169,59 +170,64 @@ export class ImportReport implements Results {
       `${showCount(files, 'file')} cannot be imported: ${why}`,
       `  ${next}`,
     ])
-    return [
+    const lines = [
       `${this.#from} contains ${kind}.`,
       ...table(rows.toSorted()).map((row) => `  ${row}`),
-      ...(others.length === 0 ? [] : [`Ignored (not repositories): ${others.join(', ')}`]),
-      ...[...this.#skipped].map(
-        ([why, files]) => `${showCount(files, 'file is', 'files are')} skipped: ${why}`,
-      ),
-      ...(LOCAL_CHANGES.some((why) => this.#skipped.has(why)) ? [overwrite] : []),
-      ...(this.#acceptedFiles === 0
-        ? []
-        : [
-            `${showCount(this.#acceptedFiles, 'file is', 'files are')} skipped because of --accept-leftovers.`,
-          ]),
-      ...groups,
-      ...this.#warnings.map((text) => `Warning: ${text}`),
-    ].map(plain)
+    ]
+    if (others.length > 0) lines.push(`Ignored (not repositories): ${others.join(', ')}`)
+    for (const [why, files] of this.#skipped) {
+      lines.push(`${showCount(files, 'file is', 'files are')} skipped: ${why}`)
+    }
+    if (LOCAL_CHANGES.some((why) => this.#skipped.has(why))) lines.push(overwrite)
+    if (this.#acceptedFiles > 0) {
+      lines.push(
+        `${showCount(this.#acceptedFiles, 'file is', 'files are')} skipped because of --accept-leftovers.`,
+      )
+    }
+    const warnings = this.#warnings.map((text) => `Warning: ${text}`)
+    return [...lines, ...groups, ...warnings].map(plain)
   }
 }
 
-/** As many names as one reads; the JSON document has all. */
+/** Maximum number of names in a printed list. The JSON output has the full list. */
 const NAMES_MAX = 10
 
-function some(names: readonly string[], count = names.length): readonly string[] {
+function truncatedList(names: readonly string[], count = names.length): readonly string[] {
   return [
     ...names.slice(0, NAMES_MAX).map((name) => `  ${name}`),
     ...(count > NAMES_MAX ? [`  and ${count - NAMES_MAX} more`] : []),
   ]
 }
 
-function comparisonOf(compared: Compared | undefined): readonly string[] {
+function comparisonLines(compared: Compared | undefined): readonly string[] {
   if (compared === undefined) return []
   const { files, differentFiles, different, excusedFiles, extraFiles, extra } = compared
-  const but =
+  const exceptions =
     excusedFiles === 0
       ? ''
       : `, except ${excusedFiles} that were skipped or listed in --accept-leftovers`
-  const outcome = differentFiles === 0 ? `all are present${but}.` : `${differentFiles} differ.`
-  const onlyHere = `Warning: ${showCount(extraFiles, 'file exists', 'files exist')} only on this server, and may have been deleted from the source:`
+  const outcome =
+    differentFiles === 0 ? `all are present${exceptions}.` : `${differentFiles} differ.`
+  const extraFilesWarning = `Warning: ${showCount(extraFiles, 'file exists', 'files exist')} only on this server, and may have been deleted from the source:`
   return [
     `Compared the paths and checksums of ${showCount(files, 'file')}: ${outcome}`,
-    ...some(
+    ...truncatedList(
       different.map(({ file, why }) => `${file}: ${why}`),
       differentFiles,
     ),
-    ...(extraFiles === 0 ? [] : [onlyHere, ...some(extra, extraFiles)]),
+    ...(extraFiles === 0 ? [] : [extraFilesWarning, ...truncatedList(extra, extraFiles)]),
   ]
 }
 
-function warningsOf(hidden: Hidden, command: string, { asCached }: ImportFlags): readonly string[] {
+function hiddenArtifactWarnings(
+  hidden: Hidden,
+  command: string,
+  { asCached }: ImportFlags,
+): readonly string[] {
   const byUpstream = Map.groupBy(hidden.artifacts, ({ repository }) => repository)
   const lines = [...byUpstream].flatMap(([name, artifacts]) => [
     `Warning: the upstream of ${name} has these artifacts too. Importing an artifact into a hosted repository claims it, so builds cannot download its other versions from the upstream:`,
-    ...some(artifacts.map(({ artifact }) => artifact)),
+    ...truncatedList(artifacts.map(({ artifact }) => artifact)),
   ])
   if (asCached && lines.length > 0)
     lines.push(
@@ -230,26 +236,26 @@ function warningsOf(hidden: Hidden, command: string, { asCached }: ImportFlags):
     )
   const { repositories, groups } = hidden.unchecked
   if (groups.length > 0) {
-    const doubt = asCached
+    const reason = asCached
       ? `Warning: ${repositories.join(' and ')} could not be queried.`
       : 'Upstreams were not checked for the groupIds below.'
     lines.push(
-      `${doubt} Artifacts with these groupIds may also exist upstream. After the import, builds cannot download the upstream versions of an imported artifact:`,
-      ...some(groups),
+      `${reason} Artifacts with these groupIds may also exist upstream. After the import, builds cannot download the upstream versions of an imported artifact:`,
+      ...truncatedList(groups),
     )
   }
   if (lines.length === 0 || (asCached && groups.length === 0)) return lines
   return [
     ...lines,
     `To import upstream artifacts as cached files instead: ${command} --as-cached`,
-    ASKS_UPSTREAMS,
+    PRIVACY_NOTE,
   ]
 }
 
-const ASKS_UPSTREAMS =
+const PRIVACY_NOTE =
   '--as-cached sends the name of every artifact to the upstreams. To keep your own names private, first add your own groupIds to the private_groups setting.'
 
-const ACCEPT =
+const ACCEPT_HINT =
   'To skip files, copy their lines from this report into a file, and add --accept-leftovers <file>'
 
-const REPEAT = 'Fix the errors and run the command again. It resumes where it stopped.'
+const RETRY_HINT = 'Fix the errors and run the command again. It resumes where it stopped.'

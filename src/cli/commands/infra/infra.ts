@@ -18,20 +18,20 @@ import { deployService } from '../deploy/deploy.ts'
 import { askServices, changeVersion, type VersionChange } from './service-versions.ts'
 
 export type UpgradeFlags = {
-  /** How long to wait until all nodes run the version of this program, in seconds. */
+  /** Seconds to wait for all nodes to run the same version as this CLI. */
   readonly waitForNodes?: number
 }
 
-/** `aether infra list`: the services that a blueprint can require. */
+/** Implements `aether infra list`, which lists the services that a blueprint can require. */
 export async function listServices(session: Session): Outcome {
-  const answer = await callApi(session.server, api.listServices)
-  if (!answer.ok) return answer
-  const { services, installable = [] } = answer.value
+  const response = await callApi(session.server, api.listServices)
+  if (!response.ok) return response
+  const { services, installable = [] } = response.value
   const rows = services.map((service) => {
     const { name, version, newer = '' } = service
     return [name, version, stateOf(service), newer]
   })
-  const notes = services.flatMap(noteOn)
+  const notes = services.flatMap(notesOn)
   if (services.some(({ newer }) => newer !== undefined)) {
     notes.push('To run the newer versions: aether infra upgrade [name]')
   }
@@ -39,28 +39,31 @@ export async function listServices(session: Session): Outcome {
     notes.push(`${name} is also available: aether infra install ${shellWord(name)}`)
   const table = plainTable(['service', 'version', 'state', 'newer'], rows)
   const text = [table, ...(notes.length > 0 ? ['', ...notes] : [])].join('\n')
-  return ok({ data: answer.value, text })
+  return ok({ data: response.value, text })
 }
 
-/** `aether infra install caching`, or your own jar, which is stored in the repository `infra`. */
+/**
+ * Implements `aether infra install`. Installs a bundled service by name, or stores a custom service
+ * jar in the repository `infra`.
+ */
 export async function install(nameOrJar: string, session: Session): Outcome {
   if (nameOrJar.endsWith('.jar')) return installJar(nameOrJar, session)
   if (session.repository !== undefined) {
     warn(session, '--repository has no effect on a service that comes with Aether')
   }
-  const answer = await callApi(session.server, api.installService, { body: { name: nameOrJar } })
-  if (!answer.ok) return answer
-  const { name, version, newer } = answer.value
+  const response = await callApi(session.server, api.installService, { body: { name: nameOrJar } })
+  if (!response.ok) return response
+  const { name, version, newer } = response.value
   const text =
     newer === undefined
       ? `${name} ${version} is installed. Blueprints can list it in "requires".`
       : `${name} ${newer} is installed, but ${version} is still running. To upgrade: aether infra upgrade ${shellWord(name)}`
-  return ok({ data: answer.value, text })
+  return ok({ data: response.value, text })
 }
 
 /**
- * `aether infra upgrade [name] [version]`: has nodes take the newest version, or the given one, one
- * after the other.
+ * Implements `aether infra upgrade`. Upgrades services to the given or newest version, one node at
+ * a time.
  */
 export async function upgrade(
   name: string | undefined,
@@ -69,15 +72,14 @@ export async function upgrade(
   session: Session,
 ): Outcome {
   if (waitForNodes !== undefined) {
-    const upgraded = await new RollingRestart(session, { timeout: waitForNodes }).untilAllRun(
-      VERSION,
-    )
+    const rollout = new RollingRestart(session, { timeout: waitForNodes })
+    const upgraded = await rollout.untilAllRun(VERSION)
     if (!upgraded.ok) return upgraded
   }
   const services = await askServices(session)
   if (!services.ok) return services
-  const named = services.value.filter((service) => name === undefined || service.name === name)
-  if (named.length === 0) {
+  const selected = services.value.filter((service) => name === undefined || service.name === name)
+  if (selected.length === 0) {
     const names = services.value.map((service) => service.name).join(', ')
     return err(refused(`there is no service ${name}; available services: ${names}`))
   }
@@ -86,7 +88,7 @@ export async function upgrade(
   const outdated = warnOfOutdated(status.value, session)
   const restart = new RollingRestart(session)
   const changes: VersionChange[] = []
-  for (const service of named) {
+  for (const service of selected) {
     const to = version ?? service.newer
     if (to === undefined || to === service.version) continue
     restart.say(`${service.name}: ${service.version} → ${to}`)
@@ -94,21 +96,23 @@ export async function upgrade(
     if (!changed.ok) return changed
     changes.push(changed.value)
   }
-  const inside = changes.filter(({ isInside }) => isInside)
-  if (inside.length > 0) {
-    const restarted = await restart.all(status.value, inside)
+  const inProcessChanges = changes.filter(({ isInside }) => isInside)
+  if (inProcessChanges.length > 0) {
+    const restarted = await restart.all(status.value, inProcessChanges)
     if (!restarted.ok) return restarted
   }
-  const done = changes.map(({ name, to }) => `${name} ${to} runs on all nodes`)
+  const upgradedLines = changes.map(({ name, to }) => `${name} ${to} runs on all nodes`)
   const scope = 'outdated' in outdated ? `on ${status.value.self}` : 'available'
-  const none = named.map(({ name, version }) => `${name} ${version} is the newest version ${scope}`)
+  const upToDateLines = selected.map(
+    ({ name, version }) => `${name} ${version} is the newest version ${scope}`,
+  )
   return ok({
     data: { upgraded: changes, ...outdated },
-    text: (done.length > 0 ? done : none).join('\n'),
+    text: (upgradedLines.length > 0 ? upgradedLines : upToDateLines).join('\n'),
   })
 }
 
-/** The manifest of a slice names it: there need not be a POM. */
+/** Validates and deploys a service jar. Its manifest has the coordinates, so it needs no POM. */
 async function installJar(jar: string, session: Session): Outcome {
   const path = resolve(session.environment.cwd, jar)
   const slice = await readSliceJar(path)
@@ -128,7 +132,7 @@ function stateOf({ state, lifecycle, outages }: api.Service): string {
   return `ACTIVE, not on ${outages.map(({ node }) => node).join(', ')}`
 }
 
-function noteOn({ name, next, failure, outages = [] }: api.Service): string[] {
+function notesOn({ name, next, failure, outages = [] }: api.Service): string[] {
   const notes: string[] = []
   for (const { node, reason, error } of outages) {
     notes.push(describeOutage({ service: name, node, reason }))

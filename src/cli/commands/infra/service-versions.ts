@@ -6,23 +6,23 @@ import { callApi } from '../../../client/api.ts'
 import { type Failure, refused } from '../../../client/failure.ts'
 import type { Session } from '../../session/session.ts'
 
-/** A service that changes its version. */
+/** A version change of one service. */
 export type VersionChange = {
   readonly name: string
   readonly from: string
   readonly to: string
-  /** Each node takes it when it restarts. */
+  /** True if the service runs inside the node process, so the change needs a node restart. */
   readonly isInside: boolean
 }
 
 export async function askServices(session: Session): Promise<Result<readonly Service[], Failure>> {
-  const answer = await callApi(session.server, listServices)
-  return answer.ok ? ok(answer.value.services) : answer
+  const response = await callApi(session.server, listServices)
+  return response.ok ? ok(response.value.services) : response
 }
 
 /**
- * Has the cluster take the version `to` of a service. Resolves when its processes run it, or when
- * nodes may restart into it.
+ * Requests version `to` of a service. Waits until all of its processes run that version. For a
+ * service inside the node, waits only until the nodes can be restarted.
  */
 export async function changeVersion(
   { name, version: from, isInside }: Service,
@@ -39,7 +39,8 @@ export async function changeVersion(
     if (!found.ok) return found
     const { next } = found.value
     if (isInside || next === undefined) return ok(change)
-    if (performance.now() - startMs > (next.nodes.length + 1) * NODE_TIMEOUT_MS) {
+    const timeoutMs = (next.nodes.length + 1) * NODE_TIMEOUT_MS
+    if (performance.now() - startMs > timeoutMs) {
       const done = next.nodes.join(', ') || 'none'
       const message = `timed out waiting for ${name} ${to}; upgraded so far: ${done}`
       return err(
@@ -53,7 +54,10 @@ export async function changeVersion(
   }
 }
 
-/** Refused when the change has stopped, with the reason and what to do. */
+/**
+ * Returns the current state of the service being changed. Fails with the cause and a fix if the new
+ * version did not start.
+ */
 export async function findChange(
   { name, to, from, isInside }: VersionChange,
   session: Session,
@@ -72,5 +76,8 @@ export async function findChange(
 
 const POLL_MS = 250
 
-/** For each node: longer than the old process takes to drain and the new one to time out twice. */
+/**
+ * Timeout per node. It exceeds the old process's drain time plus two start timeouts of the new
+ * process.
+ */
 const NODE_TIMEOUT_MS = 3 * 60_000

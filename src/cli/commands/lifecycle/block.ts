@@ -11,7 +11,7 @@ import type { Outcome, Session } from '../../session/session.ts'
 import { describeAffected } from '../contents/affected.ts'
 import { showTime } from './format.ts'
 
-/** `aether block 'g:a:[2.0,2.17.1)' --reason CVE-2021-44228` */
+/** Implements `aether block`. Without arguments, it lists the blocks. */
 export async function block(
   target: string | undefined,
   reason: string | undefined,
@@ -41,16 +41,17 @@ export async function block(
   const added = await callAdmin(session, ARTIFACT_REPO, addBlock, { target, reason })
   if (!added.ok) return added
   const blocked = plain(`Blocked ${added.value.target} in every repository.`)
-  // The block holds even if this fails, as it does on an older server or for an unknown checksum.
+  // The block stays in effect even if this lookup fails, as it does on an older server or for an
+  // unknown checksum.
   const found = await callAdmin(session, ARTIFACT_REPO, getAffected, { target: added.value.target })
-  const rest = found.ok
+  const existingCopies = found.ok
     ? `Existing copies are not removed:\n\n${describeAffected(found.value)}`
     : `Existing copies are not removed, and could not be listed: ${plain(found.error.message)}`
   const data = { ...added.value, affected: found.ok ? found.value : undefined }
-  return ok({ data, text: `${blocked} ${rest}` })
+  return ok({ data, text: `${blocked} ${existingCopies}` })
 }
 
-/** `aether block list` */
+/** Implements `aether block list`. */
 export async function blockList(session: Session): Outcome {
   const listed = await callAdmin(session, ARTIFACT_REPO, listBlocks, {})
   if (!listed.ok) return listed
@@ -59,7 +60,7 @@ export async function blockList(session: Session): Outcome {
   return ok({ data: listed.value, text: rows.length === 0 ? 'Nothing is blocked.' : table })
 }
 
-/** `aether unblock 'g:a:[2.0,2.17.1)'` */
+/** Implements `aether unblock` and `aether block remove`. */
 export async function unblock(target: string, session: Session): Outcome {
   const removed = await callAdmin(session, ARTIFACT_REPO, removeBlock, { target })
   if (!removed.ok) return removed

@@ -13,58 +13,71 @@ import type { Outcome, Session } from '../../session/session.ts'
 type CleanupRequest = {
   readonly repository: string
   readonly dryRun?: boolean | undefined
-  /** Changes of its settings, for a dry run. */
+  /** Setting changes to preview in a dry run. */
   readonly settings?: Readonly<Record<string, unknown>>
 }
 
-/** A screen or two. `--json` has a thousand. */
+/** Maximum rows per table, a screen or two. `--json` lists up to 1,000. */
 const ROWS_MAX = 50
 
 const OLDER_SERVER =
   'This preview omits the builds that the limit would delete, because the server runs an older ' +
   'version of artifact-repo. Run aether infra upgrade.'
 
-/** `aether repo cleanup snapshots`, and `aether repo set snapshots --keep-versions 5 --dry-run` */
+/** Implements `aether repo cleanup`, and the cleanup preview of `aether repo set --dry-run`. */
 export async function cleanup(request: CleanupRequest, session: Session): Outcome {
-  const done = await callAdmin(session, ARTIFACT_REPO, cleanUp, request)
-  if (!done.ok) return done
-  const { repository, dryRun, versions, files, bytes, keptVersions, listed, deletion } = done.value
-  const { needed = [], neededVersions = 0, warnings = [], surplus } = done.value
+  const response = await callAdmin(session, ARTIFACT_REPO, cleanUp, request)
+  if (!response.ok) return response
+  const { repository, dryRun, versions, files, bytes, keptVersions, listed, deletion } =
+    response.value
+  const { needed = [], neededVersions = 0, warnings = [], surplus } = response.value
   for (const warning of warnings) warn(session, warning)
   if (request.settings?.['snapshotBuildsMax'] && surplus === undefined) warn(session, OLDER_SERVER)
-  const sizes = listed.map((it) => [it.artifact, showBytes(it.bytes)])
-  const reasons = needed.map((it) => [it.artifact, it.reason])
-  const trimmed = surplus?.listed.map((it) => [it.artifact, `${it.builds}`, showBytes(it.bytes)])
+  const removedRows = listed.map((it) => [it.artifact, showBytes(it.bytes)])
+  const keptRows = needed.map((it) => [it.artifact, it.reason])
+  const oldBuildRows = surplus?.listed.map((it) => [
+    it.artifact,
+    `${it.builds}`,
+    showBytes(it.bytes),
+  ])
   const lines = [
-    ...firstRows(['version', 'size'], sizes, versions),
-    ...firstRows(['version', 'old builds', 'size'], trimmed ?? [], surplus?.versions ?? 0),
-    ...firstRows(['kept', 'reason'], reasons, neededVersions),
+    ...truncatedTable(['version', 'size'], removedRows, versions),
+    ...truncatedTable(
+      ['version', 'old builds', 'size'],
+      oldBuildRows ?? [],
+      surplus?.versions ?? 0,
+    ),
+    ...truncatedTable(['kept', 'reason'], keptRows, neededVersions),
   ]
-  const whole = `${showCount(versions, 'version')} (${showAmount({ files, bytes })})`
+  const versionSummary = `${showCount(versions, 'version')} (${showAmount({ files, bytes })})`
   const builds = surplus && `${showCount(surplus.builds, 'old build')} (${showAmount(surplus)})`
-  const taken = builds === undefined ? whole : `${whole} and ${builds}`
+  const removed = builds === undefined ? versionSummary : `${versionSummary} and ${builds}`
   const kept = surplus ? showCount(keptVersions, 'version') : keptVersions.toLocaleString('en')
   lines.push(
     dryRun
-      ? `Would move ${taken} from ${repository} to the trash, and keep ${kept}. Nothing was changed.`
-      : `Moved ${taken} from ${repository} to the trash, and kept ${kept}.`,
+      ? `Would move ${removed} from ${repository} to the trash, and keep ${kept}. Nothing was changed.`
+      : `Moved ${removed} from ${repository} to the trash, and kept ${kept}.`,
   )
   if (deletion !== undefined) {
     lines.push(
       `To undo it within ${TRASH_DAYS} days: aether trash restore --deletion ${shellWord(deletion)}`,
     )
   }
-  return ok({ data: done.value, text: lines.join('\n') })
+  return ok({ data: response.value, text: lines.join('\n') })
 }
 
 function showAmount({ files, bytes }: { readonly files: number; readonly bytes: number }): string {
   return `${showCount(files, 'file')}, ${showBytes(bytes)}`
 }
 
-function firstRows(head: string[], rows: readonly string[][], total: number): readonly string[] {
+function truncatedTable(
+  headings: string[],
+  rows: readonly string[][],
+  total: number,
+): readonly string[] {
   if (rows.length === 0) return []
   const shown = rows.slice(0, ROWS_MAX)
   const more =
     total > shown.length ? [`and ${(total - shown.length).toLocaleString('en')} more`] : []
-  return [plainTable(head, shown), ...more]
+  return [plainTable(headings, shown), ...more]
 }

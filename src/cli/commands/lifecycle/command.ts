@@ -97,10 +97,13 @@ function defineTrash(program: Command, run: Run): void {
   subcommand('purge', 'delete permanently').option('--all', 'everything in the trash')
 }
 
-/** Not aliases of `purge`, which cannot be undone: they may also mean "move to the trash". */
+/**
+ * Verbs that `aether trash` rejects. They could also mean "move to the trash", so they must not be
+ * aliases of the irreversible `purge`.
+ */
 const DELETING_VERBS: ReadonlySet<string> = new Set(['rm', 'remove', 'delete', 'empty', 'clear'])
 
-/** Keeps the default subcommand, `list`, from taking a guessed verb for its target. */
+/** Rejects a verb such as `rm`, which the default subcommand `list` would treat as its target. */
 function rejectDeletingVerb(trash: Command): void {
   const [word = ''] = trash.args
   if (DELETING_VERBS.has(word)) {

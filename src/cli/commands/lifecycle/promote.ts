@@ -16,7 +16,7 @@ export type PromoteFlags = {
   readonly dryRun?: true
 }
 
-/** `aether promote com.acme:app:1.0 --from staging --to releases` */
+/** Implements `aether promote`, which copies a release between hosted repositories. */
 export async function promoteBuild(
   artifact: string,
   flags: PromoteFlags,
@@ -38,6 +38,6 @@ export async function promoteBuild(
       `Promote each: aether promote ${shellWord(firstLeft.artifact)} --from ${shellWord(from)} --to ${shellWord(to)}`,
     )
   }
-  const head = `${dryRun ? 'Would promote' : 'Promoted'} from ${from} to ${to}:`
-  return ok({ data: promoted.value, text: [head, ...lines].map(plain).join('\n') })
+  const heading = `${dryRun ? 'Would promote' : 'Promoted'} from ${from} to ${to}:`
+  return ok({ data: promoted.value, text: [heading, ...lines].map(plain).join('\n') })
 }

@@ -26,15 +26,15 @@ export type TrashFlags = {
 
 export type DeleteFlags = { readonly purge?: true; readonly modules?: true; readonly dryRun?: true }
 
-/** `aether delete com.acme:app:1.0` */
+/** Implements `aether delete`. */
 export async function remove(target: string, flags: DeleteFlags, session: Session): Outcome {
   const input = { target, repository: session.repository, ...flags }
   const deleted = await callAdmin(session, ARTIFACT_REPO, deleteArtifacts, input)
   if (!deleted.ok) return deleted
   const { repository, artifacts, remainingParent, purgedFiles, deletion, preview } = deleted.value
-  const what = artifacts === undefined ? target : showCount(artifacts.length, 'artifact')
+  const subject = artifacts === undefined ? target : showCount(artifacts.length, 'artifact')
   const lines = [
-    `${flags.dryRun ? 'Would delete' : 'Deleted'} ${what} from ${repository}: ${showAmount(deleted.value)}.`,
+    `${flags.dryRun ? 'Would delete' : 'Deleted'} ${subject} from ${repository}: ${showAmount(deleted.value)}.`,
     ...(preview?.listed ?? artifacts ?? []).map((artifact) => `  ${artifact}`),
   ]
   if (preview !== undefined && preview.total > preview.listed.length) {
@@ -61,7 +61,7 @@ export async function remove(target: string, flags: DeleteFlags, session: Sessio
   return ok({ data: deleted.value, text: lines.map(plain).join('\n') })
 }
 
-/** `aether trash` */
+/** Implements `aether trash list`. */
 export async function list(
   target: string | undefined,
   flags: TrashFlags,
@@ -73,8 +73,11 @@ export async function list(
   const { items, total } = listed.value
   if (items.length === 0) {
     await warnUnlessHosted(session)
-    const isAll = Object.values(input).every((value) => value === undefined)
-    return ok({ data: listed.value, text: `The trash ${isAll ? 'is empty' : 'has no such item'}.` })
+    const isUnfiltered = Object.values(input).every((value) => value === undefined)
+    return ok({
+      data: listed.value,
+      text: `The trash ${isUnfiltered ? 'is empty' : 'has no such item'}.`,
+    })
   }
   const rows = items.map((item) => [
     item.name,
@@ -90,13 +93,13 @@ export async function list(
   return ok({ data: listed.value, text: `${table}\n${summary}` })
 }
 
-/** `aether trash restore com.acme:app:1.0` */
+/** Implements `aether trash restore`. Exits with 1 if an item could not be restored. */
 export async function restore(
   target: string | undefined,
   { deletion }: TrashFlags,
   session: Session,
 ): Outcome {
-  if ((target ?? deletion) === undefined) {
+  if (target === undefined && deletion === undefined) {
     return err(
       badUsage(
         'specify what to restore: an item in the trash, or --deletion <id>',
@@ -119,13 +122,16 @@ export async function restore(
   return ok({ data: restored.value, text, exitCode: skippedItems > 0 ? 1 : 0 })
 }
 
-/** `aether trash purge com.acme:app:1.0`, or `--all` */
+/** Implements `aether trash purge`. */
 export async function purge(
   target: string | undefined,
   flags: TrashFlags,
   session: Session,
 ): Outcome {
-  if (((target ?? flags.deletion) === undefined) !== (flags.all === true)) {
+  const selectsSome = target !== undefined || flags.deletion !== undefined
+  const selectsAll = flags.all === true
+  // Exactly one kind of selection is required.
+  if (selectsSome === selectsAll) {
     return err(
       badUsage(
         'specify what to purge. To purge some items, give a target or --deletion. To purge everything, give only --all',

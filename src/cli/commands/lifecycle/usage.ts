@@ -9,10 +9,10 @@ import { showTime } from './format.ts'
 
 type User = { readonly name: string; readonly lastUsedMs: number }
 
-/** The users shown in one row of the table of versions. */
+/** Maximum number of users in one row of the version table. */
 const USERS_MAX = 3
 
-/** `aether usage com.acme:app:1.0` */
+/** Implements `aether usage`. */
 export async function usage(artifact: string | undefined, session: Session): Outcome {
   const found = await callAdmin(session, ARTIFACT_REPO, getUsage, {
     artifact,
@@ -37,17 +37,20 @@ export async function usage(artifact: string | undefined, session: Session): Out
     showTime(entry.lastUsedMs),
     namesOf(entry.users ?? []),
   ])
-  // Repositories have neither a version nor users, and those of one version get a table below.
+  // Per-repository totals have no version or users. The users of a single version get a separate
+  // table below.
+  const showsVersion = Boolean(artifact)
+  const showsUsers = showsVersion && !isOneVersion
   const columns = (row: readonly string[]) =>
-    row.slice(artifact ? 0 : 1, artifact && !isOneVersion ? undefined : -1)
-  const blocks = [plainTable(columns(headings), rows.map(columns))]
+    row.slice(showsVersion ? 0 : 1, showsUsers ? undefined : -1)
+  const tables = [plainTable(columns(headings), rows.map(columns))]
   const users = entries.flatMap(({ repository, users = [] }) =>
     users.map(({ name, lastUsedMs }) => [name, repository, showTime(lastUsedMs)]),
   )
   if (isOneVersion && users.length > 0) {
-    blocks.push(plainTable(['user', 'repository', 'last use (UTC)'], users))
+    tables.push(plainTable(['user', 'repository', 'last use (UTC)'], users))
   }
-  return ok({ data: found.value, text: `${blocks.join('\n\n')}\n\nCounted${since}.` })
+  return ok({ data: found.value, text: `${tables.join('\n\n')}\n\nCounted${since}.` })
 }
 
 function namesOf(users: readonly User[]): string {

@@ -17,15 +17,19 @@ import type { Server } from '../../../client/server.ts'
 import { askLine } from '../../input/prompt.ts'
 import type { CliEnvironment } from '../../session/session.ts'
 
-/** Time to find a password and a second factor. */
-const SIGN_IN_MS = 10 * 60_000
+/** Sign-in timeout. It leaves the user time to find a password and a second factor. */
+const SIGN_IN_TIMEOUT_MS = 10 * 60_000
 
-/** Receives the provider's answer, which is the query of the callback; empty if none comes. */
+/**
+ * A receiver for the identity provider's response. `receive` returns the callback's query string,
+ * or an empty string if no response arrives.
+ */
 type Receiver = { readonly state: string; receive(): Promise<string>; close(): void }
 
 /**
- * OpenID Connect. The server's callback sends the browser on to a port of this process, or shows
- * the answer for pasting when the browser is on another machine.
+ * Signs in with OpenID Connect. The server's callback redirects the browser to a local port of this
+ * process. If the browser is on another machine, the callback displays the response for the user to
+ * paste.
  */
 export async function signInWithBrowser(
   server: Server,
@@ -33,7 +37,7 @@ export async function signInWithBrowser(
   environment: CliEnvironment,
 ): Promise<Result<SignedIn, Failure>> {
   const isLocal = wantsBrowser && !environment.env['SSH_CONNECTION']
-  const receiver = isLocal ? await listen() : paste(environment)
+  const receiver = isLocal ? await receiveOnLoopback() : receiveByPaste(environment)
   try {
     const { state } = receiver
     const codeVerifier = randomText()
@@ -45,36 +49,36 @@ export async function signInWithBrowser(
     const { href } = new URL(started.value.url)
     environment.stderr.write(`Sign in at:\n\n  ${href}\n\n`)
     if (isLocal && environment.stderr.isTTY === true) openBrowser(href)
-    const answer = new URLSearchParams(await receiver.receive())
-    if (answer.get('state') !== state) {
+    const callbackParams = new URLSearchParams(await receiver.receive())
+    if (callbackParams.get('state') !== state) {
       return err(refused('no sign-in response was received', 'Try again: aether login'))
     }
-    const body = { callbackUrl: `${redirectUri}?${answer}`, state, codeVerifier }
+    const body = { callbackUrl: `${redirectUri}?${callbackParams}`, state, codeVerifier }
     return await callApi(server, finishSignIn, { body })
   } finally {
     receiver.close()
   }
 }
 
-function paste(environment: CliEnvironment): Receiver {
+function receiveByPaste(environment: CliEnvironment): Receiver {
   const question = 'After signing in, paste the line shown in the browser: '
   const receive = async () => (await askLine(question, environment)).trim()
   return { state: randomText(), receive, close: () => {} }
 }
 
-async function listen(): Promise<Receiver> {
+async function receiveOnLoopback(): Promise<Receiver> {
   const listener = createServer().listen(0, '127.0.0.1')
   await once(listener, 'listening')
   const state = `${(listener.address() as AddressInfo).port}.${randomText()}`
-  const { promise: answer, resolve } = Promise.withResolvers<string>()
-  const timer = setTimeout(resolve, SIGN_IN_MS, '')
+  const { promise: callbackQuery, resolve } = Promise.withResolvers<string>()
+  const timer = setTimeout(resolve, SIGN_IN_TIMEOUT_MS, '')
   listener.on('request', ({ url = '' }, response) => {
     const query = url.slice(url.indexOf('?') + 1)
-    const isAnswer = new URLSearchParams(query).get('state') === state
+    const isCallback = new URLSearchParams(query).get('state') === state
     const headers = { 'Content-Type': 'text/plain; charset=utf-8', Connection: 'close' }
-    response.writeHead(isAnswer ? 200 : 404, headers)
-    response.end(isAnswer ? 'You can close this page, and return to the terminal.\n' : '')
-    if (isAnswer) resolve(query)
+    response.writeHead(isCallback ? 200 : 404, headers)
+    response.end(isCallback ? 'You can close this page, and return to the terminal.\n' : '')
+    if (isCallback) resolve(query)
   })
   const close = () => {
     clearTimeout(timer)
@@ -82,10 +86,10 @@ async function listen(): Promise<Receiver> {
     // Browsers open connections in advance, which would keep this process alive.
     listener.closeAllConnections()
   }
-  return { state, receive: () => answer, close }
+  return { state, receive: () => callbackQuery, close }
 }
 
-/** Without a shell. If it fails, the person still has the URL. */
+/** Opens the URL without invoking a shell. Errors are ignored, since the URL is also printed. */
 function openBrowser(url: string): void {
   const commands: Partial<Record<NodeJS.Platform, string[]>> = {
     darwin: ['open'],

@@ -2,7 +2,7 @@ import { type Command, Option } from 'commander'
 import type { Outcome, Session } from '../../session/session.ts'
 import type { LoginFlags } from './login.ts'
 
-/** Adds `aether login` and `aether logout`. `run` runs commands that ask a server. */
+/** Adds `aether login` and `aether logout`. `run` executes a command and prints its result. */
 export function defineLogin(
   program: Command,
   run: (work: (session: Session) => Outcome) => Promise<void>,

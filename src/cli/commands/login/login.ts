@@ -28,24 +28,21 @@ export type LoginFlags = BuildFlags & {
   readonly user?: string
   readonly link?: string
   readonly browser: boolean
-  /** Undefined: ask, on a terminal. */
+  /** Whether to write the build settings. If undefined, a user on a terminal is prompted. */
   readonly writeSettings?: boolean
 }
 
-/** `aether login`: keeps the token of the sign-in for later commands, and never prints it. */
+/** Implements `aether login`. Saves the sign-in token for later commands, and never prints it. */
 export async function login(flags: LoginFlags, { server, environment }: Session): Outcome {
   const { env, stderr } = environment
-  const wrongId = checkId(flags.id)
-  if (wrongId !== undefined) return err(wrongId)
+  const idError = checkId(flags.id)
+  if (idError !== undefined) return err(idError)
   const link = flags.link === undefined ? undefined : parsePasswordLink(flags.link)
   if (flags.link !== undefined && link === undefined) {
     return err(badUsage('--link must be the complete link printed by aether user add'))
   }
   const url = link?.serverUrl ?? server.url
-  if (
-    flags.writeSettings === false &&
-    (flags.mirrorOf || flags.replaceMirror || flags.replacePassword)
-  ) {
+  if (flags.writeSettings === false && hasSettingsFlags(flags)) {
     return err(
       badUsage(
         '--mirror-of, --replace-mirror and --replace-password cannot be used with --no-write-settings',
@@ -77,17 +74,17 @@ export async function login(flags: LoginFlags, { server, environment }: Session)
     stderr.write('AETHER_TOKEN is set, and commands use that token instead of your sign-in.\n')
   const data = { user, groups, warning, expiresMs }
   if (!(await wantsSettings(flags, environment))) {
-    return ok({ data: { ...data, files: [] }, text: FOR_BUILDS })
+    return ok({ data: { ...data, files: [] }, text: SETUP_HINT })
   }
   const setUp = await setUpBuildTools(connect(url, token, environment), flags, environment)
   if (!setUp.ok) return err({ ...setUp.error, data })
   return ok({ data: { ...data, files: setUp.value.files }, text: setUp.value.text })
 }
 
-const FOR_BUILDS =
+const SETUP_HINT =
   'To set up your builds: aether setup maven --write (or replace maven with gradle or sbt)'
 
-/** `aether logout` */
+/** Implements `aether logout`. Revokes the saved token, and then deletes it. */
 export async function logout({ server: { url }, environment }: Session): Outcome {
   const token = keptLogin(url, environment.env)
   if (token === undefined) return ok({ data: {}, text: `You are not signed in to ${url}.` })
@@ -97,9 +94,11 @@ export async function logout({ server: { url }, environment }: Session): Outcome
   const revoked = me.ok ? await callApi(server, revokeOwnToken, { params }) : me
   if (!revoked.ok) {
     if (revoked.error.statusCode !== 401) return revoked
-    // The token may only be suspended. A server without this route suspends none.
-    const ended = await callApi(connect(url, undefined, environment), signOut, { body: { token } })
-    if (!ended.ok && (ended.error.statusCode ?? 500) >= 500) return ended
+    // A 401 may mean that the token is only suspended, so revoke it through the sign-out route.
+    // Client errors are ignored, because a server without that route never suspends tokens.
+    const anonymous = connect(url, undefined, environment)
+    const signedOut = await callApi(anonymous, signOut, { body: { token } })
+    if (!signedOut.ok && (signedOut.error.statusCode ?? 500) >= 500) return signedOut
   }
   keepLogin(url, undefined, environment.env)
   return ok({ data: {}, text: `Signed out of ${url}.` })
@@ -114,16 +113,16 @@ async function signIn(
   { user, browser }: LoginFlags,
   environment: CliEnvironment,
 ): Promise<Result<SignedIn, Failure>> {
-  const asked = await callApi(server, signInMethod)
-  if (!asked.ok) return asked
-  const { method, hasLocalUsers } = asked.value
-  const isLocal = hasLocalUsers && (method === 'none' || user !== undefined)
-  if (method === 'ldap' || isLocal) return askForPassword(server, user, environment)
+  const response = await callApi(server, signInMethod)
+  if (!response.ok) return response
+  const { method, hasLocalUsers } = response.value
+  const isLocalUser = hasLocalUsers && (method === 'none' || user !== undefined)
+  if (method === 'ldap' || isLocalUser) return promptAndSignIn(server, user, environment)
   if (method === 'oidc') return signInWithBrowser(server, browser, environment)
-  return err(refused(`${server.url} has no identity provider, and no local users`, NO_ACCOUNT))
+  return err(refused(`${server.url} has no identity provider, and no local users`, NO_ACCOUNT_HINT))
 }
 
-const NO_ACCOUNT = 'Use a token, or have an administrator add you: aether user add <name>'
+const NO_ACCOUNT_HINT = 'Use a token, or have an administrator add you: aether user add <name>'
 
 async function signInByLink(
   server: Server,
@@ -131,9 +130,9 @@ async function signInByLink(
   environment: CliEnvironment,
 ): Promise<Result<SignedIn, Failure>> {
   warnWithoutTls(server, environment)
-  const asked = await askNewPassword(environment)
-  if (!asked.ok) return asked
-  const [password = ''] = asked.value
+  const entered = await askNewPassword(environment)
+  if (!entered.ok) return entered
+  const [password = ''] = entered.value
   return callApi(server, setPassword, { body: { username, code, password } })
 }
 
@@ -142,7 +141,7 @@ function warnWithoutTls({ url }: Server, { stderr }: CliEnvironment): void {
   if (warning !== undefined) stderr.write(`aether: ${warning}\n`)
 }
 
-async function askForPassword(
+async function promptAndSignIn(
   server: Server,
   user: string | undefined,
   environment: CliEnvironment,
@@ -157,9 +156,13 @@ async function askForPassword(
   return callApi(server, signInWithPassword, { body: { username, password } })
 }
 
+function hasSettingsFlags({ mirrorOf, replaceMirror, replacePassword }: LoginFlags): boolean {
+  return Boolean(mirrorOf || replaceMirror || replacePassword)
+}
+
 async function wantsSettings(flags: LoginFlags, environment: CliEnvironment): Promise<boolean> {
   if (flags.writeSettings !== undefined) return flags.writeSettings
-  if (flags.mirrorOf || flags.replaceMirror || flags.replacePassword) return true
+  if (hasSettingsFlags(flags)) return true
   const files = buildFilesOf(environment.env).join(' and ')
   const question = `Save a build token in ${files} under the repository ID "${flags.id}"?`
   return askYesNo(question, environment)

@@ -27,7 +27,7 @@ export type TailFlags = KindFlag & { readonly count: number; readonly follow?: t
 export type SendFlags = KindFlag & { readonly key?: string }
 export type SubscriptionFlags = KindFlag & { readonly subscription?: string }
 
-/** `aether messaging list` */
+/** Implements `aether messaging list`. */
 export async function list(session: Session): Outcome {
   const listed = await callAdmin(session, MESSAGING, listDestinations, {})
   if (!listed.ok) return listed
@@ -43,7 +43,7 @@ export async function list(session: Session): Outcome {
   return ok({ data: listed.value, text: lines.join('\n') || 'No queues, topics or streams yet.' })
 }
 
-/** `aether messaging stats orders` */
+/** Implements `aether messaging stats`. */
 export async function stats(name: string, flags: KindFlag, session: Session): Outcome {
   const found = await callAdmin(session, MESSAGING, getDestination, { name, ...flags })
   if (!found.ok) return found
@@ -52,52 +52,58 @@ export async function stats(name: string, flags: KindFlag, session: Session): Ou
   const partitions = offsets.map(({ startOffset, endOffset, sizeBytes }, index) => {
     return [`${index}`, `${startOffset}`, `${endOffset}`, showBytes(sizeBytes)]
   })
-  const readers = consumers.map(({ name, blueprint, lag, inFlight, deadLetters }) => {
+  const consumerRows = consumers.map(({ name, blueprint, lag, inFlight, deadLetters }) => {
     return [name || '-', blueprint, ...[lag, inFlight, deadLetters].map(String)]
   })
-  const consumer = { queue: 'consumers', topic: 'subscription', stream: 'group' }[kind]
-  const parts = [
+  const consumerHeading = { queue: 'consumers', topic: 'subscription', stream: 'group' }[kind]
+  const sections = [
     `${title} has ${showCount(depth, 'message')} in ${showBytes(sizeBytes)}.`,
-    readers.length === 0
+    consumerRows.length === 0
       ? 'It has no consumers yet.'
-      : plainTable([consumer, 'blueprint', 'lag', 'in flight', 'dead letters'], readers),
+      : plainTable(
+          [consumerHeading, 'blueprint', 'lag', 'in flight', 'dead letters'],
+          consumerRows,
+        ),
   ]
   if (kind === 'stream') {
-    parts.push(plainTable(['partition', 'first offset', 'next offset', 'size'], partitions))
-    parts.push(plainTable(['setting', 'value'], Object.entries(config)))
+    sections.push(plainTable(['partition', 'first offset', 'next offset', 'size'], partitions))
+    sections.push(plainTable(['setting', 'value'], Object.entries(config)))
   }
-  return ok({ data: found.value, text: parts.join('\n\n') })
+  return ok({ data: found.value, text: sections.join('\n\n') })
 }
 
-/** `aether messaging tail orders --follow`, which with `--json` prints a line for each message. */
+/** Implements `aether messaging tail`. With `--follow --json`, prints one JSON line per message. */
 export async function tail(name: string, flags: TailFlags, session: Session): Outcome {
   const { follow, ...input } = flags
   let read = await callAdmin(session, MESSAGING, tailMessages, { name, ...input })
   if (read.ok && !follow) {
     const { messages } = read.value
-    return ok({ data: { messages }, text: messages.map(lineOf).join('\n') || 'It is empty.' })
+    return ok({
+      data: { messages },
+      text: messages.map(formatMessage).join('\n') || 'It is empty.',
+    })
   }
   while (read.ok) {
     const { messages, next: from } = read.value
-    const lines = messages.map((it) => `${session.json ? JSON.stringify(it) : lineOf(it)}\n`)
+    const lines = messages.map((it) => `${session.json ? JSON.stringify(it) : formatMessage(it)}\n`)
     await new Promise((resolve) => session.environment.stdout.write(lines.join(''), resolve))
     read = await callAdmin(session, MESSAGING, tailMessages, { name, ...input, from })
   }
   return read
 }
 
-/** `aether messaging send orders '{"id":7}'` */
+/** Implements `aether messaging send`. Reads the message from stdin if `argument` is undefined. */
 export async function send(
   name: string,
-  given: string | undefined,
+  argument: string | undefined,
   flags: SendFlags,
   session: Session,
 ): Outcome {
   const { stdin } = session.environment
-  if (given === undefined && stdin.isTTY) {
+  if (argument === undefined && stdin.isTTY) {
     return err(badUsage('the message is missing', 'Pass the message after the name, or on stdin.'))
   }
-  const value = given ?? decodeUserText(await buffer(stdin)).replace(/\r?\n$/, '')
+  const value = argument ?? decodeUserText(await buffer(stdin)).replace(/\r?\n$/, '')
   const sent = await callAdmin(session, MESSAGING, sendMessages, { name, value, ...flags })
   if (!sent.ok) return sent
   const { partition, offset } = sent.value
@@ -105,7 +111,7 @@ export async function send(
   return ok({ data: sent.value, text })
 }
 
-/** `aether messaging dead-letters jobs` */
+/** Implements `aether messaging dead-letters`. */
 export async function deadLetters(
   name: string,
   flags: SubscriptionFlags,
@@ -114,12 +120,12 @@ export async function deadLetters(
   const found = await callAdmin(session, MESSAGING, listDeadLetters, { name, ...flags })
   if (!found.ok) return found
   const lines = found.value.messages.map(({ subscription, error, ...message }) => {
-    return `${lineOf(message)}\n  ${plain(subscription ? `${subscription}: ${error}` : error)}`
+    return `${formatMessage(message)}\n  ${plain(subscription ? `${subscription}: ${error}` : error)}`
   })
   return ok({ data: found.value, text: lines.join('\n') || 'There are no dead letters.' })
 }
 
-/** `aether messaging redrive jobs` */
+/** Implements `aether messaging redrive`, which delivers dead letters again. */
 export async function redrive(name: string, flags: SubscriptionFlags, session: Session): Outcome {
   const done = await callAdmin(session, MESSAGING, redriveDeadLetters, { name, ...flags })
   if (!done.ok) return done
@@ -127,13 +133,13 @@ export async function redrive(name: string, flags: SubscriptionFlags, session: S
   return ok({ data: done.value, text })
 }
 
-/** `aether messaging delete orders` */
+/** Implements `aether messaging delete`. */
 export async function remove(name: string, flags: KindFlag, session: Session): Outcome {
   const done = await callAdmin(session, MESSAGING, deleteDestination, { name, ...flags })
   return done.ok ? ok({ data: done.value, text: `Deleted ${done.value.name}.` }) : done
 }
 
-function lineOf(message: Infer<typeof StoredMessage>): string {
+function formatMessage(message: Infer<typeof StoredMessage>): string {
   const { timestampMs, partition, offset, key, value, encoding } = message
   const fields = [
     new Date(timestampMs).toJSON() ?? `${timestampMs}`,

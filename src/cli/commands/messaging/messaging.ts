@@ -3,7 +3,7 @@ import { numberFlag } from '../../input/number-flag.ts'
 import type { Outcome, Session } from '../../session/session.ts'
 import type { KindFlag, SendFlags, SubscriptionFlags, TailFlags } from './messaging-admin.ts'
 
-/** Adds `aether messaging …`. `run` executes the commands that call a server. */
+/** Adds the `aether messaging` commands. `run` executes a command and prints its result. */
 export function defineMessaging(
   program: Command,
   run: (work: (session: Session) => Outcome) => Promise<void>,
@@ -11,7 +11,7 @@ export function defineMessaging(
   const messaging = program
     .command('messaging')
     .description('manage queues, topics and streams (administrators only)')
-  const named = (usage: string, description: string) => {
+  const destinationCommand = (usage: string, description: string) => {
     const kind = new Option(
       '--kind <kind>',
       'resource type; optional if exactly one existing resource has the name that you give',
@@ -22,40 +22,43 @@ export function defineMessaging(
   messaging
     .command('list')
     .description('list queues, topics and streams with their depth, lag and dead letters')
-    .action(() => run(async (session) => (await admin()).list(session)))
-  named('stats <name>', 'show partitions and consumers for a name such as orders or shop/orders')
+    .action(() => run(async (session) => (await loadCommands()).list(session)))
+  destinationCommand(
+    'stats <name>',
+    'show partitions and consumers for a name such as orders or shop/orders',
+  )
     .alias('show')
     .action((name: string, flags: KindFlag) =>
-      run(async (session) => (await admin()).stats(name, flags, session)),
+      run(async (session) => (await loadCommands()).stats(name, flags, session)),
     )
-  named('tail <name>', 'print the last messages, without consuming them')
+  destinationCommand('tail <name>', 'print the last messages, without consuming them')
     .option('-n, --count <number>', 'number of messages', numberFlag(0, 1_000), 10)
     .option('-f, --follow', 'stream new messages until Ctrl-C')
     .action((name: string, flags: TailFlags) =>
-      run(async (session) => (await admin()).tail(name, flags, session)),
+      run(async (session) => (await loadCommands()).tail(name, flags, session)),
     )
-  named('send <name> [value]', 'send a message; reads stdin if no value is given')
+  destinationCommand('send <name> [value]', 'send a message; reads stdin if no value is given')
     .option('--key <key>', 'messages with the same key go to the same partition')
     .action((name: string, value: string | undefined, flags: SendFlags) =>
-      run(async (session) => (await admin()).send(name, value, flags, session)),
+      run(async (session) => (await loadCommands()).send(name, value, flags, session)),
     )
-  named('dead-letters <name>', 'print the oldest dead letters with their errors')
+  destinationCommand('dead-letters <name>', 'print the oldest dead letters with their errors')
     .option('--subscription <name>', 'only the dead letters of this topic subscription')
     .action((name: string, flags: SubscriptionFlags) =>
-      run(async (session) => (await admin()).deadLetters(name, flags, session)),
+      run(async (session) => (await loadCommands()).deadLetters(name, flags, session)),
     )
-  named('redrive <name>', 'deliver the dead letters again')
+  destinationCommand('redrive <name>', 'deliver the dead letters again')
     .option('--subscription <name>', 'only the dead letters of this topic subscription')
     .action((name: string, flags: SubscriptionFlags) =>
-      run(async (session) => (await admin()).redrive(name, flags, session)),
+      run(async (session) => (await loadCommands()).redrive(name, flags, session)),
     )
-  named('delete <name>', 'delete a queue, topic or stream with all its messages')
+  destinationCommand('delete <name>', 'delete a queue, topic or stream with all its messages')
     .alias('remove')
     .action((name: string, flags: KindFlag) =>
-      run(async (session) => (await admin()).remove(name, flags, session)),
+      run(async (session) => (await loadCommands()).remove(name, flags, session)),
     )
 }
 
-function admin(): Promise<typeof import('./messaging-admin.ts')> {
+function loadCommands(): Promise<typeof import('./messaging-admin.ts')> {
   return import('./messaging-admin.ts')
 }

@@ -3,7 +3,7 @@ import { collectFiles } from '../../input/wildcards.ts'
 import type { Outcome, Session } from '../../session/session.ts'
 import type { MigrateFlags } from './migrate.ts'
 
-/** Adds `aether migrate`. `run` runs commands that ask a server. */
+/** Adds `aether migrate`. `run` executes a command and prints its result. */
 export function defineMigrate(
   program: Command,
   run: (work: (session: Session) => Outcome) => Promise<void>,

@@ -26,7 +26,10 @@ import { warn } from '../../output/warn.ts'
 import type { Session } from '../../session/session.ts'
 import { showChanges } from '../config/show-plan.ts'
 
-/** What has become of changes that need a confirmation. */
+/**
+ * The outcome of changes that need confirmation: there are none, they were applied (`set`), or the
+ * user has not confirmed them (`waiting`).
+ */
 export type Confirmation = 'none' | 'set' | 'waiting'
 
 const TEXTS = {
@@ -46,25 +49,28 @@ const TEXTS = {
   },
 } as const satisfies Record<Confirmable, object>
 
-const NO_RECORD =
+const NO_RECORD_WARNING =
   'This server is too old to track migrations, so each run reapplies the whole source configuration. Users are not migrated.'
 
 const NO_USERS: UserPlan = { changes: [], lines: [], remarks: [], record: new Map() }
 
-/** In the record, before the name of a user. */
-const USER_KEY = 'users '
+/** Prefix of user keys in the migration record. */
+const USER_KEY_PREFIX = 'users '
 
-/** The other server. */
-type Source = { readonly url: string; readonly users: readonly MigratedUser[] | undefined }
+/** The source server of the migration. */
+type SourceServer = { readonly url: string; readonly users: readonly MigratedUser[] | undefined }
 
-type StepsParts = {
+type StepsOptions = {
   readonly url: string
   readonly input: RunInput
   readonly users: UserPlan
   readonly hasRecord: boolean
 }
 
-/** Brings a configuration to this server: first what needs no confirmation, and then the rest. */
+/**
+ * Applies a migrated configuration in steps: first the changes that need no confirmation, and then
+ * the changes that do.
+ */
 export class ConfigurationSteps {
   readonly wanted: Configuration
   readonly first: RunPlan
@@ -76,11 +82,15 @@ export class ConfigurationSteps {
   readonly #hasRecord: boolean
   #record: MigrationRecord
 
-  private constructor({ url, input, users, hasRecord }: StepsParts, session: Session) {
+  private constructor({ url, input, users, hasRecord }: StepsOptions, session: Session) {
     this.wanted = input.wanted
     this.first = planRun(input)
     this.users = users
-    this.remarks = [...this.first.remarks, ...users.remarks, ...(hasRecord ? [] : [NO_RECORD])]
+    this.remarks = [
+      ...this.first.remarks,
+      ...users.remarks,
+      ...(hasRecord ? [] : [NO_RECORD_WARNING]),
+    ]
     this.#url = url
     this.#session = session
     this.#input = input
@@ -89,7 +99,7 @@ export class ConfigurationSteps {
   }
 
   static async open(
-    { url, users }: Source,
+    { url, users }: SourceServer,
     wanted: Configuration,
     session: Session,
   ): Promise<Result<ConfigurationSteps, Failure>> {
@@ -100,11 +110,13 @@ export class ConfigurationSteps {
     const variables = session.environment.env
     const input = { wanted, state: state.value, record: record.value ?? new Map(), variables }
     const hasRecord = record.value !== undefined
-    const earlier = [...input.record]
-      .filter(([key]) => key.startsWith(USER_KEY))
-      .map(([key, groups]) => [key.slice(USER_KEY.length), groups] as const)
+    const recordedUsers = [...input.record]
+      .filter(([key]) => key.startsWith(USER_KEY_PREFIX))
+      .map(([key, groups]) => [key.slice(USER_KEY_PREFIX.length), groups] as const)
     const planned =
-      users && hasRecord ? await planUsers(users, new Map(earlier), session.server) : ok(NO_USERS)
+      users && hasRecord
+        ? await planUsers(users, new Map(recordedUsers), session.server)
+        : ok(NO_USERS)
     if (!planned.ok) return planned
     return ok(new ConfigurationSteps({ url, input, users: planned.value, hasRecord }, session))
   }
@@ -116,18 +128,26 @@ export class ConfigurationSteps {
     })
   }
 
-  /** The links at which new users set their passwords go to `linksPath`. */
+  /**
+   * Applies the changes that need no confirmation, and migrates the users. Writes the password
+   * setup links of new users to `linksPath`.
+   */
   async applyFirst(linksPath: string): Promise<Result<void, Failure>> {
     const applied = await this.#apply(this.first)
     if (!applied.ok) return applied
-    const brought = await bringUsers(this.users, linksPath, this.#session)
-    if (!brought.ok) return brought
-    say(this.#session, brought.value)
-    const users = [...this.users.record].map(([name, groups]) => [USER_KEY + name, groups] as const)
-    return this.#remember(new Map([...this.#record, ...users]))
+    const migrated = await bringUsers(this.users, linksPath, this.#session)
+    if (!migrated.ok) return migrated
+    say(this.#session, migrated.value)
+    const users = [...this.users.record].map(
+      ([name, groups]) => [USER_KEY_PREFIX + name, groups] as const,
+    )
+    return this.#saveRecord(new Map([...this.#record, ...users]))
   }
 
-  /** Shows the changes, with what clean-up rules would take, and makes them if somebody agrees. */
+  /**
+   * Shows the changes of one kind, including what cleanup rules would delete, and applies them if
+   * the user confirms.
+   */
   async confirm(kind: Confirmable): Promise<Result<Confirmation, Failure>> {
     const session = this.#session
     const state = await readServerState(session.server)
@@ -138,7 +158,7 @@ export class ConfigurationSteps {
     if (!shown.ok) return shown
     say(session, ['', ...linesOf(shown.value)])
     if (!(await askYesNo(TEXTS[kind].question, session.environment))) {
-      const commands = kind === 'cleanup' ? plan.changes.flatMap(commandOf) : []
+      const commands = kind === 'cleanup' ? plan.changes.flatMap(cleanupCommandOf) : []
       say(session, [TEXTS[kind].waiting, ...commands.map((command) => `  Or: ${command}`)])
       return ok('waiting')
     }
@@ -152,7 +172,7 @@ export class ConfigurationSteps {
     const session = this.#session
     const applied = await applyChanges(changes, session, (text) => warn(session, text))
     if (!applied.ok) return applied
-    // The users come after the grants, so the server has not seen their groups yet.
+    // Users are created after grants, so a warning that one of their groups is empty is premature.
     const groups = this.users.changes.flatMap((user) => user.groups)
     const isPremature = (text: string) =>
       groups.some((group) => text.startsWith(`group:${group} matches nobody`))
@@ -160,10 +180,10 @@ export class ConfigurationSteps {
       if (!isPremature(warning)) warn(session, warning)
     }
     say(session, signingSecretLines(applied.value.signingSecrets))
-    return this.#remember(record)
+    return this.#saveRecord(record)
   }
 
-  async #remember(record: MigrationRecord): Promise<Result<void, Failure>> {
+  async #saveRecord(record: MigrationRecord): Promise<Result<void, Failure>> {
     const before = this.#record
     this.#record = record
     if (!this.#hasRecord) return ok(undefined)
@@ -171,8 +191,11 @@ export class ConfigurationSteps {
   }
 }
 
-/** The command that sets these clean-up rules, unless one is to be removed. */
-function commandOf({ name, calls: [call] }: Change): readonly string[] {
+/**
+ * Returns the `aether repo set` command for a change of cleanup rules. Returns an empty list for
+ * any other change, and for a change that removes a rule.
+ */
+function cleanupCommandOf({ name, calls: [call] }: Change): readonly string[] {
   const settings = call?.kind === 'set-cleanup' ? Object.entries(call.settings) : []
   if (settings.length === 0 || settings.some(([, value]) => value === null)) return []
   const quotedFlags = settings.map(([key, value]) =>
@@ -181,7 +204,7 @@ function commandOf({ name, calls: [call] }: Change): readonly string[] {
   return [`aether repo set ${shellWord(name)} ${quotedFlags.join(' ')}`]
 }
 
-/** With `--json`, stdout is for the document. */
+/** Prints lines to stdout, or to stderr with `--json`, which reserves stdout for the result. */
 export function say({ json, environment }: Session, lines: readonly string[]): void {
   const stream = json ? environment.stderr : environment.stdout
   stream.write(lines.map((line) => `${line}\n`).join(''))

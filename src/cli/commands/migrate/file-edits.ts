@@ -14,7 +14,10 @@ import { planFile } from '../config/config.ts'
 
 type Translated = Pick<Configuration, 'repositories' | 'grants'>
 
-/** What the other server has now, with the edits of the file laid over it. */
+/**
+ * Returns the source server's current configuration, merged with the user's edits to the file at
+ * `path`. The edits are found by comparing the file with its saved original.
+ */
 export async function withEdits(
   translation: Translation,
   path: string,
@@ -24,11 +27,12 @@ export async function withEdits(
   if (!plan.ok) return plan
   const { file, state } = plan.value
   const original = await readOriginal(resolve(session.environment.cwd, originalOf(path)))
-  // Without its original, all that a file has or lacks is an edit.
+  // Without the original, every difference counts as an edit, so the file is used as it is.
   if (original === undefined) return ok(file)
   const merged = new Map<string, RepositoryEntry>(file.repositories)
   for (const [name, theirs] of translation.repositories) {
-    const [base, ours] = [original.repositories.get(name), file.repositories.get(name)]
+    const base = original.repositories.get(name)
+    const ours = file.repositories.get(name)
     const entry = repositoryEntry(theirs)
     if (base === undefined && ours === undefined) merged.set(name, entry)
     if (base && ours) merged.set(name, mergeEntry(base, entry, ours).entry)
@@ -37,9 +41,10 @@ export async function withEdits(
     if (!translation.repositories.has(name)) merged.delete(name)
   }
   const repositories = withExistingMembers(merged, state.repositories)
+  const isNewGrant = (key: string) => !original.grants.has(key)
   const grants = [
-    ...[...file.grants].filter(([key]) => translation.grants.has(key) || !original.grants.has(key)),
-    ...[...translation.grants].filter(([key]) => !original.grants.has(key)),
+    ...[...file.grants].filter(([key]) => translation.grants.has(key) || isNewGrant(key)),
+    ...[...translation.grants].filter(([key]) => isNewGrant(key)),
   ]
   const { blocks, trust, webhooks } = file
   return ok({ repositories, grants: new Map(grants), blocks, trust, webhooks })

@@ -1,4 +1,7 @@
-/** `aether migrate`: plan, ask, configure, copy and compare; only then the clean-up rules. */
+/**
+ * `aether migrate`. It plans the migration, prompts for confirmation, applies the configuration,
+ * copies the files and compares both servers. Cleanup rules are set last.
+ */
 
 import { writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -55,72 +58,79 @@ export type MigrateFlags = {
 type Translated = { readonly product: Product; readonly translation: Translation }
 
 export async function migrate(url: string, flags: MigrateFlags, session: Session): Outcome {
-  const other = await OtherServer.open(url, flags.user, session.environment, (question) =>
+  const sourceServer = await OtherServer.open(url, flags.user, session.environment, (question) =>
     askLine(question, session.environment, { isSecret: true }),
   )
   if (flags.replay !== undefined) {
     // A replay also works after Nexus has been shut down.
-    return replay(flags.replay, other.ok ? await listOtherFormats(other.value) : [], session)
+    const otherFormats = sourceServer.ok ? await listOtherFormats(sourceServer.value) : []
+    return replay(flags.replay, otherFormats, session)
   }
-  if (!other.ok) return other
-  const translated = await translate(other.value, session)
+  if (!sourceServer.ok) return sourceServer
+  const translated = await translate(sourceServer.value, session)
   if (!translated.ok) return translated
-  // A repository of another server has no meaning for `--repository`.
-  const own = { ...session, repository: undefined, repositories: [] }
-  using migration = new Migration(other.value, translated.value, flags, own)
+  // Ignore `--repository`: a migration covers all repositories of the source server.
+  const targetSession = { ...session, repository: undefined, repositories: [] }
+  using migration = new Migration(sourceServer.value, translated.value, flags, targetSession)
   return await migration.run()
 }
 
 async function translate(
-  other: OtherServer,
+  sourceServer: OtherServer,
   session: Session,
 ): Promise<Result<Translated, Failure>> {
   const target = await readServerState(session.server)
   if (!target.ok) return target
-  // Only Nexus answers this with nothing. Other servers have a page for any path.
-  const status = await other.get('service/rest/v1/status')
+  // Only Nexus returns an empty 200 for this path. Other servers may return a page for any path.
+  const status = await sourceServer.get('service/rest/v1/status')
   if (!status.ok) return status
   if (status.value.status !== 200 || status.value.body.length > 0) {
-    return translateCatalog(other, target.value)
+    return translateCatalog(sourceServer, target.value)
   }
-  const nexus = await readNexus(other)
+  const nexus = await readNexus(sourceServer)
   if (!nexus.ok) return nexus
-  const translation = translateNexus(nexus.value, target.value, other.user)
+  const translation = translateNexus(nexus.value, target.value, sourceServer.user)
   if (!translation.ok) return translation
   if (translation.value.repositories.size > 0) {
     return ok({ product: 'Nexus', translation: translation.value })
   }
-  return err(refused(`${other.url} has no online Maven repositories`))
+  return err(refused(`${sourceServer.url} has no online Maven repositories`))
 }
 
-/** What is known of both servers before anything is changed. */
+/** The state of both servers before the migration changes anything. */
 type Survey = {
   readonly steps: ConfigurationSteps
   readonly translation: Translation
   readonly source: Source
-  /** The names here of the repositories that are copied, by their names there. */
+  /** The repositories to copy, as a map from source name to target name. */
   readonly copied: ReadonlyMap<string, string>
   readonly inventory: Inventory
   readonly endpoints: readonly Endpoint[]
-  /** The requests that listing the files has taken. */
+  /** Number of requests that it took to list the source's files. */
   readonly listings: number
+  /** One line of output for each configuration file. */
   readonly written: readonly string[]
 }
 
 class Migration implements Disposable {
-  readonly #other: OtherServer
+  readonly #sourceServer: OtherServer
   readonly #translated: Translated
   readonly #flags: MigrateFlags
   readonly #session: Session
   readonly #path: string
   #source: Source | undefined
 
-  constructor(other: OtherServer, translated: Translated, flags: MigrateFlags, session: Session) {
-    this.#other = other
+  constructor(
+    sourceServer: OtherServer,
+    translated: Translated,
+    flags: MigrateFlags,
+    session: Session,
+  ) {
+    this.#sourceServer = sourceServer
     this.#translated = translated
     this.#flags = flags
     this.#session = session
-    this.#path = flags.file ?? `${new URL(other.url).hostname.replace(/[^\w.-]/g, '')}.toml`
+    this.#path = flags.file ?? `${new URL(sourceServer.url).hostname.replace(/[^\w.-]/g, '')}.toml`
   }
 
   [Symbol.dispose](): void {
@@ -136,7 +146,8 @@ class Migration implements Disposable {
     if (!shown.ok) return shown
     const planned = { file: this.#path, ...shown.value }
     if (this.#flags.dryRun) return ok({ data: planned, text: 'Nothing was changed.' })
-    const question = `Make ${showCount(steps.first.changes.length + steps.users.changes.length, 'change')} and copy the files?`
+    const changeCount = steps.first.changes.length + steps.users.changes.length
+    const question = `Make ${showCount(changeCount, 'change')} and copy the files?`
     if (!this.#flags.yes && !(await askYesNo(question, session.environment))) {
       const next =
         'Edit the file if needed, then run the command again. --yes skips the confirmation.'
@@ -149,12 +160,15 @@ class Migration implements Disposable {
     const copied = await this.#copy(survey.value)
     const copy = copied.ok ? copied.value.data : copied.error.data
     const data = { ...planned, restrictions: restrictions.value, copy }
-    if (copied.ok) say(session, [copied.value.text])
-    // Leftovers do not keep the rest from being compared.
-    else if (Object(copy).comparison === undefined) return err({ ...copied.error, data })
-    const answers = await this.#compareAnswers(survey.value)
-    if (!answers.ok) return answers
-    if (!copied.ok) return err({ ...copied.error, data: { ...data, ...answers.value } })
+    if (copied.ok) {
+      say(session, [copied.value.text])
+    } else if (Object(copy).comparison === undefined) {
+      // The copy stopped early. A copy that finished with leftovers is still compared below.
+      return err({ ...copied.error, data })
+    }
+    const compared = await this.#compareResponses(survey.value)
+    if (!compared.ok) return compared
+    if (!copied.ok) return err({ ...copied.error, data: { ...data, ...compared.value } })
     const cleanup = await steps.confirm('cleanup')
     if (!cleanup.ok) return cleanup
     const text = [
@@ -162,30 +176,30 @@ class Migration implements Disposable {
       'Run the command again right before you switch builds over: it copies only what is new.',
     ]
     return ok({
-      data: { ...data, ...answers.value, cleanupRules: cleanup.value },
+      data: { ...data, ...compared.value, cleanupRules: cleanup.value },
       text: text.join('\n'),
     })
   }
 
   async #survey(): Promise<Result<Survey, Failure>> {
     const session = this.#session
-    const { url, remote } = this.#other
+    const { url, remote } = this.#sourceServer
     const original = this.#translated.translation
     const before = await this.#configure(original)
     if (!before.ok) return before
     const { file, state } = before.value.steps.first
-    const isStore = (name: string) => (file.repositories.get(name)?.type ?? 'group') !== 'group'
-    const copied = new Map([...original.names].filter(([, here]) => isStore(here)))
+    const storesFiles = (name: string) => (file.repositories.get(name)?.type ?? 'group') !== 'group'
+    const copied = new Map([...original.names].filter(([, targetName]) => storesFiles(targetName)))
     const requestsBefore = remote.requests
     const source = await sourceAt(url, { remote, repositories: copied }, session)
     if (!source.ok) return source
     this.#source = source.value
-    const existing = new Map([...copied].filter(([, here]) => state.repositories.has(here)))
+    const existing = new Map([...copied].filter(([, target]) => state.repositories.has(target)))
     const inventory = await this.#takeInventory(source.value, existing)
     if (!inventory.ok) return inventory
     const translation = fittedToContent(original, inventory.value)
-    const isSame = translation.remarks.length === original.remarks.length
-    const after = isSame ? before : await this.#configure(translation)
+    const isUnchanged = translation.remarks.length === original.remarks.length
+    const after = isUnchanged ? before : await this.#configure(translation)
     if (!after.ok) return after
     return ok({
       ...after.value,
@@ -198,7 +212,7 @@ class Migration implements Disposable {
     })
   }
 
-  /** Writes the files, and plans from them. */
+  /** Writes the configuration files, and builds the plan from them and the user's edits. */
   async #configure(
     translation: Translation,
   ): Promise<Result<Pick<Survey, 'steps' | 'written'>, Failure>> {
@@ -206,7 +220,7 @@ class Migration implements Disposable {
     if (!written.ok) return written
     const wanted = await withEdits(translation, this.#path, this.#session)
     if (!wanted.ok) return wanted
-    const source = { url: this.#other.url, users: translation.users }
+    const source = { url: this.#sourceServer.url, users: translation.users }
     const steps = await ConfigurationSteps.open(source, wanted.value, this.#session)
     return steps.ok ? ok({ steps: steps.value, written: written.value }) : steps
   }
@@ -232,7 +246,10 @@ class Migration implements Disposable {
     }
   }
 
-  /** Prints the changes before the copy, those that wait, what differs, and the load. */
+  /**
+   * Prints the plan: the changes made before the copy, the changes that need confirmation, the
+   * differences from the source server, and the expected load on it.
+   */
   async #showPlan(survey: Survey): Promise<Result<object, Failure>> {
     const session = this.#session
     const { steps, written } = survey
@@ -240,7 +257,7 @@ class Migration implements Disposable {
     if (!remarks.ok) return remarks
     const shown = await showChanges(steps.first, session)
     if (!shown.ok) return shown
-    const requests = requestsToCome(survey)
+    const requests = estimateRequests(survey)
     say(session, [
       ...linesOf(shown.value),
       ...steps.users.lines,
@@ -264,12 +281,12 @@ class Migration implements Disposable {
     const { server } = this.#session
     const { steps, translation, endpoints, inventory } = survey
     const { file, state } = steps.first
-    const ofTarget = await remarksOnTarget(steps.first, server)
-    if (!ofTarget.ok) return ofTarget
-    const ofLeftovers = await this.#remarksOnLeftovers(inventory)
-    if (!ofLeftovers.ok) return ofLeftovers
+    const targetRemarks = await remarksOnTarget(steps.first, server)
+    if (!targetRemarks.ok) return targetRemarks
+    const leftoverRemarks = await this.#remarksOnLeftovers(inventory)
+    if (!leftoverRemarks.ok) return leftoverRemarks
     const uncopied = [...translation.names]
-      .filter(([, here]) => !steps.wanted.repositories.has(here))
+      .filter(([, targetName]) => !steps.wanted.repositories.has(targetName))
       .map(([name]) => `${name} is skipped, because it is not in ${this.#path}.`)
     return ok([
       ...translation.remarks,
@@ -284,8 +301,8 @@ class Migration implements Disposable {
       )),
       ...remarksOnExclusive(endpoints, file.repositories, state.repositories),
       ...(await remarksOnRealm(this.#translated.product, server)),
-      ...ofLeftovers.value,
-      ...ofTarget.value,
+      ...leftoverRemarks.value,
+      ...targetRemarks.value,
     ])
   }
 
@@ -293,47 +310,51 @@ class Migration implements Disposable {
     const accepted = await readAccepted(this.#flags.acceptLeftovers, this.#session.environment.cwd)
     if (!accepted.ok) return accepted
     const { leftovers, leftoverFiles } = inventory
-    const open = leftovers.filter(({ place }) => !accepted.value(place))
-    const count = leftoverFiles - leftovers.length + open.length
+    const unaccepted = leftovers.filter(({ place }) => !accepted.value(place))
+    const unlistedCount = leftoverFiles - leftovers.length
+    const count = unlistedCount + unaccepted.length
     if (count === 0) return ok([])
-    const lines = open.map(({ place, why }) => leftoverLine(place, why))
-    const head = `${showCount(count, 'file')} cannot be copied. Fix them on the source server, or skip them with --accept-leftovers after the copy:`
-    return ok([[head, ...someLines(lines, count)].join('\n')])
+    const lines = unaccepted.map(({ place, why }) => leftoverLine(place, why))
+    const heading = `${showCount(count, 'file')} cannot be copied. Fix them on the source server, or skip them with --accept-leftovers after the copy:`
+    return ok([[heading, ...someLines(lines, count)].join('\n')])
   }
 
   #loadLines({ inventory }: Survey, requests: number): readonly string[] {
     const { product } = this.#translated
-    const made = this.#other.remote.requests
+    const requestsSent = this.#sourceServer.remote.requests
     return [
-      `${product} has ${showCount(inventory.files, 'file')}. Planning the migration sent ${showCount(made, 'request')} to that server. Copying and comparing the files will send about ${requests} more requests.`,
-      ...(product === 'Nexus' ? [DAILY_LIMIT] : []),
+      `${product} has ${showCount(inventory.files, 'file')}. Planning the migration sent ${showCount(requestsSent, 'request')} to that server. Copying and comparing the files will send about ${requests} more requests.`,
+      ...(product === 'Nexus' ? [DAILY_LIMIT_NOTE] : []),
     ]
   }
 
-  /** Names the files that stay behind in a file, by which they can be accepted. */
+  /**
+   * Copies the files. Lists the files that could not be copied in a leftovers file, which the user
+   * can pass to `--accept-leftovers`.
+   */
   async #copy({ source, copied }: Survey): Outcome {
     const { acceptLeftovers } = this.#flags
     const flags = { repositories: copied, acceptLeftovers }
-    const done = await importSource(this.#other.url, source, flags, this.#session)
-    const missing: readonly { file: string; why: string }[] = done.ok
-      ? []
-      : (Object(done.error.data).missing ?? [])
-    if (done.ok || missing.length === 0 || acceptLeftovers !== undefined) return done
+    const imported = await importSource(this.#sourceServer.url, source, flags, this.#session)
+    if (imported.ok) return imported
+    const missing: readonly { file: string; why: string }[] =
+      Object(imported.error.data).missing ?? []
+    if (missing.length === 0 || acceptLeftovers !== undefined) return imported
     const path = besideFile(this.#path, 'leftovers.txt')
     const text = missing.map(({ file, why }) => `${leftoverLine(file, why)}\n`).join('')
     const { cwd } = this.#session.environment
     const written = await writeFile(resolve(cwd, path), text).then(ok, err)
-    if (!written.ok) return done
+    if (!written.ok) return imported
     return err({
-      ...done.error,
-      next: done.error.next?.replace(
+      ...imported.error,
+      next: imported.error.next?.replace(
         /copy their lines .*/,
         `add: --accept-leftovers ${shellWord(path)}`,
       ),
     })
   }
 
-  async #compareAnswers({ endpoints, steps }: Survey): Promise<Result<object, Failure>> {
+  async #compareResponses({ endpoints, steps }: Survey): Promise<Result<object, Failure>> {
     const session = this.#session
     const stored = await StoredFiles.open(session.server)
     if (!stored.ok) return stored
@@ -342,7 +363,7 @@ class Migration implements Disposable {
     if (!reads.ok) return reads
     const progress = new ImportProgress(session)
     progress.begin('comparing')
-    const { url, remote } = this.#other
+    const { url, remote } = this.#sourceServer
     const comparison = new AnswerComparison({
       remote,
       repositoriesUrl: this.#translated.product === 'Nexus' ? `${url}repository/` : url,
@@ -360,15 +381,18 @@ class Migration implements Disposable {
   }
 }
 
-const DAILY_LIMIT =
+const DAILY_LIMIT_NOTE =
   'The migration counts toward the daily request limit of Nexus Community. Above the limit, Nexus rejects new components. See the Usage Center in Nexus. To send fewer requests, first import a copy of the Nexus blob store: aether import <directory>'
 
-/** Without the API of Nexus, files are listed twice more, and asked for their checksums. */
-function requestsToCome({ source, copied, inventory, endpoints, listings }: Survey): number {
+/**
+ * Estimates the requests that copying and comparing will send. Without the Nexus API, the
+ * comparison lists the files twice more and requests their checksums.
+ */
+function estimateRequests({ source, copied, inventory, endpoints, listings }: Survey): number {
   const comparing = source.list ? copied.size : 2 * (listings + inventory.files)
   return inventory.downloads + comparing + requestsFor(endpoints)
 }
 
 function bulleted(remark: string): readonly string[] {
-  return remark.split('\n').map((line, at) => `${at === 0 ? '-' : ' '} ${plain(line)}`)
+  return remark.split('\n').map((line, index) => `${index === 0 ? '-' : ' '} ${plain(line)}`)
 }

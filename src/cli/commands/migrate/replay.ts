@@ -1,4 +1,7 @@
-/** `aether migrate --replay`: would the builds in the request log of Nexus pass here? */
+/**
+ * `aether migrate --replay`. It checks whether the downloads in a Nexus request log would succeed
+ * on this server.
+ */
 import { createReadStream } from 'node:fs'
 import { resolve } from 'node:path'
 import { createInterface } from 'node:readline'
@@ -16,9 +19,9 @@ import { someLines } from '../../../migration/stricter.ts'
 import { TaskProgress } from '../../output/task-progress.ts'
 import type { Outcome, Session } from '../../session/session.ts'
 
-/** A read that Nexus has answered with a file. */
+/** A successful download in the Nexus request log. */
 type LoggedRead = {
-  /** The URL's path as it was sent. */
+  /** The URL path exactly as the client sent it. */
   readonly target: string
   readonly repository: string
   readonly path: string
@@ -27,34 +30,40 @@ type LoggedRead = {
 
 type FailedRead = Pick<LoggedRead, 'target' | 'isAnonymous'> & { readonly why: string }
 
-/** Enough to hide the delay of the server, and to fill its batches of lookups. */
-const READS_MAX = 32
+/** Maximum concurrent reads: enough to hide the server's latency and fill its lookup batches. */
+const CONCURRENT_READS_MAX = 32
 
-/** The JSON document lists no more; all are counted. */
+/** Maximum number of failed reads in the JSON output. Further failures are only counted. */
 const LISTED_MAX = 1_000
 
-/** The pattern of `etc/jetty/logback-access.xml`, which begins as the Common Log Format does. */
-const LINE = /^\S+ \S+ (.+?) \[[^\]]+\] "([A-Z]+) (\S+) HTTP[^"]*" (\d{3}) (.*)/
+/** The log pattern in Nexus's `etc/jetty/logback-access.xml`, which extends Common Log Format. */
+const LOG_LINE = /^\S+ \S+ (.+?) \[[^\]]+\] "([A-Z]+) (\S+) HTTP[^"]*" (\d{3}) (.*)/
 
 const FILE_URL = /^.*?\/(?:repository|content\/(?:repositories|groups))\/([^/]+)\/+(.*[^/])$/
+const NEXUS_API_URL = /^\/(?:[^/]+\/)?service\//
+const AETHER_USER_AGENT = /"(?:Aether\/\d[\d.]*|aether-cli)"/
 
 /** The server generates this file, so no repository stores it and no upstream gets the request. */
 const PREFIXES_FILE = /^\.meta\/prefixes\.txt(\.(md5|sha1|sha256|sha512))?$/
 
-/** Undefined for any other line, and for the reads of a migration. */
-function readIn(line: string): LoggedRead | undefined {
-  const [, user, method, url = '', status, rest = ''] = LINE.exec(line) ?? []
-  const isServed =
-    ['200', '206', '304'].includes(status ?? '') && /^(?:GET|HEAD)$/.test(method ?? '')
+/**
+ * Parses a log line. Returns undefined unless it is a successful file download by a client other
+ * than Aether.
+ */
+function parseLogLine(line: string): LoggedRead | undefined {
+  const [, user, method, url = '', status, rest = ''] = LOG_LINE.exec(line) ?? []
+  const isSuccess = ['200', '206', '304'].includes(status ?? '')
+  const isRead = method === 'GET' || method === 'HEAD'
+  if (!isSuccess || !isRead) return undefined
   const target = url.replace(/\?.*/, '')
   const [, name, path] = FILE_URL.exec(target) ?? []
-  if (!isServed || !name || !path || /^\/(?:[^/]+\/)?service\//.test(target)) return undefined
-  if (!target.startsWith('/') || /"(?:Aether\/\d[\d.]*|aether-cli)"/.test(rest)) return undefined
+  if (!name || !path || !target.startsWith('/')) return undefined
+  if (NEXUS_API_URL.test(target) || AETHER_USER_AGENT.test(rest)) return undefined
   const isAnonymous = user === '-' || user === 'anonymous'
-  return { target, repository: repositoryNameFor(name), path: decoded(path), isAnonymous }
+  return { target, repository: repositoryNameFor(name), path: decodePath(path), isAnonymous }
 }
 
-function decoded(path: string): string {
+function decodePath(path: string): string {
   try {
     return decodeURIComponent(path)
   } catch {
@@ -99,8 +108,8 @@ class Replay {
   readonly #skipped = new Set<string>()
   readonly #seen = new BloomFilter()
   readonly #failed: FailedRead[] = []
-  /** The reads by the names of the repositories that this server lacks. */
-  readonly #lacking = new Map<string, number>()
+  /** Number of reads per repository, for repositories that don't exist on this server. */
+  readonly #missingRepositories = new Map<string, number>()
   #count = 0
   #failedCount = 0
 
@@ -110,9 +119,9 @@ class Replay {
   }
 
   async read(input: Readable, onRead: (count: number) => void): Promise<void> {
-    const underWay = new Set<Promise<void>>()
+    const inFlight = new Set<Promise<void>>()
     for await (const line of createInterface({ input, crlfDelay: Number.POSITIVE_INFINITY })) {
-      const read = readIn(line)
+      const read = parseLogLine(line)
       const key = `${read?.isAnonymous} ${read?.target}`
       if (read === undefined || this.#seen.has(key)) continue
       if (this.#otherFormats.has(read.repository)) {
@@ -122,18 +131,19 @@ class Replay {
       this.#seen.add(key)
       this.#count += 1
       if (this.#count % 100 === 0) onRead(this.#count)
-      const done: Promise<void> = this.#ask(read).finally(() => underWay.delete(done))
-      underWay.add(done)
-      if (underWay.size >= READS_MAX) await Promise.race(underWay)
+      const done: Promise<void> = this.#replayRead(read).finally(() => inFlight.delete(done))
+      inFlight.add(done)
+      if (inFlight.size >= CONCURRENT_READS_MAX) await Promise.race(inFlight)
     }
-    await Promise.all(underWay)
+    await Promise.all(inFlight)
   }
 
-  async #ask({ target, repository, path, isAnonymous }: LoggedRead): Promise<void> {
+  async #replayRead({ target, repository, path, isAnonymous }: LoggedRead): Promise<void> {
     const reads = this.#reads
     if (!reads.has(repository)) {
       this.#failedCount += 1
-      this.#lacking.set(repository, (this.#lacking.get(repository) ?? 0) + 1)
+      const count = this.#missingRepositories.get(repository) ?? 0
+      this.#missingRepositories.set(repository, count + 1)
       return
     }
     const reach = PREFIXES_FILE.test(path) ? 'safe' : await reads.reach(repository, path)
@@ -141,12 +151,13 @@ class Replay {
     let why =
       'not found in any repository here. Upstreams were not queried, to avoid revealing an artifact name that may be internal.'
     if (reach === 'safe') {
-      // A checksum is found and judged like its file, without a download.
+      // Request the checksum: it has the same lookup and access checks as its file, but avoids the
+      // download.
       const { kind } = parseLayout(path)
-      const asked = kind === 'checksum' || kind === 'metadata' ? target : `${target}.sha1`
-      const answer = await reads.get(new URL(reads.server.url).origin + asked, isAnonymous)
-      if (answer.status === 200) return
-      why = `${answer.status} ${answer.why}`.trim()
+      const requestPath = kind === 'checksum' || kind === 'metadata' ? target : `${target}.sha1`
+      const response = await reads.get(new URL(reads.server.url).origin + requestPath, isAnonymous)
+      if (response.status === 200) return
+      why = `${response.status} ${response.why}`.trim()
     }
     this.#failedCount += 1
     if (this.#failed.length < LISTED_MAX) this.#failed.push({ target, isAnonymous, why })
@@ -158,10 +169,11 @@ class Replay {
       return err(refused('the log contains no successful reads of Maven or raw files', next))
     }
     const failed = this.#failed.toSorted((a, b) => a.target.localeCompare(b.target))
-    const lackingRepositories = Object.fromEntries(this.#lacking)
+    const lackingRepositories = Object.fromEntries(this.#missingRepositories)
     const skippedRepositories = [...this.#skipped].sort()
     const skipped = `Skipped repositories of other formats: ${plain(skippedRepositories.join(', '))}`
-    const notes = skippedRepositories.length > 0 ? [skipped, OF_LOGINS] : [OF_LOGINS]
+    const notes =
+      skippedRepositories.length > 0 ? [skipped, AUTHENTICATION_NOTE] : [AUTHENTICATION_NOTE]
     const data = {
       reads: this.#count,
       failedReads: this.#failedCount,
@@ -172,18 +184,21 @@ class Replay {
     const reads = showCount(this.#count, 'distinct read')
     if (this.#failedCount === 0)
       return ok({ data, text: [`All ${reads} would pass.`, ...notes].join('\n') })
-    const ofLacking = [...this.#lacking.values()].reduce((sum, count) => sum + count, 0)
+    const missingRepositoryReads = [...this.#missingRepositories.values()].reduce(
+      (sum, count) => sum + count,
+      0,
+    )
     const lines = [
-      ...[...this.#lacking].map(
+      ...[...this.#missingRepositories].map(
         ([name, count]) => `  there is no repository ${name}: ${showCount(count, 'read')}`,
       ),
       ...someLines(
         failed.map(
           ({ target, isAnonymous, why }) => `${target}${isAnonymous ? ' (anonymous)' : ''}: ${why}`,
         ),
-        this.#failedCount - ofLacking,
+        this.#failedCount - missingRepositoryReads,
       ),
-      ...(ofLacking > 0 ? [UNKNOWN_FORMAT] : []),
+      ...(missingRepositoryReads > 0 ? [UNKNOWN_FORMAT_NOTE] : []),
       ...notes,
     ]
     const next = 'To copy files added to Nexus since the last run: aether migrate <url>'
@@ -195,8 +210,8 @@ class Replay {
   }
 }
 
-const UNKNOWN_FORMAT =
+const UNKNOWN_FORMAT_NOTE =
   'Add --user <name> to let the replay read the repository list from Nexus. The replay then skips repositories that are neither Maven nor raw.'
 
-const OF_LOGINS =
+const AUTHENTICATION_NOTE =
   "Authenticated reads were replayed with your token. To check a user's permissions: aether access check"

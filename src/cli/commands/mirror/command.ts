@@ -4,9 +4,9 @@ import { collectFiles } from '../../input/wildcards.ts'
 import type { Outcome, Session } from '../../session/session.ts'
 import type { ExportFlags } from './export.ts'
 
-const PARTS = 'files written by aether mirror export'
+const PARTS_HELP = 'files written by aether mirror export'
 
-/** Adds `aether mirror …`. `run` executes a command and prints its result. */
+/** Adds the `aether mirror` commands. `run` executes a command and prints its result. */
 export function defineMirror(
   program: Command,
   run: (work: (session: Session) => Outcome) => Promise<void>,
@@ -14,17 +14,17 @@ export function defineMirror(
   const mirror = program
     .command('mirror')
     .description('transfer build dependencies to air-gapped networks')
-  defineFilling(mirror, run)
-  defineKeys(mirror, run)
+  defineExportCommands(mirror, run)
+  defineKeyCommands(mirror, run)
   withoutServer(mirror.command('verify'))
-    .argument('<part...>', PARTS, collectFiles)
+    .argument('<part...>', PARTS_HELP, collectFiles)
     .description('verify the integrity of bundle parts and show their signers; needs no server')
     .option('--trusted <key>', 'require a signature from this public key or key file')
     .action((parts: string[], { trusted }: { trusted?: string }) =>
       run(async (session) => (await import('./verify.ts')).verify(parts, trusted, session)),
     )
   withoutServer(mirror.command('approve'))
-    .argument('<part...>', PARTS, collectFiles)
+    .argument('<part...>', PARTS_HELP, collectFiles)
     .description('verify bundle parts and add a signature to each')
     .requiredOption('--key <file>', 'the private key to sign with')
     .action((parts: string[], { key }: { key: string }) =>
@@ -32,7 +32,7 @@ export function defineMirror(
     )
   mirror
     .command('import')
-    .argument('<part...>', PARTS, collectFiles)
+    .argument('<part...>', PARTS_HELP, collectFiles)
     .description('import bundle parts, in any order; safe to repeat')
     .option('--allow-untrusted', 'accept parts that are not signed by a trusted key')
     .action((parts: string[], flags: { allowUntrusted?: boolean }) =>
@@ -50,8 +50,8 @@ export function defineMirror(
     .action(() => run(async (session) => (await import('./status.ts')).status(session)))
 }
 
-/** The commands that say who signs, and whose parts are taken in. */
-function defineKeys(
+/** Adds the commands that manage signing keys and trusted keys. */
+function defineKeyCommands(
   mirror: Command,
   run: (work: (session: Session) => Outcome) => Promise<void>,
 ): void {
@@ -78,8 +78,8 @@ function defineKeys(
     )
 }
 
-/** The commands for the open side. */
-function defineFilling(
+/** Adds the commands that record and export content on the connected side of the air gap. */
+function defineExportCommands(
   mirror: Command,
   run: (work: (session: Session) => Outcome) => Promise<void>,
 ): void {

@@ -39,22 +39,22 @@ export type ExportFlags = {
 }
 
 /**
- * `aether mirror export --for site-a -o /media/usb`: one part after the other, each noted as sent
- * once it is on the medium.
+ * Implements `aether mirror export`. Writes one bundle part at a time, and marks each part as sent
+ * once it is on the drive.
  */
 export async function exportParts(flags: ExportFlags, session: Session): Outcome {
   const { server } = session
-  const site = await knownSite(flags.for, session)
+  const site = await checkSiteExists(flags.for, session)
   if (!site.ok) return site
   if (flags.again) {
-    const again = await callRepository(server, resetSite, { site: site.value })
-    if (!again.ok) return again
+    const reset = await callRepository(server, resetSite, { site: site.value })
+    if (!reset.ok) return reset
   }
-  const parts: Written[] = []
+  const parts: WrittenPart[] = []
   const gone = new Set<string>()
   for (;;) {
-    const written = await writeNext(flags, session)
-    if (!written.ok) return err(withParts(written.error, parts))
+    const written = await writeNextPart(flags, session)
+    if (!written.ok) return err(withCompletedParts(written.error, parts))
     if (written.value === undefined) break
     parts.push(written.value)
     for (const name of written.value.gone) gone.add(name)
@@ -68,7 +68,7 @@ export async function exportParts(flags: ExportFlags, session: Session): Outcome
   return ok({ data, text: reportOf(flags, parts, files, gone) })
 }
 
-/** `aether mirror list` */
+/** Implements `aether mirror list`. */
 export async function list(session: Session): Outcome {
   const known = await sitesOf(session)
   if (!known.ok) return known
@@ -82,20 +82,21 @@ export async function list(session: Session): Outcome {
   return ok({ data: { sites }, text: plainTable(['site', 'files', 'sent'], rows) })
 }
 
-type Written = {
+type WrittenPart = {
   readonly path: string
   readonly files: number
   readonly withdrawn: number
   readonly advisories: number | undefined
   readonly sizeBytes: number
   readonly isSigned: boolean
-  /** The public key; older servers do not name it. */
+  /** The signer's public key. Older servers don't report it. */
   readonly signer: string | undefined
+  /** Recorded files that could not be exported, because they are missing or blocked. */
   readonly gone: readonly string[]
 }
 
-/** What the server says of a part before its files. */
-type Head = {
+/** The header that the server sends before a part's files. */
+type PartHeader = {
   readonly manifest: string
   readonly signature?: string
   readonly signer?: string
@@ -105,11 +106,11 @@ type Head = {
   readonly gone: readonly string[]
 }
 
-/** Undefined when the site has everything. */
-async function writeNext(
+/** Downloads and writes the next part. Returns undefined if nothing is left to export. */
+async function writeNextPart(
   { for: site, output: directory, advisories }: ExportFlags,
   session: Session,
-): Promise<Result<Written | undefined, Failure>> {
+): Promise<Result<WrittenPart | undefined, Failure>> {
   const { server } = session
   const opened = await server.open(repositoryUrl(server, nextPart, { site, advisories }))
   if (!opened.ok) return opened
@@ -119,22 +120,22 @@ async function writeNext(
   let path = directory
   try {
     const read = await frame.head()
-    const head = read.ok ? (read.value as Head & { readonly isComplete?: true }) : undefined
+    const head = read.ok ? (read.value as PartHeader & { readonly isComplete?: true }) : undefined
     if (head?.isComplete) return ok(undefined)
     const manifest = head && parseManifest(utf8(head.manifest))
     if (head === undefined || !manifest?.ok) {
       return err(refused(`${server.url} did not return a bundle part`))
     }
     await mkdir(directory, { recursive: true })
-    const ending = manifest.value.advisories ? '-advisories.zip' : '.zip'
-    path = join(directory, `${site}-${stampOf(manifest.value.createdMs)}${ending}`)
+    const suffix = manifest.value.advisories ? '-advisories.zip' : '.zip'
+    path = join(directory, `${site}-${formatTimestamp(manifest.value.createdMs)}${suffix}`)
     writer = await PartWriter.create(path)
-    await fill(writer, head, manifest.value, frame, session)
+    await writeEntries(writer, head, manifest.value, frame, session)
     await writer.finish()
     const { files, withdrawn } = manifest.value
     const body = frameHead({ manifest: head.manifest })
-    const noted = await callRepository(server, confirmPart, {}, body)
-    if (!noted.ok) return noted
+    const confirmed = await callRepository(server, confirmPart, {}, body)
+    if (!confirmed.ok) return confirmed
     const { sizeBytes, gone, signature, signer } = head
     const counts = { files: files.length, withdrawn: withdrawn.length, sizeBytes }
     const { records } = manifest.value.advisories ?? {}
@@ -148,15 +149,15 @@ async function writeNext(
     })
   } catch (cause) {
     await writer?.discard()
-    return err(mediumFailure(path, cause))
+    return err(driveFailure(path, cause))
   } finally {
     await frame.close()
   }
 }
 
-async function fill(
+async function writeEntries(
   writer: PartWriter,
-  head: Head,
+  head: PartHeader,
   { files, advisories }: Manifest,
   frame: Frame,
   session: Session,
@@ -179,7 +180,7 @@ async function fill(
     doneBytes += file.sizeBytes
     progress.show(doneBytes)
   }
-  // Last, so that a further signature can be added behind it.
+  // The signature goes last, so that another signature can be appended after it.
   if (head.signature !== undefined) await writer.add(SIGNATURE, utf8(head.signature))
   progress.end()
 }
@@ -189,7 +190,7 @@ export async function sitesOf({ server }: Session): Promise<Result<readonly Site
   return listed.ok ? ok(listed.value.sites) : listed
 }
 
-async function knownSite(name: string, session: Session): Promise<Result<string, Failure>> {
+async function checkSiteExists(name: string, session: Session): Promise<Result<string, Failure>> {
   const sites = await sitesOf(session)
   if (!sites.ok) return sites
   const names = sites.value.map((site) => site.name)
@@ -201,7 +202,7 @@ async function knownSite(name: string, session: Session): Promise<Result<string,
 
 function reportOf(
   { output, for: site }: ExportFlags,
-  parts: readonly Written[],
+  parts: readonly WrittenPart[],
   files: number,
   gone: ReadonlySet<string>,
 ): string {
@@ -222,7 +223,7 @@ function reportOf(
       : [
           `Before the first import, trust the signing key at the site: aether mirror trust ${shellWord(signer)}`,
         ]
-  // The star is left to the shell.
+  // The `*` stays unquoted, so that the shell expands it.
   const quotedZips = `${shellWord(join(output, '.'))}/*.zip`
   const unsigned = [
     'The parts are not signed, since the server has no key yet. Sign them with your own key:',
@@ -237,15 +238,15 @@ function reportOf(
   ].join('\n')
 }
 
-function withParts(failure: Failure, parts: readonly Written[]): Failure {
+function withCompletedParts(failure: Failure, parts: readonly WrittenPart[]): Failure {
   if (parts.length === 0) return failure
   const written = parts.map(({ path }) => `  ${path} is complete.`)
   const next = failure.next ?? 'Run the command again to export the remaining files.'
   return { ...failure, lines: [...written, ...(failure.lines ?? [])], next }
 }
 
-/** Media are often full, and often formatted with FAT32. */
-function mediumFailure(path: string, cause: unknown): Failure {
+/** Converts a write error. Explains the usual errors of removable drives: no space, and FAT32. */
+function driveFailure(path: string, cause: unknown): Failure {
   const code = cause instanceof Error && 'code' in cause ? cause.code : undefined
   if (code === 'ENOSPC') {
     return refused(
@@ -262,7 +263,7 @@ function mediumFailure(path: string, cause: unknown): Failure {
   return fileFailure(path, cause)
 }
 
-/** `20240102-030405.678`, UTC. */
-function stampOf(timeMs: number): string {
+/** Formats a time in UTC for a file name, such as `20240102-030405.678`. */
+function formatTimestamp(timeMs: number): string {
   return new Date(timeMs).toISOString().replace(/[-:Z]/g, '').replace('T', '-')
 }

@@ -17,25 +17,25 @@ import { type Part, withPart } from '../../../mirror/part.ts'
 import { Progress } from '../../output/progress.ts'
 import type { Outcome, Session } from '../../session/session.ts'
 
-type Imported = {
+type ImportedPart = {
   readonly path: string
   readonly site: string
   readonly files: number
-  /** How many of them were not here before. */
+  /** Number of files that were new to the server. */
   readonly taken: number
   readonly refused: Examined['refused']
   readonly withdrawn: readonly string[]
-  /** Files that were here, and that the part has moved to the trash. */
+  /** Files on the server that the part withdrew, and that were moved to the trash. */
   readonly removed: readonly string[]
-  /** What the repositories that were added for it inherit from earlier ones of their names. */
+  /** Warnings about data that a new repository inherits from a removed one with the same name. */
   readonly warnings: readonly string[]
-  /** `proxy` repositories of its files that still ask their upstreams. */
+  /** Proxy repositories of the part's files that still query their upstreams. */
   readonly online: readonly string[]
-  /** Of a part with advisories: whether the server had them before. */
+  /** Import state of the part's advisories, if it has any. `lacking` means that they were new. */
   readonly advisories: Examined['advisories']
 }
 
-const OF_ADVISORIES = {
+const ADVISORY_OUTCOMES = {
   lacking: 'advisories imported and activated. To see the findings: aether advisories list',
   present: 'advisories already active',
   outdated: 'advisories skipped: this server has newer data',
@@ -44,41 +44,41 @@ const OF_ADVISORIES = {
 type Flags = { readonly allowUntrusted?: boolean }
 
 /**
- * `aether mirror import /media/usb/*.zip`: sends only what the server lacks, so an interrupted one
- * goes on.
+ * Implements `aether mirror import`. Uploads only the files that the server is missing, so an
+ * interrupted import resumes where it stopped.
  */
 export async function importParts(
   paths: readonly string[],
   flags: Flags,
   session: Session,
 ): Outcome {
-  const parts: Imported[] = []
+  const parts: ImportedPart[] = []
   const failures: Failure[] = []
   for (const path of paths) {
     const imported = await withPart(path, (part) => importPart(part, flags, session))
     if (imported.ok) parts.push(imported.value)
     else failures.push(imported.error)
-    // The other parts would fail for the same reason.
+    // An error that is not specific to this part would fail the remaining parts too.
     if (!imported.ok && imported.error.kind !== 'refused') break
   }
-  const refusedFiles = parts.flatMap((part) => part.refused)
+  const rejectedFiles = parts.flatMap((part) => part.refused)
   const lines = parts.map(({ path, files, taken, advisories }) => {
     const outcome = advisories
-      ? OF_ADVISORIES[advisories]
+      ? ADVISORY_OUTCOMES[advisories]
       : `${showCount(files, 'file')}, ${taken} of them new`
     return `${path}  ${outcome}`
   })
   lines.unshift(...removalLines(parts.flatMap((part) => part.removed)))
   lines.push(...parts.flatMap((part) => part.warnings).map((warning) => plain(warning)))
   const withdrawn = parts.flatMap((part) => part.withdrawn)
-  const lacking = await stillMissing(session)
+  const missingNotice = await describeMissingFiles(session)
   const [first] = failures
-  if (first !== undefined || refusedFiles.length > 0) {
+  if (first !== undefined || rejectedFiles.length > 0) {
     const more = failures.slice(1).map(({ message }) => message)
-    const why = refusedFiles.map((file) => `  ${plain(file.name)}: ${plain(file.why)}`)
+    const why = rejectedFiles.map((file) => `  ${plain(file.name)}: ${plain(file.why)}`)
     const message =
       first?.message ??
-      `${showCount(refusedFiles.length, 'file was', 'files were')} rejected; all others were imported`
+      `${showCount(rejectedFiles.length, 'file was', 'files were')} rejected; all others were imported`
     return err({ ...(first ?? refused(message)), lines: [...more, ...why, ...lines] })
   }
   if (withdrawn.length > 0)
@@ -86,7 +86,7 @@ export async function importParts(
       `${showCount(withdrawn.length, 'file was', 'files were')} skipped as withdrawn ` +
         '(deleted or blocked) on the exporting server.',
     )
-  if (lacking !== undefined) lines.push(lacking)
+  if (missingNotice !== undefined) lines.push(missingNotice)
   for (const name of new Set(parts.flatMap((part) => part.online))) {
     const remedy = `aether repo set ${shellWord(name)} --offline`
     lines.push(
@@ -106,7 +106,7 @@ function removalLines(names: readonly string[]): readonly string[] {
   ]
 }
 
-/** `aether mirror missing` */
+/** Implements `aether mirror missing`. */
 export async function missing(session: Session): Outcome {
   const read = await callRepository(session.server, listMissing, {})
   if (!read.ok) return read
@@ -122,7 +122,7 @@ async function importPart(
   part: Part,
   flags: Flags,
   session: Session,
-): Promise<Result<Imported, Failure>> {
+): Promise<Result<ImportedPart, Failure>> {
   const { server } = session
   const { path, manifest, texts } = part
   const head = { ...texts, allowUntrusted: flags.allowUntrusted === true }
@@ -133,16 +133,16 @@ async function importPart(
   const prepared = await prepareRepositories(before.value, session)
   if (!prepared.ok) return prepared
   const wanted = { files: lacking, hasSet: wantsSet, hasAdvisories: advisories === 'lacking' }
-  const sent = await send(part, { ...head, ...wanted }, session)
+  const sent = await uploadPart(part, { ...head, ...wanted }, session)
   if (!sent.ok) return sent
   const after = await examine()
   if (!after.ok) return after
   if (after.value.lacking.length > 0) {
-    const names = after.value.lacking.flatMap((at) => manifest.files[at] ?? []).map(nameOf)
+    const names = after.value.lacking.flatMap((index) => manifest.files[index] ?? []).map(nameOf)
     const why = `${showCount(names.length, 'file is', 'files are')} damaged, starting with ${names[0]}`
     return err(refused(`${path}: ${why}`, 'Copy the part again, and repeat the command.'))
   }
-  const { withdrawn, refused: refusedFiles } = after.value
+  const { withdrawn, refused: rejectedFiles } = after.value
   const counts = { files: manifest.files.length, taken: lacking.length }
   return ok({
     path,
@@ -151,20 +151,20 @@ async function importPart(
     withdrawn,
     removed: removes,
     warnings: prepared.value,
-    refused: refusedFiles,
+    refused: rejectedFiles,
     online,
     advisories,
   })
 }
 
-/** Adds the repositories that the files of a part belong to, and resolves with their warnings. */
+/** Adds the repositories that a part's files belong to, and returns the server's warnings. */
 async function prepareRepositories(
   { repositories, hosted = [], forSnapshots = [] }: Examined,
   { server }: Session,
 ): Promise<Result<readonly string[], Failure>> {
   const warnings: string[] = []
   const additions = [
-    // Who may deploy to it outside is not known here.
+    // The exporting server's deploy permissions are unknown here, so allow only administrators.
     ...hosted.map((name) => ({ name, type: 'hosted', adminOnly: true })),
     ...repositories.map(({ name, url }) => ({ name, url, offline: true })),
   ]
@@ -183,16 +183,21 @@ async function prepareRepositories(
   return ok(warnings)
 }
 
-type Sending = {
+type UploadHeader = {
+  /** Indexes into the manifest's file list. */
   readonly files: readonly number[]
   readonly hasSet: boolean
   readonly hasAdvisories: boolean
 }
 
-/** Sends the list of the set and the advisories if they are wanted, and these files. */
-async function send(part: Part, head: Sending, session: Session): Promise<Result<void, Failure>> {
+/** Uploads the entries that `head` selects: the site's file list, the advisories and the files. */
+async function uploadPart(
+  part: Part,
+  head: UploadHeader,
+  session: Session,
+): Promise<Result<void, Failure>> {
   const { zip, manifest, path } = part
-  const files = head.files.flatMap((at) => manifest.files[at] ?? [])
+  const files = head.files.flatMap((index) => manifest.files[index] ?? [])
   const { set, advisories } = manifest
   const entries = [
     ...(head.hasSet ? [{ name: SET, sizeBytes: set.sizeBytes }] : []),
@@ -218,10 +223,11 @@ async function send(part: Part, head: Sending, session: Session): Promise<Result
 
 const BLOCK_BYTES = 256 * 1_024
 
-/** What of the whole set has not arrived; undefined when nothing is missing. */
-async function stillMissing({ server }: Session): Promise<string | undefined> {
+/** Returns a notice about files in parts that are not imported yet, or undefined if none are. */
+async function describeMissingFiles({ server }: Session): Promise<string | undefined> {
   const read = await callRepository(server, listMissing, {})
-  const count = read.ok ? read.value.sites.reduce((sum, { missing }) => sum + missing.length, 0) : 0
+  if (!read.ok) return undefined
+  const count = read.value.sites.reduce((sum, { missing }) => sum + missing.length, 0)
   if (count === 0) return undefined
   return `${showCount(count, 'file is', 'files are')} still missing because some bundle parts have not been imported yet: aether mirror missing`
 }

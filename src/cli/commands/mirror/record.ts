@@ -15,11 +15,11 @@ import { recordWrappers } from '../../../mirror/wrappers.ts'
 import type { Outcome, Session } from '../../session/session.ts'
 import { sitesOf } from './export.ts'
 
-/** `aether mirror record site-a -- mvn verify`: exits like the build. */
+/** Implements `aether mirror record`. Exits with the build's exit code. */
 export async function record(site: string, command: readonly string[], session: Session): Outcome {
   const ran = await recording(site, session, (token) =>
     inPrivateDirectory('aether-record-', (directory) =>
-      recordIn(directory, command, token, session),
+      recordBuild(directory, command, token, session),
     ),
   )
   if (!ran.ok) return ran
@@ -27,7 +27,8 @@ export async function record(site: string, command: readonly string[], session: 
   const { exitCode } = result
   const sites = await sitesOf(session)
   const files = sites.ok ? sites.value.find(({ name }) => name === site)?.files : undefined
-  const notes = [...result.notes, ...((recorded ?? files) === 0 ? [NOTHING_ASKED] : [])]
+  const isEmpty = (recorded ?? files) === 0
+  const notes = [...result.notes, ...(isEmpty ? [NO_REQUESTS_NOTE] : [])]
   const summary = [
     ...(exitCode === 0 ? [] : [`The build failed (${exitCode}).`]),
     ...(recorded === undefined ? [] : [`This run has recorded ${showCount(recorded, 'file')}.`]),
@@ -38,15 +39,18 @@ export async function record(site: string, command: readonly string[], session: 
   return ok({ data: { site, recorded, files, exitCode, notes }, text, exitCode })
 }
 
-type Ran = { readonly exitCode: number; readonly notes: readonly string[] }
+type BuildResult = { readonly exitCode: number; readonly notes: readonly string[] }
 
-/** Runs the build, and notes beside it what the same project needs inside. */
-async function recordIn(
+/**
+ * Runs the build, and also records the wrappers, plugins and other files that the project needs on
+ * the air-gapped network.
+ */
+async function recordBuild(
   directory: string,
   command: readonly string[],
   token: string,
   session: Session,
-): Promise<Result<Ran, Failure>> {
+): Promise<Result<BuildResult, Failure>> {
   const { env, cwd, stderr } = session.environment
   const baseUrl = session.server.url
   const repository = session.repository ?? 'public'
@@ -56,8 +60,8 @@ async function recordIn(
   const realm = signIn.ok ? signIn.value.realm : undefined
   const wrappers = await recordWrappers(command[0] ?? '', cwd, recorder)
   const url = `${baseUrl}/repository/${repository}`
-  const forWrapper = { MVNW_REPOURL: url, MVNW_USERNAME: 'record', MVNW_PASSWORD: token }
-  const variables = { ...env, ...(wrappers.hasMaven && forWrapper) }
+  const wrapperVariables = { MVNW_REPOURL: url, MVNW_USERNAME: 'record', MVNW_PASSWORD: token }
+  const variables = { ...env, ...(wrappers.hasMaven && wrapperVariables) }
   const recorded = { baseUrl, repository, token, realm }
   const prepared = await redirected(command, variables, recorded, directory, cwd)
   if (!prepared.ok) return prepared
@@ -71,15 +75,16 @@ async function recordIn(
   return ok({ exitCode: ran.value, notes })
 }
 
-const NOTHING_ASKED =
+const NO_REQUESTS_NOTE =
   'The build sent no requests to this server. If a script starts a Maven version older than 3.9, the build cannot be recorded. Run mvn without the script.'
 
-/** Plugins that nearly every project runs some time, and that `mvn verify` does not. */
-const USUAL_PLUGINS = ['clean', 'install', 'deploy']
+/** Plugins that nearly every project needs eventually, but that `mvn verify` does not run. */
+const COMMON_PLUGINS = ['clean', 'install', 'deploy']
 
 /**
- * Lets Maven resolve these plugins in the project's versions. Their goal `help` needs the same
- * files as their other goals, and changes nothing. Returns a line for each that failed.
+ * Makes Maven resolve `COMMON_PLUGINS` in the project's versions. It runs their `help` goal, which
+ * needs the same files as the other goals but changes nothing. Returns a note for each plugin that
+ * failed.
  */
 async function recordPlugins(
   { maven, env }: Command,
@@ -92,10 +97,10 @@ async function recordPlugins(
     const ran = await runBuild({ words: [...maven, '-B', '-N', ...goals], env }, session, 'ignore')
     return ran.ok && ran.value === 0
   }
-  notice(`also recording these Maven plugins: ${USUAL_PLUGINS.join(', ')}`)
-  if (await resolves(USUAL_PLUGINS)) return []
+  notice(`also recording these Maven plugins: ${COMMON_PLUGINS.join(', ')}`)
+  if (await resolves(COMMON_PLUGINS)) return []
   const notes: string[] = []
-  for (const name of USUAL_PLUGINS) {
+  for (const name of COMMON_PLUGINS) {
     if (await resolves([name])) continue
     notes.push(
       `The plugin for mvn ${shellWord(name)} was not recorded: Maven could not resolve it.`,
@@ -104,14 +109,14 @@ async function recordPlugins(
   return notes
 }
 
-/** What to do when files were noted for the site. */
+/** Returns the hint to print after files were recorded for a site. */
 export function nextOf(site: string): string {
   return `Next, as an administrator: aether mirror export --for ${shellWord(site)} -o <directory>`
 }
 
 /**
- * Does `work` with a token whose requests are noted for the site. The token is revoked at the end.
- * `recorded` counts the files of this recording, if the server tells.
+ * Runs `work` with a temporary token whose downloads are recorded for the site, and then revokes
+ * the token. `recorded` is the number of files recorded, if the server reports it.
  */
 export async function recording<T>(
   site: string,
@@ -123,9 +128,9 @@ export async function recording<T>(
     return err(badUsage(`"${site}" is not a valid site name`, next))
   }
   const { server } = session
-  const begun = await callRepository(server, startRecording, { site })
-  if (!begun.ok) return begun
-  const { name, token } = begun.value
+  const started = await callRepository(server, startRecording, { site })
+  if (!started.ok) return started
+  const { name, token } = started.value
   const end = () => callRepository(server, endRecording, { name })
   const done = await work(token).catch(async (cause) => {
     await end()

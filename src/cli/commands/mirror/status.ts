@@ -8,8 +8,8 @@ import { plainTable } from '../../output/table.ts'
 import type { Outcome, Session } from '../../session/session.ts'
 
 /**
- * `aether mirror status`: a line for each repository of another server; below them what is wrong,
- * and what mends it.
+ * Implements `aether mirror status` and `aether repo status`. Prints a row for each proxy
+ * repository, followed by upstream errors and their fixes.
  */
 export async function status({ server }: Session): Outcome {
   const read = await callRepository(server, listUpstreams, {})
@@ -20,8 +20,8 @@ export async function status({ server }: Session): Outcome {
       ? ['No proxy repositories yet. To add one: aether repo add central']
       : [
           plainTable(HEADINGS, remotes.map(rowOf)),
-          ...remotes.flatMap(missingStatusOf),
-          ...remotes.flatMap(troubleOf),
+          ...remotes.flatMap(missingStatusNote),
+          ...remotes.flatMap(errorLinesOf),
         ]
   if (silent.length > 0) {
     const names = silent.map(plain).join(', ')
@@ -55,18 +55,25 @@ function stateOf(upstream: UpstreamSummary): string {
   return `${state === 'blocked' ? 'BLOCKED' : shownState(upstream)}${pause}${where}`
 }
 
-function missingStatusOf({ name, missingStatus = 404 }: UpstreamSummary): readonly string[] {
+function missingStatusNote({ name, missingStatus = 404 }: UpstreamSummary): readonly string[] {
   return missingStatus === 404 ? [] : [plain(`${name} returns ${missingStatus} for missing files.`)]
 }
 
-/** Older errors are in `--json`. */
+/** Number of recent errors to print for each upstream. `--json` also has the older errors. */
 const ERRORS_SHOWN = 3
 
-function troubleOf({ name, state, errors, advice, isFailing }: UpstreamSummary): readonly string[] {
+function errorLinesOf({
+  name,
+  state,
+  errors,
+  advice,
+  isFailing,
+}: UpstreamSummary): readonly string[] {
   if (state === 'ok' && !isFailing && advice === undefined) return []
   const shown = state === 'offline' ? [] : errors.slice(0, ERRORS_SHOWN)
-  const last = shown.map(({ timeMs, node, reason }) => {
+  const errorLines = shown.map(({ timeMs, node, reason }) => {
     return `  ${new Date(timeMs).toISOString().slice(0, 19)}Z  ${node}  ${reason}`
   })
-  return ['', `${name}:`, ...last, ...(advice === undefined ? [] : [`  ${advice}`])].map(plain)
+  const adviceLines = advice === undefined ? [] : [`  ${advice}`]
+  return ['', `${name}:`, ...errorLines, ...adviceLines].map(plain)
 }

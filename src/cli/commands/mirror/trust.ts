@@ -9,7 +9,7 @@ import { callRepository } from '../../../client/api.ts'
 import { badUsage, type Failure, fileFailure } from '../../../client/failure.ts'
 import type { Outcome, Session } from '../../session/session.ts'
 
-/** `aether mirror key`: prints the public key with which the server signs parts. */
+/** Implements `aether mirror key` without a file. Prints the server's public signing key. */
 export async function serverKey({ server, json, environment }: Session): Outcome {
   const read = await callRepository(server, getSigningKey, {})
   if (!read.ok) return read
@@ -21,44 +21,44 @@ export async function serverKey({ server, json, environment }: Session): Outcome
   return ok({ data: read.value, text: publicKey })
 }
 
-/** `aether mirror trust [key] [--remove]`: lists the trusted keys, or changes them. */
+/** Implements `aether mirror trust`. Lists the trusted keys, or adds or removes a key. */
 export async function trust(
-  given: string | undefined,
+  keyOrPath: string | undefined,
   { remove = false }: { readonly remove?: boolean },
   session: Session,
 ): Outcome {
   const { server } = session
-  if (given === undefined) {
+  if (keyOrPath === undefined) {
     if (remove) return err(badUsage('--remove needs a key', 'List them: aether mirror trust'))
     const listed = await callRepository(server, listTrustedKeys, {})
     if (!listed.ok) return listed
-    const none = 'No trusted keys yet. To add one: aether mirror trust <key>'
-    return ok({ data: listed.value, text: listed.value.keys.join('\n') || none })
+    const emptyText = 'No trusted keys yet. To add one: aether mirror trust <key>'
+    return ok({ data: listed.value, text: listed.value.keys.join('\n') || emptyText })
   }
-  const key = await publicKeyIn(given, session)
+  const key = await publicKeyIn(keyOrPath, session)
   if (!key.ok) return key
   const change = { key: key.value, isTrusted: !remove }
   const changed = await callRepository(server, trustKey, change)
   if (!changed.ok) return changed
   const text = remove
     ? `${key.value} is no longer trusted. Files that were already imported are kept.`
-    : `Parts signed by ${key.value} are now accepted.\n${COMPARE}`
+    : `Parts signed by ${key.value} are now accepted.\n${VERIFY_KEY_HINT}`
   return ok({ data: changed.value, text })
 }
 
-/** A public key, given as such or as the name of a file that has it. */
+/** Returns the public key in `keyOrPath`, which is either the key itself or a key file's path. */
 export async function publicKeyIn(
-  given: string,
+  keyOrPath: string,
   { environment }: Session,
 ): Promise<Result<string, Failure>> {
-  const direct = readPublicKey(given)
-  if (direct !== undefined) return ok(direct)
+  const literalKey = readPublicKey(keyOrPath)
+  if (literalKey !== undefined) return ok(literalKey)
   const next = 'Specify a public key as printed by aether mirror key, or a file that contains it.'
-  const bytes = await readFile(resolve(environment.cwd, given)).catch((cause: Error) => cause)
-  if (bytes instanceof Error) return err(badUsage(fileFailure(given, bytes).message, next))
+  const bytes = await readFile(resolve(environment.cwd, keyOrPath)).catch((cause: Error) => cause)
+  if (bytes instanceof Error) return err(badUsage(fileFailure(keyOrPath, bytes).message, next))
   const key = readPublicKey(decodeUserText(bytes))
-  return key === undefined ? err(badUsage(`${given} has no public key`, next)) : ok(key)
+  return key === undefined ? err(badUsage(`${keyOrPath} has no public key`, next)) : ok(key)
 }
 
-const COMPARE =
+const VERIFY_KEY_HINT =
   'If you received the key together with the bundle, verify the key. It must match the output of aether mirror key on the exporting server.'

@@ -21,44 +21,46 @@ import { Progress } from '../../output/progress.ts'
 import type { Outcome, Session } from '../../session/session.ts'
 import { publicKeyIn } from './trust.ts'
 
-/** `aether mirror verify part.zip --trusted <key>` */
+/**
+ * Implements `aether mirror verify`. If `trusted` is given, each part must be signed by that key.
+ */
 export async function verify(
   paths: readonly string[],
   trusted: string | undefined,
   session: Session,
 ): Outcome {
-  const given = trusted === undefined ? undefined : await publicKeyIn(trusted, session)
-  if (given?.ok === false) return given
-  const key = given?.value
-  const verified = await each(paths, async (part) => {
-    const checked = await check(part, session)
+  const trustedKey = trusted === undefined ? undefined : await publicKeyIn(trusted, session)
+  if (trustedKey?.ok === false) return trustedKey
+  const key = trustedKey?.value
+  const verified = await forEachPart(paths, async (part) => {
+    const checked = await checkPart(part, session)
     if (!checked.ok || key === undefined || part.signers.includes(key)) return checked
-    const by = part.signers.length === 0 ? 'not signed' : `signed by ${part.signers.join(' and ')}`
+    const signedBy = describeSigners(part.signers)
     return err(
-      refused(`${part.path} is ${by}`, 'Only accept parts signed with a key that you trust.'),
+      refused(`${part.path} is ${signedBy}`, 'Only accept parts signed with a key that you trust.'),
     )
   })
   if (!verified.ok) return verified
   const lines = verified.value.map(({ path, files, advisories, signers }) => {
-    const by = signers.length === 0 ? 'not signed' : `signed by ${signers.join(' and ')}`
+    const signedBy = describeSigners(signers)
     const contents = advisories
       ? showCount(advisories, 'advisory', 'advisories')
       : showCount(files, 'file')
-    return `${path}  ${contents}, unchanged, ${by}`
+    return `${path}  ${contents}, unchanged, ${signedBy}`
   })
   return ok({ data: { parts: verified.value }, text: lines.join('\n') })
 }
 
-/** `aether mirror approve part.zip --key approval.key`: checks a part and adds a signature. */
+/** Implements `aether mirror approve`. Verifies each part, and adds a signature to it. */
 export async function approve(
   paths: readonly string[],
   keyFile: string,
   session: Session,
 ): Outcome {
-  const key = await signingKeyIn(keyFile)
+  const key = await loadSigningKey(keyFile)
   if (!key.ok) return key
-  const approved = await each(paths, async (part) => {
-    const checked = await check(part, session)
+  const approved = await forEachPart(paths, async (part) => {
+    const checked = await checkPart(part, session)
     if (!checked.ok) return checked
     const signed = await addSignature(part, key.value)
     return signed.ok ? ok({ ...checked.value, signers: signed.value }) : signed
@@ -68,30 +70,33 @@ export async function approve(
   return ok({ data: { parts: approved.value }, text: lines.join('\n') })
 }
 
-/** `aether mirror key mirror.key`: prints the public part, for other servers to trust. */
+/**
+ * Implements `aether mirror key <file>`. Creates the key file if it is missing, and prints the
+ * public key for other servers to trust.
+ */
 export async function key(path: string, session: Session): Outcome {
   const pair = generateKeyPairSync('ed25519')
   const pem = pair.privateKey.export({ type: 'pkcs8', format: 'pem' })
-  // Only its owner may read it; one that exists stays.
-  const made = await writeFile(path, pem, { flag: 'wx', mode: 0o600, flush: true }).then(
+  // Only the owner may read the key file. An existing file is never overwritten.
+  const created = await writeFile(path, pem, { flag: 'wx', mode: 0o600, flush: true }).then(
     () => true,
     (cause: NodeJS.ErrnoException) => (cause.code === 'EEXIST' ? false : cause),
   )
-  if (made instanceof Error) return err(fileFailure(path, made))
-  const known = await signingKeyIn(path)
-  if (!known.ok) return known
-  const { publicKey } = known.value
+  if (created instanceof Error) return err(fileFailure(path, created))
+  const signingKey = await loadSigningKey(path)
+  if (!signingKey.ok) return signingKey
+  const { publicKey } = signingKey.value
   const { json, environment } = session
   if (!json) {
-    const what = made
+    const instruction = created
       ? `Created ${path}; keep it secret. Pass this public key`
       : `Pass the public key of ${path}`
-    environment.stderr.write(`${what} to aether mirror trust:\n`)
+    environment.stderr.write(`${instruction} to aether mirror trust:\n`)
   }
-  return ok({ data: { path, publicKey, isNew: made }, text: publicKey })
+  return ok({ data: { path, publicKey, isNew: created }, text: publicKey })
 }
 
-type Checked = {
+type CheckedPart = {
   readonly path: string
   readonly site: string
   readonly files: number
@@ -99,12 +104,12 @@ type Checked = {
   readonly signers: readonly string[]
 }
 
-/** Stops at the first part that is refused. */
-async function each(
+/** Opens each part in turn and runs `work` on it. Stops at the first failure. */
+async function forEachPart(
   paths: readonly string[],
-  work: (part: Part) => Promise<Result<Checked, Failure>>,
-): Promise<Result<readonly Checked[], Failure>> {
-  const done: Checked[] = []
+  work: (part: Part) => Promise<Result<CheckedPart, Failure>>,
+): Promise<Result<readonly CheckedPart[], Failure>> {
+  const done: CheckedPart[] = []
   for (const path of paths) {
     const result = await withPart(path, work)
     if (!result.ok) return result
@@ -113,7 +118,7 @@ async function each(
   return ok(done)
 }
 
-async function check(part: Part, session: Session): Promise<Result<Checked, Failure>> {
+async function checkPart(part: Part, session: Session): Promise<Result<CheckedPart, Failure>> {
   const { path, manifest, signers } = part
   const sizeBytes = manifest.files.reduce((sum, file) => sum + file.sizeBytes, 0)
   const progress = new Progress(session, path, sizeBytes)
@@ -125,8 +130,8 @@ async function check(part: Part, session: Session): Promise<Result<Checked, Fail
 }
 
 /**
- * Writes the signatures and a new list of entries behind the old ones, which nobody reads any more:
- * until the last byte is written, nothing that was there has changed.
+ * Appends a new signature entry and a new central directory to the zip file, which supersede the
+ * old ones. Existing bytes are never modified, so a failed write is undone by truncating the file.
  */
 async function addSignature(
   { path, zip, texts }: Part,
@@ -160,7 +165,11 @@ async function addSignature(
   return ok(signatures.map(({ keyid }) => keyid))
 }
 
-async function signingKeyIn(path: string): Promise<Result<SigningKey, Failure>> {
+function describeSigners(signers: readonly string[]): string {
+  return signers.length === 0 ? 'not signed' : `signed by ${signers.join(' and ')}`
+}
+
+async function loadSigningKey(path: string): Promise<Result<SigningKey, Failure>> {
   const pem = await readFile(path, 'utf8').catch((cause: Error) => cause)
   if (pem instanceof Error) return err(fileFailure(path, pem))
   const read = readSigningKey(pem)

@@ -10,16 +10,17 @@ import { successor } from '../../successor.ts'
 import { localFailure } from '../cluster/local-failure.ts'
 
 /**
- * `aether start`: runs a node in this process until it stops, and returns its exit code. With
- * `json` it prints its address as JSON. With `check` it only finds out whether the node would start.
+ * Implements `aether start`. Runs a node in this process until it stops, and returns its exit code.
+ * With `json`, the node prints its address as JSON. With `--check`, it only tests whether it could
+ * start.
  */
 export async function start(
-  given: StartFlags,
+  startFlags: StartFlags,
   json: boolean,
   environment: CliEnvironment,
 ): Promise<number> {
   const { startNode, stdout, stderr } = environment
-  const local = findNode(given, json, environment)
+  const local = resolveLocalNode(startFlags, json, environment)
   if (!local.ok) {
     const { message, next } = local.error
     stderr.write(`aether: ${[message, next].join('\n').trimEnd()}\n`)
@@ -28,8 +29,8 @@ export async function start(
   const { flags, env } = local.value
   const node = await startNode({
     flags,
-    newAdminToken: given.newAdminToken,
-    check: given.check,
+    newAdminToken: startFlags.newAdminToken,
+    check: startFlags.check,
     env,
     stdout,
     stderr,
@@ -46,8 +47,11 @@ export async function start(
   return node.stopped
 }
 
-/** Takes on the settings and the user of the systemd unit, if the command is meant for its node. */
-function findNode(
+/**
+ * Determines the node's flags and environment. If the command targets the node of the systemd unit,
+ * switches to the unit's settings and user.
+ */
+function resolveLocalNode(
   { newAdminToken, check, ...flags }: StartFlags,
   json: boolean,
   { env, cwd, stderr }: CliEnvironment,

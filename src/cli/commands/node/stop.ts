@@ -19,14 +19,16 @@ import type { CliEnvironment, Outcome, Report, Session } from '../../session/ses
 export type StopFlags = StopTarget['flags'] & {
   readonly server: string | undefined
   readonly token: string | undefined
-  /** The member that is meant. */
+  /** ID of the cluster member to stop. */
   readonly node?: string | undefined
 }
 
 /**
- * `aether stop`: ends a node and all that it runs. `--data` and `--config` name one of this
- * machine; a server, a token or `--node` make it a request over HTTP. Otherwise it is the node that
- * `aether start` runs in this directory, or else the default server.
+ * Implements `aether stop`, which stops a node and everything that it runs.
+ * - `--data` or `--config` selects a node on this machine.
+ * - A server, a token or `--node` selects a node that is stopped over HTTP.
+ * - Otherwise it stops the node that `aether start` runs in this directory, or else the default
+ *   server.
  */
 export async function stop(
   { server, token, node, ...flags }: StopFlags,
@@ -36,7 +38,7 @@ export async function stop(
   const { env, stderr } = environment
   const onWait = () =>
     void stderr.write('aether: stopping; waiting for in-flight requests to finish\n')
-  // This may give up root's permissions, so nothing may follow it.
+  // This function may drop root privileges, so it must be the command's last action.
   const stopLocal = (url?: string) => stopLocalNode({ flags, env, url, mayEnterUnit: true }, onWait)
   if (flags.data !== undefined || flags.config !== undefined) {
     if (server !== undefined)
@@ -45,8 +47,9 @@ export async function stop(
     const stopped = await stopLocal()
     return stopped.ok ? ok(reportOf(stopped.value)) : err(explain(stopped.error))
   }
-  const isServerNamed = Boolean(server ?? env['AETHER_SERVER'])
-  if (!isServerNamed && node === undefined && !(token ?? env['AETHER_TOKEN'])) {
+  const hasServer = Boolean(server ?? env['AETHER_SERVER'])
+  const hasToken = Boolean(token ?? env['AETHER_TOKEN'])
+  if (!hasServer && node === undefined && !hasToken) {
     const outcome = outcomeIfFound(await stopLocalNode({ flags, env }, onWait))
     if (outcome !== undefined) return outcome
   }
@@ -54,56 +57,66 @@ export async function stop(
   if (!session.ok) return session
   const outcome = await stopServer(session.value.server, node, onWait)
   if (outcome.ok || node !== undefined || outcome.error.kind !== 'no-connection') return outcome
-  // A node that was killed, or stopped as a service, has left its instances running.
-  const local = await stopLocal(isServerNamed ? session.value.server.url : undefined)
-  return outcomeIfFound(local) ?? err({ ...outcome.error, next: BY_DIRECTORY })
+  // A node that was killed, or stopped as a service, may have left its instances running.
+  const local = await stopLocal(hasServer ? session.value.server.url : undefined)
+  return outcomeIfFound(local) ?? err({ ...outcome.error, next: STOP_LOCALLY_HINT })
 }
 
-async function stopServer(server: Server, meant: string | undefined, onWait: () => void): Outcome {
-  const accepted = await callApi(server, stopNode, { query: { node: meant } })
+async function stopServer(server: Server, nodeId: string | undefined, onWait: () => void): Outcome {
+  const accepted = await callApi(server, stopNode, { query: { node: nodeId } })
   if (!accepted.ok) {
     const { statusCode = 0 } = accepted.error
-    const next = { 404: OLDER_RELEASE, 503: BY_DIRECTORY }[statusCode] ?? accepted.error.next
+    const next =
+      { 404: OLDER_RELEASE_HINT, 503: STOP_LOCALLY_HINT }[statusCode] ?? accepted.error.next
     return err({ ...accepted.error, next })
   }
   onWait()
   const { process, node } = accepted.value
-  const end = await untilEnded(process)
-  if (end === 'still-running') return err(explain({ kind: end, pid: process.pid }))
+  const exit = await untilEnded(process)
+  if (exit === 'still-running') return err(explain({ kind: exit, pid: process.pid }))
   const { url } = server
   const name = node === undefined ? url : `the node ${node}`
   const data = { url, node, stopped: true }
-  if (end === 'ended') return ok({ data, text: `${name} ${HAS_STOPPED}` })
-  if (!(await untilSilent(server, node))) return err(stillRunning(name, process.pid))
+  if (exit === 'ended') return ok({ data, text: `${name} ${HAS_STOPPED}` })
+  if (!(await waitUntilDown(server, node))) return err(stillRunning(name, process.pid))
   return ok({
     data,
     text: `${name} no longer responds; its services will stop within ten seconds`,
   })
 }
 
-/** All that can be seen of the end of a node on another machine. */
-async function untilSilent(server: Server, node: string | undefined): Promise<boolean> {
+/**
+ * Waits until a node stops responding, which is the only sign that a remote node has exited.
+ * Returns false on timeout.
+ */
+async function waitUntilDown(server: Server, node: string | undefined): Promise<boolean> {
   const deadlineMs = performance.now() + STOP_TIMEOUT_MS
-  while (await isAnswering(server, node)) {
+  while (await isResponding(server, node)) {
     if (performance.now() > deadlineMs) return false
     await sleep(POLL_MS)
   }
   return true
 }
 
-/** Behind a load balancer the other nodes go on answering, and tell when this one is gone. */
-async function isAnswering(server: Server, node: string | undefined): Promise<boolean> {
+/**
+ * Reports whether the node is still up. Behind a load balancer the other nodes keep responding, so
+ * their member list is checked too.
+ */
+async function isResponding(server: Server, node: string | undefined): Promise<boolean> {
   if (!(await server.ask('GET', '/health/live')).ok) return false
   const status = node === undefined ? undefined : await callApi(server, getCluster)
   if (!status?.ok) return true
   return status.value.members.some(({ id, isConnected }) => id === node && isConnected)
 }
 
-/** Undefined when the working directory has nothing to stop. */
+/** Converts the result of a local stop. Returns undefined if nothing was found to stop. */
 function outcomeIfFound(
   stopped: Result<Stopped, StopFailure>,
 ): Result<Report, Failure> | undefined {
-  if (!stopped.ok) return 'pid' in stopped.error ? err(explain(stopped.error)) : undefined
+  if (!stopped.ok) {
+    const hasFoundProcess = 'pid' in stopped.error
+    return hasFoundProcess ? err(explain(stopped.error)) : undefined
+  }
   return stopped.value.ended === 'nothing' ? undefined : ok(reportOf(stopped.value))
 }
 
@@ -113,7 +126,7 @@ function reportOf({ data, ended, isNodeUnknown }: Stopped): Report {
     instances: `no node is using ${data}; stopped the instances left over from an earlier run`,
     nothing: `no node or instance is using ${data}`,
   }
-  const text = isNodeUnknown ? `${texts[ended]}\n${OLDER_RELEASE}` : texts[ended]
+  const text = isNodeUnknown ? `${texts[ended]}\n${OLDER_RELEASE_HINT}` : texts[ended]
   return { data: { data, stopped: ended !== 'nothing' }, text }
 }
 
@@ -122,9 +135,9 @@ function explain(failure: StopFailure): Failure {
     case 'bad-config':
       return badUsage(failure.detail)
     case 'unreadable':
-      return { ...fileFailure(failure.data, failure.cause), next: AS_ITS_USER }
+      return { ...fileFailure(failure.data, failure.cause), next: RUN_AS_OWNER_HINT }
     case 'not-permitted':
-      return refused(`the node is running as another user (PID ${failure.pid})`, AS_ITS_USER)
+      return refused(`the node is running as another user (PID ${failure.pid})`, RUN_AS_OWNER_HINT)
     case 'still-running':
       return stillRunning('the node', failure.pid)
   }
@@ -140,7 +153,8 @@ function stillRunning(name: string, pid: number): Failure {
 const POLL_MS = 250
 
 const HAS_STOPPED = 'has stopped, along with all its instances'
-const AS_ITS_USER = "Specify a node's data directory, and run this as the user who runs that node."
-const BY_DIRECTORY =
+const RUN_AS_OWNER_HINT =
+  "Specify a node's data directory, and run this as the user who runs that node."
+const STOP_LOCALLY_HINT =
   'To stop a node and any instances that it left running, run aether stop --data <directory> on its machine.'
-const OLDER_RELEASE = 'Nodes on 0.2.0 or earlier do not support aether stop: use kill -INT.'
+const OLDER_RELEASE_HINT = 'Nodes on 0.2.0 or earlier do not support aether stop: use kill -INT.'

@@ -38,33 +38,36 @@ import { type RepoFlags, settingsOf } from './repo-settings.ts'
 import { testNewUpstream } from './repo-upstream.ts'
 import { warnOfUnreadMembers } from './unread-members.ts'
 
-/** `aether repo add central`: at the address that Maven on this machine uses, or at `--url`. */
+/**
+ * Implements `aether repo add`. Without `--url`, `central` gets the URL that the local Maven uses.
+ */
 export async function repoAdd(
   name: string,
   { public: joinsPublic = true, ...flags }: RepoFlags,
   session: Session,
 ): Outcome {
-  if (!isName(name)) return err(notAName(name))
+  if (!isValidName(name)) return err(invalidName(name))
   const { server, environment } = session
   const type = flags.type ?? impliedType(flags)
   if (type === 'cache' && !flags.size) {
     const next = `aether repo add ${shellWord(name)} --type cache --size 50GB`
     return err(badUsage(`the build cache ${name} requires --size`, next))
   }
-  const url = await addressOf(name, type, flags, session)
+  const url = await defaultUrlOf(name, type, flags, session)
   if (!url.ok) return url
   const settings = await settingsOf({ ...flags, ...url.value }, name, environment)
   if (!settings.ok) return settings
-  const given = Object.entries(settings.value).filter(([, value]) => value !== null)
-  const kind = type === 'proxy' ? {} : { type }
-  const body = { name, ...Object.fromEntries(given), ...kind, ...(!joinsPublic && { joinsPublic }) }
+  const explicitSettings = Object.entries(settings.value).filter(([, value]) => value !== null)
+  const typeSetting = type === 'proxy' ? {} : { type }
+  const membership = joinsPublic ? {} : { joinsPublic }
+  const body = { name, ...Object.fromEntries(explicitSettings), ...typeSetting, ...membership }
   const add = () => callRepository(server, addRepository, body)
   const added = await warnOfUnreadMembers('public', session, add)
   if (!added.ok) return added
-  warnOf([added.value], session)
+  printWarnings([added.value], session)
   const upstreamTest = type === 'proxy' ? await testNewUpstream(name, session) : undefined
   const data = { ...added.value, upstreamTest }
-  return ok({ data, text: textOfAdded(added.value, await publicUrlOf(server), joinsPublic) })
+  return ok({ data, text: describeAdded(added.value, await publicUrlOf(server), joinsPublic) })
 }
 
 function impliedType({ members, size }: RepoFlags): string {
@@ -72,18 +75,18 @@ function impliedType({ members, size }: RepoFlags): string {
   return size === undefined ? 'proxy' : 'cache'
 }
 
-/** `aether repo set central --offline`, or `--all --offline` for all remotes. */
+/** Implements `aether repo set`. `--all --offline` applies to all proxy repositories. */
 export async function repoSet(
   name: string | undefined,
   flags: RepoFlags,
   session: Session,
 ): Outcome {
   const { server, environment } = session
-  if (flags.all) return switchAll(name, flags, session)
+  if (flags.all) return setAllOffline(name, flags, session)
   if (name === undefined) {
     return err(badUsage('the repository name is missing', 'Or use --all --offline.'))
   }
-  if (!isName(name)) return err(notAName(name))
+  if (!isValidName(name)) return err(invalidName(name))
   const settings = await settingsOf(flags, name, environment)
   if (!settings.ok) return settings
   if (flags.dryRun && 'refuse' in settings.value) {
@@ -95,13 +98,13 @@ export async function repoSet(
   if (Object.keys(settings.value).length === 0) {
     return err(badUsage('no settings to change were specified', 'See aether repo set --help.'))
   }
-  const exceptions = await withEarlierExceptions(name, flags, session)
+  const exceptions = await mergeExceptions(name, flags, session)
   if (!exceptions.ok) return exceptions
   const changes = { ...settings.value, ...exceptions.value }
   const change = () => callRepository(server, changeRepository, { name, settings: changes })
   const changed = await (flags.members ? warnOfUnreadMembers(name, session, change) : change())
   if (!changed.ok) return changed
-  warnOf([changed.value], session)
+  printWarnings([changed.value], session)
   const lines = [tableOf([changed.value])]
   if (CLEANUP_RULES.some((rule) => settings.value[rule])) {
     lines.push(`Cleanup runs once a day. To run it now: aether repo cleanup ${shellWord(name)}`)
@@ -116,26 +119,26 @@ export async function repoSet(
 
 const CLEANUP_RULES = ['keepVersions', 'keepAge', 'keepUsed', 'dropReleasedSnapshots']
 
-/** `aether repo list` */
+/** Implements `aether repo list`. */
 export async function repoList(session: Session): Outcome {
   const listed = await callRepository(session.server, listRepositories, {})
   if (!listed.ok) return listed
-  warnOf(listed.value.repositories, session)
+  printWarnings(listed.value.repositories, session)
   return ok({ data: listed.value, text: tableOf(listed.value.repositories) })
 }
 
-/** `aether repo remove central` */
+/** Implements `aether repo remove`. */
 export async function repoRemove(name: string, session: Session): Outcome {
-  if (!isName(name)) return err(notAName(name))
+  if (!isValidName(name)) return err(invalidName(name))
   const removed = await callRepository(session.server, removeRepository, { name })
   if (!removed.ok) return removed
-  warnOf([removed.value], session)
+  printWarnings([removed.value], session)
   return ok({ data: removed.value, text: `Removed ${name}.` })
 }
 
-/** `aether repo evict vendor --from https://old.example` */
+/** Implements `aether repo evict`. `from` limits it to the files cached from one upstream URL. */
 export async function repoEvict(name: string, from: string | undefined, session: Session): Outcome {
-  if (!isName(name)) return err(notAName(name))
+  if (!isValidName(name)) return err(invalidName(name))
   const evicted = await callAdmin(session, ARTIFACT_REPO, evictCopies, { name, from })
   if (!evicted.ok) return evicted
   const { files, bytes } = evicted.value
@@ -146,8 +149,11 @@ export async function repoEvict(name: string, from: string | undefined, session:
   return ok({ data: evicted.value, text })
 }
 
-/** Adds overrides and exemptions to the earlier ones: the command in an error removes none. */
-async function withEarlierExceptions(
+/**
+ * Merges new checksum overrides and minimum-age exemptions into the existing lists, so that running
+ * the command suggested by an error message does not drop earlier entries.
+ */
+async function mergeExceptions(
   name: string,
   { checksumOverrides: override, minAgeExempt: exempt }: RepoFlags,
   { server }: Session,
@@ -155,8 +161,8 @@ async function withEarlierExceptions(
   if (!override && !exempt) return ok({})
   const listed = await callRepository(server, listRepositories, {})
   if (!listed.ok) return listed
-  const earlier = listed.value.repositories.find((each) => each.name === name)
-  const { checksumOverrides = [], minAgeExempt = [] } = earlier ?? {}
+  const existing = listed.value.repositories.find((each) => each.name === name)
+  const { checksumOverrides = [], minAgeExempt = [] } = existing ?? {}
   const pathOf = (text = '') => text.slice(0, text.lastIndexOf('='))
   const others = checksumOverrides.filter((each) => pathOf(each) !== pathOf(override))
   const releases = new Set([...minAgeExempt, ...(exempt?.match(/[^\s,]+/g) ?? [])])
@@ -166,7 +172,7 @@ async function withEarlierExceptions(
   })
 }
 
-function warnOf(
+function printWarnings(
   repositories: readonly Pick<Repository, 'name' | 'warnings'>[],
   session: Session,
 ): void {
@@ -175,7 +181,7 @@ function warnOf(
   }
 }
 
-async function switchAll(
+async function setAllOffline(
   name: string | undefined,
   { all: _, offline, ...others }: RepoFlags,
   { server }: Session,
@@ -191,7 +197,7 @@ async function switchAll(
   return ok({ data: switched.value, text })
 }
 
-async function addressOf(
+async function defaultUrlOf(
   name: string,
   type: string,
   { url }: RepoFlags,
@@ -206,17 +212,18 @@ async function addressOf(
   return found.ok ? ok({ url: found.value }) : found
 }
 
-function textOfAdded(
+function describeAdded(
   { name, type, url = '', deployed }: Repository & { deployed?: Deployed | undefined },
   server: string,
   joinsPublic: boolean,
 ): string {
-  const builds = `${server}/repository`
-  if (type === 'cache') return textOfCache(name, `${builds}/${name}`)
-  if (type === 'group') return `Added ${name}. Builds resolve from ${builds}/${name}.`
-  if (!joinsPublic) return `Added ${name} at ${builds}/${name}. It is not in the public group.`
+  const repositoriesUrl = `${server}/repository`
+  if (type === 'cache') return describeAddedCache(name, `${repositoriesUrl}/${name}`)
+  if (type === 'group') return `Added ${name}. Builds resolve from ${repositoriesUrl}/${name}.`
+  if (!joinsPublic)
+    return `Added ${name} at ${repositoriesUrl}/${name}. It is not in the public group.`
   if (type === 'proxy') {
-    const text = `Added ${name} (${plain(url)}). Builds use it through ${builds}/public.`
+    const text = `Added ${name} (${plain(url)}). Builds use it through ${repositoriesUrl}/public.`
     const setup = `To stop builds from contacting the upstream directly, use the build settings shown at ${server}/`
     return [
       text,
@@ -225,30 +232,30 @@ function textOfAdded(
       ...(deployed === undefined ? [] : textOfDeployed(name, deployed).map(plain)),
     ].join('\n')
   }
-  return `Added ${name}. Deploy to ${builds}/${name}; builds can also download its artifacts from ${builds}/public.\n${JOINS_PUBLIC_NOTE}`
+  return `Added ${name}. Deploy to ${repositoriesUrl}/${name}; builds can also download its artifacts from ${repositoriesUrl}/public.\n${JOINS_PUBLIC_NOTE}`
 }
 
-function textOfCache(name: string, url: string): string {
+function describeAddedCache(name: string, url: string): string {
   const snippets = buildCacheSnippets(url).map((snippet) => showSnippet(snippet))
-  const rights = [
+  const permissions = [
     `${CACHE_WRITERS_NOTE}:`,
     `  aether token create cache-ci --role deploy --repository ${shellWord(name)}`,
     `  ${grantReadCommand(name)}`,
     'A server that listens on loopback also accepts writes without a token, until you run: aether access require-tokens',
   ]
-  return [`Added the build cache ${name}.`, ...snippets, rights.join('\n')].join('\n\n')
+  return [`Added the build cache ${name}.`, ...snippets, permissions.join('\n')].join('\n\n')
 }
 
 function tableOf(repositories: readonly Repository[]): string {
   const rows = repositories.map((each) => {
     const { name, type, url, members } = each
-    return [name, type, url ?? members?.join(', ') ?? '', notesOn(each)]
+    return [name, type, url ?? members?.join(', ') ?? '', describeSettings(each)]
   })
   return plainTable(['name', 'type', 'from', 'settings'], rows)
 }
 
-/** What differs from the usual. The address and the members have a column of their own. */
-function notesOn(repository: Repository): string {
+/** Lists the non-default settings, except the URL and members, which have their own column. */
+function describeSettings(repository: Repository): string {
   const notes = customSettings(repository)
     .filter(({ name }) => name !== 'url' && name !== 'members')
     .map((setting) => `${flagOf(setting.name)} ${shownValue(setting, repository)}`.trim())
@@ -258,19 +265,21 @@ function notesOn(repository: Repository): string {
 }
 
 function shownValue({ name, type }: Setting, repository: Repository): string {
-  const { [name]: value, checksumOverrides, usedBytes } = repository
+  const value = repository[name]
+  const { checksumOverrides, usedBytes } = repository
   if (name === 'checksumOverrides') return `(${checksumOverrides?.length})`
   if (Array.isArray(value) && value.length === 0) return '(none)'
-  if (type !== 'size') return type === 'switch' ? '' : String(value)
+  if (type === 'switch') return ''
+  if (type !== 'size') return String(value)
   const used = usedBytes === undefined ? '' : ` (${showBytes(usedBytes)} used)`
   return showBytes(Number(value)) + used
 }
 
-function isName(name: string): boolean {
+function isValidName(name: string): boolean {
   return /^[a-z0-9][a-z0-9_-]{0,62}$/.test(name)
 }
 
-function notAName(name: string): Failure {
+function invalidName(name: string): Failure {
   return badUsage(
     `"${name}" is not a valid repository name`,
     'Use at most 63 lowercase letters, digits, - and _.',

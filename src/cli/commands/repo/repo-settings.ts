@@ -8,8 +8,8 @@ import type { CliEnvironment } from '../../session/session.ts'
 import { readSecret } from '../blueprint/secret.ts'
 
 /**
- * The flags of `aether repo add` and `set`: settings by their names, of which the server knows the
- * types.
+ * The flags of `aether repo add` and `set`. Most are repository settings, keyed by setting name.
+ * The server validates their types.
  */
 export type RepoFlags = Readonly<Record<string, string | boolean | undefined>> & {
   readonly all?: true
@@ -27,7 +27,10 @@ export type RepoFlags = Readonly<Record<string, string | boolean | undefined>> &
   readonly certificateAuthority?: string
 }
 
-/** What the server is to set. An empty value is null, which restores the default, or an empty list. */
+/**
+ * Converts flags to the settings to send. An empty flag becomes null, which restores the default,
+ * or an empty list for a setting that accepts one.
+ */
 export async function settingsOf(
   { all: _, dryRun: __, password, certificateAuthority, ...flags }: RepoFlags,
   name: string,
@@ -39,46 +42,57 @@ export async function settingsOf(
     return err(badUsage('--header must not include the header value', next))
   }
   const settings: Record<string, unknown> = {}
-  for (const [key, value] of Object.entries(flags)) {
-    if (value === '' && KEPT_EMPTY.includes(key)) settings[key] = []
-    else if (value === '' || (key === 'bearer' && !value)) settings[key] = null
-    else if (key === 'checksumOverrides') settings[key] = [value]
-    else settings[key] = LISTS.includes(key) ? String(value).split(',').map(trimmed) : value
-  }
+  for (const [key, value] of Object.entries(flags)) settings[key] = settingValue(key, value)
   if (certificateAuthority !== undefined) {
     const text = await readCertificates(certificateAuthority, environment.cwd)
     if (!text.ok) return text
     settings['certificateAuthority'] = text.value
   }
   const isToken = Boolean(settings['bearer'] || settings['header'])
-  if (password === true || (isToken && !PASSWORDS.some((key) => settings[key]))) {
-    const value = await readSecret(`the ${isToken ? 'token' : 'password'} for ${name}`, environment)
-    if (value === '')
-      return err(
-        badUsage(
-          `no ${isToken ? 'token' : 'password'} was entered`,
-          'Type it at the prompt, or pipe it to stdin.',
-        ),
-      )
+  const hasPasswordSource = PASSWORD_SOURCES.some((key) => settings[key])
+  if (password === true || (isToken && !hasPasswordSource)) {
+    const noun = isToken ? 'token' : 'password'
+    const value = await readSecret(`the ${noun} for ${name}`, environment)
+    if (value === '') {
+      return err(badUsage(`no ${noun} was entered`, 'Type it at the prompt, or pipe it to stdin.'))
+    }
     settings['password'] = value
   }
-  // One source of the password replaces the others, and so does one way to send it.
-  if (PASSWORDS.some((key) => key in settings)) for (const key of PASSWORDS) settings[key] ??= null
-  if (LOGINS.some((key) => settings[key])) for (const key of LOGINS) settings[key] ??= null
-  else if (LOGINS.some((key) => key in settings)) for (const key of PASSWORDS) settings[key] = null
+  // Setting one password source clears the other sources, and likewise for authentication methods.
+  // Removing the authentication method also removes the password.
+  if (PASSWORD_SOURCES.some((key) => key in settings)) {
+    for (const key of PASSWORD_SOURCES) settings[key] ??= null
+  }
+  if (AUTH_METHODS.some((key) => settings[key])) {
+    for (const key of AUTH_METHODS) settings[key] ??= null
+  } else if (AUTH_METHODS.some((key) => key in settings)) {
+    for (const key of PASSWORD_SOURCES) settings[key] = null
+  }
   return ok(settings)
 }
 
-const LISTS = ALL_SETTINGS.filter(({ type }) => type === 'list').map(({ name }): string => name)
-const KEPT_EMPTY = ALL_SETTINGS.filter((it) => it.keepsEmpty).map(({ name }): string => name)
-const LOGINS = ['username', 'bearer', 'header']
-const PASSWORDS = ['password', 'passwordFile', 'passwordVariable']
+const LIST_SETTINGS = ALL_SETTINGS.filter(({ type }) => type === 'list').map(
+  ({ name }): string => name,
+)
+const EMPTY_LIST_SETTINGS = ALL_SETTINGS.filter((it) => it.keepsEmpty).map(
+  ({ name }): string => name,
+)
+const AUTH_METHODS = ['username', 'bearer', 'header']
+const PASSWORD_SOURCES = ['password', 'passwordFile', 'passwordVariable']
 
-function trimmed(text: string): string {
-  return text.trim()
+function settingValue(key: string, value: string | boolean | undefined): unknown {
+  if (value === '') return EMPTY_LIST_SETTINGS.includes(key) ? [] : null
+  if (key === 'bearer' && !value) return null
+  if (key === 'checksumOverrides') return [value]
+  if (!LIST_SETTINGS.includes(key)) return value
+  const items = String(value).split(',')
+  return items.map((item) => item.trim())
 }
 
-/** The nodes get the certificates themselves, since the file is on this machine. */
+/**
+ * Reads the PEM certificates in a local file. Their content is sent, because the nodes cannot read
+ * the file.
+ */
 async function readCertificates(
   file: string,
   cwd: string,

@@ -7,7 +7,7 @@ import { plain } from '../../../client/plain.ts'
 import { warn } from '../../output/warn.ts'
 import type { Outcome, Session } from '../../session/session.ts'
 
-/** `aether repo test central` */
+/** Implements `aether repo test`, which sends a test request to a proxy's upstream. */
 export async function repoTest(name: string, { server }: Session): Outcome {
   const tested = await callRepository(server, testUpstream, { name })
   if (!tested.ok) return tested
@@ -17,7 +17,7 @@ export async function repoTest(name: string, { server }: Session): Outcome {
   return ok({ data: tested.value, text: plain(message) })
 }
 
-/** `aether repo reset central` */
+/** Implements `aether repo reset`, which clears a proxy's upstream failures and cached 404s. */
 export async function repoReset(name: string, { server }: Session): Outcome {
   const reset = await callRepository(server, resetUpstream, { name })
   if (!reset.ok) return reset
@@ -25,7 +25,7 @@ export async function repoReset(name: string, { server }: Session): Outcome {
   return ok({ data: reset.value, text })
 }
 
-/** Warns if the upstream of a proxy that was just added does not work. */
+/** Tests the upstream of a newly added proxy, and warns if the test fails. */
 export async function testNewUpstream(
   name: string,
   session: Session,

@@ -3,7 +3,7 @@ import { ALL_SETTINGS, flagOf, type Setting } from '../../../api-types/repositor
 import type { Outcome, Session } from '../../session/session.ts'
 import type { RepoFlags } from './repo-settings.ts'
 
-/** Adds `aether repo …`. `run` executes the commands that call a server. */
+/** Adds the `aether repo` commands. `run` executes a command and prints its result. */
 export function defineRepo(
   program: Command,
   run: (work: (session: Session) => Outcome) => Promise<void>,
@@ -22,7 +22,7 @@ export function defineRepo(
     )
     .option('--no-public', 'do not add the repository to the public group')
   withSettings(add).action((name: string, flags: RepoFlags) =>
-    run(async (session) => (await admin()).repoAdd(name, flags, session)),
+    run(async (session) => (await loadAdmin()).repoAdd(name, flags, session)),
   )
   const set = repo
     .command('set [name]')
@@ -33,7 +33,7 @@ export function defineRepo(
       'change nothing, and preview the effect of cleanup rules (what is removed) or --refuse (who is affected)',
     )
   withSettings(set).action((name: string | undefined, flags: RepoFlags) =>
-    run(async (session) => (await admin()).repoSet(name, flags, session)),
+    run(async (session) => (await loadAdmin()).repoSet(name, flags, session)),
   )
   repo
     .command('cleanup <name>')
@@ -49,7 +49,7 @@ export function defineRepo(
   repo
     .command('list')
     .description('list repositories')
-    .action(() => run(async (session) => (await admin()).repoList(session)))
+    .action(() => run(async (session) => (await loadAdmin()).repoList(session)))
   repo
     .command('status')
     .description('show upstream health and cache size')
@@ -57,15 +57,19 @@ export function defineRepo(
   repo
     .command('test <name>')
     .description("send a test request to a proxy's upstream, and show the cause of any failure")
-    .action((name: string) => run(async (session) => (await upstream()).repoTest(name, session)))
+    .action((name: string) =>
+      run(async (session) => (await loadUpstream()).repoTest(name, session)),
+    )
   repo
     .command('reset <name>')
     .description("clear a proxy's recorded upstream failures and cached 404s on all nodes")
-    .action((name: string) => run(async (session) => (await upstream()).repoReset(name, session)))
+    .action((name: string) =>
+      run(async (session) => (await loadUpstream()).repoReset(name, session)),
+    )
   repo
     .command('remove <name>')
     .description('remove a proxy, a group, a build cache or an empty hosted repository')
-    .action((name: string) => run(async (session) => (await admin()).repoRemove(name, session)))
+    .action((name: string) => run(async (session) => (await loadAdmin()).repoRemove(name, session)))
   repo
     .command('evict <name>')
     .description('permanently delete the cached files of a removed proxy')
@@ -74,28 +78,33 @@ export function defineRepo(
       'delete only files cached from this upstream; with this option, the proxy can still be in use',
     )
     .action((name: string, { from }: { from?: string }) =>
-      run(async (session) => (await admin()).repoEvict(name, from, session)),
+      run(async (session) => (await loadAdmin()).repoEvict(name, from, session)),
     )
 }
 
-/** The settings as in `aether.toml`, with dashes. */
+/** Adds an option for each repository setting, named like its `aether.toml` key but with dashes. */
 function withSettings(command: Command): Command {
-  for (const { name, type, argument = ARGUMENTS[type] ?? type, help } of ALL_SETTINGS) {
+  for (const { name, type, argument = ARGUMENT_NAMES[type] ?? type, help } of ALL_SETTINGS) {
     const flag = flagOf(name)
-    if (type === 'switch')
+    if (type === 'switch') {
       command.option(`--${flag}`, help).option(`--no-${flag}`, `disable --${flag}`)
-    else command.option(`--${flag} <${argument}>`, help)
+    } else {
+      command.option(`--${flag} <${argument}>`, help)
+    }
   }
-  const password = 'prompt for the password or read it from stdin, and store it'
-  return command.option('--password', password)
+  const passwordHelp = 'prompt for the password or read it from stdin, and store it'
+  return command.option('--password', passwordHelp)
 }
 
-const ARGUMENTS: Partial<Record<Setting['type'], string>> = { integer: 'number', duration: 'time' }
+const ARGUMENT_NAMES: Partial<Record<Setting['type'], string>> = {
+  integer: 'number',
+  duration: 'time',
+}
 
-function upstream(): Promise<typeof import('./repo-upstream.ts')> {
+function loadUpstream(): Promise<typeof import('./repo-upstream.ts')> {
   return import('./repo-upstream.ts')
 }
 
-function admin(): Promise<typeof import('./repo-admin.ts')> {
+function loadAdmin(): Promise<typeof import('./repo-admin.ts')> {
   return import('./repo-admin.ts')
 }

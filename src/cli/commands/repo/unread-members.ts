@@ -5,7 +5,10 @@ import { unreadMembers } from '../../../safeguards/unread-members.ts'
 import { warn } from '../../output/warn.ts'
 import type { Session } from '../../session/session.ts'
 
-/** Runs `change`, which may add members to the group. Only its own failure counts. */
+/**
+ * Runs `change`, which may add members to the group, and warns about new members that the group's
+ * readers are not permitted to read. Errors in this check are ignored.
+ */
 export async function warnOfUnreadMembers<Changed extends { readonly ok: boolean }>(
   group: string,
   session: Session,
@@ -13,7 +16,9 @@ export async function warnOfUnreadMembers<Changed extends { readonly ok: boolean
 ): Promise<Changed> {
   const { server } = session
   const grants = await callApi(server, listGrants)
-  if (!grants.ok || !grants.value.grants.some(({ repository }) => repository)) return change()
+  if (!grants.ok) return change()
+  const hasRepositoryGrants = grants.value.grants.some(({ repository }) => repository)
+  if (!hasRepositoryGrants) return change()
   const before = await callRepository(server, listRepositories, {})
   const changed = await change()
   const after = changed.ok ? await callRepository(server, listRepositories, {}) : undefined

@@ -13,8 +13,11 @@ import type { Outcome, Session } from '../../session/session.ts'
 
 const COORDINATES = /^[^:/]+:[^:/]+:[^:/]+$/
 
-/** `aether why com.acme:app:1.0`, or with the URL of a file. */
-export async function why(text: string, { server, repository: chosen }: Session): Outcome {
+/**
+ * Implements `aether why`, which explains where a version comes from or why it is missing. `text`
+ * is `group:artifact:version` or a file URL.
+ */
+export async function why(text: string, { server, repository: repositoryFlag }: Session): Outcome {
   const request = COORDINATES.test(text) ? undefined : readFailedRequest(text)
   const artifact = request?.version
     ? `${request.groupId}:${request.artifactId}:${request.version}`
@@ -22,16 +25,16 @@ export async function why(text: string, { server, repository: chosen }: Session)
   if (!COORDINATES.test(artifact)) {
     return err(badUsage(`"${text}" is not group:artifact:version, or the URL of a version's file`))
   }
-  const repository = chosen ?? request?.repository ?? 'public'
+  const repository = repositoryFlag ?? request?.repository ?? 'public'
   const input = { artifact, repository, withErrors: true }
   const source = await callRepository(server, explainArtifact, input)
   if (!source.ok) return source
   const traces = source.value.found === undefined ? await findTraces(artifact, server) : NO_TRACES
-  const lines = reasonsFor({ ...traces, source: source.value }).map(lineOf)
+  const lines = reasonsFor({ ...traces, source: source.value }).map(formatReason)
   return ok({ data: source.value, text: lines.map(plain).join('\n') })
 }
 
-/** `aether refresh com.acme:app` */
+/** Implements `aether refresh`, which makes the next build query the upstreams again. */
 export async function refresh(artifact: string, { server }: Session): Outcome {
   if (!/^[^:]+:[^:]+$/.test(artifact)) {
     return err(badUsage(`"${artifact}" is not group:artifact`))
@@ -44,7 +47,7 @@ export async function refresh(artifact: string, { server }: Session): Outcome {
 
 const NO_TRACES = { deletions: [], files: [] }
 
-/** Looks for a missing version in the trash and in other repositories, as far as they can be read. */
+/** Looks for a missing version in the trash and in other repositories. Read errors are ignored. */
 async function findTraces(artifact: string, server: Server) {
   const [trash, listing] = await Promise.all([
     callRepository(server, listTrash, { target: artifact, limit: 1 }),
@@ -56,7 +59,7 @@ async function findTraces(artifact: string, server: Server) {
   }
 }
 
-function lineOf(reason: Reason): string {
+function formatReason(reason: Reason): string {
   if (reason.kind === 'skipped') return `${reason.text} ${reason.remedy ?? ''}`.trim()
   if (reason.kind !== 'deleted') return reason.text
   const { name, repository } = reason.deletion

@@ -5,25 +5,28 @@ import { type Failure, refused } from '../../../client/failure.ts'
 import { isSnapshot, parseMetadataHint, sortVersions } from '../../../maven/index.ts'
 import type { Session } from '../../session/session.ts'
 
-/** Directories that are read at a time. */
-const REQUESTS_AT_ONCE = 16
+/** Maximum number of directory listings to request concurrently. */
+const CONCURRENT_REQUESTS_MAX = 16
 
-type Available = {
+type AvailableVersions = {
   readonly all: readonly string[]
-  /** The highest that fits, as builds choose it. An incomplete one only if no other fits. */
-  readonly newest: (fits: (version: string) => boolean) => Promise<string | undefined>
+  /**
+   * Returns the highest matching version, as a build would choose it. A version that is not in the
+   * metadata is returned only if no other version matches.
+   */
+  readonly newest: (matches: (version: string) => boolean) => Promise<string | undefined>
 }
 
 /**
- * The versions of an artifact that have files, ascending. The metadata leaves out versions without
- * a POM; the listing of the artifact's directory has them.
+ * Returns an artifact's versions in ascending order. The metadata omits versions without a POM, so
+ * the artifact's directory listing is read too.
  */
 export async function availableVersions(
   groupId: string,
   artifactId: string,
   repository: string,
   { server }: Session,
-): Promise<Result<Available, Failure>> {
+): Promise<Result<AvailableVersions, Failure>> {
   const directory = `${groupId.replaceAll('.', '/')}/${artifactId}`
   const url = server.urlOf(repository, `${directory}/maven-metadata.xml`)
   const bytes = await server.read(url)
@@ -34,21 +37,24 @@ export async function availableVersions(
   }
   const versions = new Set(metadata?.ok ? metadata.value.versions : [])
   const inMetadata = sortVersions(versions)
-  const listed = await namesIn(directory)
+  const listed = await listDirectory(directory)
   if (!listed.ok) return listed
-  const unsure: string[] = []
+  const ambiguous: string[] = []
   for (const name of listed.value) {
     const version = name.slice(0, -1)
     if (!name.endsWith('/') || versions.has(version)) continue
     if (/^\d/.test(version) || isSnapshot(version)) versions.add(version)
-    else unsure.push(version)
+    else ambiguous.push(version)
   }
-  // Other artifacts of a group with this name are beside the versions.
-  for (let at = 0; at < unsure.length; at += REQUESTS_AT_ONCE) {
-    const looks = unsure.slice(at, at + REQUESTS_AT_ONCE).map(async (version) => {
-      return { version, names: await namesIn(`${directory}/${version}`) }
-    })
-    for (const { version, names } of await Promise.all(looks)) {
+  // A subdirectory may be an artifact of a nested groupId. It is a version only if it contains
+  // files that are named after it.
+  for (let start = 0; start < ambiguous.length; start += CONCURRENT_REQUESTS_MAX) {
+    const listings = ambiguous
+      .slice(start, start + CONCURRENT_REQUESTS_MAX)
+      .map(async (version) => {
+        return { version, names: await listDirectory(`${directory}/${version}`) }
+      })
+    for (const { version, names } of await Promise.all(listings)) {
       if (!names.ok) return names
       if (names.value.some((name) => name.startsWith(`${artifactId}-${version}`))) {
         versions.add(version)
@@ -58,10 +64,13 @@ export async function availableVersions(
   const all = sortVersions(versions)
   return ok({
     all,
-    newest: async (fits) => inMetadata.findLast(fits) ?? highestDeployed(all.filter(fits)),
+    newest: async (matches) => inMetadata.findLast(matches) ?? highestDeployed(all.filter(matches)),
   })
 
-  /** The listing also has copies that a claim or `min_age` keeps out of the metadata. */
+  /**
+   * Returns the highest version that is not cached from an upstream. The listing also includes
+   * cached versions that a claim or `min_age` excludes from the metadata.
+   */
   async function highestDeployed(ascending: readonly string[]): Promise<string | undefined> {
     for (const version of ascending.toReversed()) {
       const artifact = `${groupId}:${artifactId}:${version}`
@@ -72,10 +81,10 @@ export async function availableVersions(
   }
 
   /**
-   * The names that a directory links to, subdirectories with a slash; empty for a missing
-   * directory.
+   * Returns the entries of a directory listing. Subdirectory names end with a slash. Returns an
+   * empty list if the directory does not exist.
    */
-  async function namesIn(path: string): Promise<Result<readonly string[], Failure>> {
+  async function listDirectory(path: string): Promise<Result<readonly string[], Failure>> {
     const page = await server.read(server.urlOf(repository, `${path}/`))
     if (!page.ok) return page
     const html = new TextDecoder().decode(page.value)
@@ -83,5 +92,5 @@ export async function availableVersions(
   }
 }
 
-/** Links to direct children of the directory. */
+/** Pattern for links to the direct children of a directory. */
 const LINK = /<a href="([^"/.][^"/]*\/?)">/g

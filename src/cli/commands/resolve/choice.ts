@@ -7,8 +7,8 @@ import { availableVersions } from './available.ts'
 import { missing } from './missing.ts'
 
 /**
- * Replaces `LATEST`, `RELEASE` or a range such as `[1.0,2.0)` by the highest matching version, as
- * Maven does. Other coordinates stay the same.
+ * Replaces `LATEST`, `RELEASE` or a range such as `[1.0,2.0)` with the highest matching version, as
+ * Maven does. Other coordinates are returned unchanged.
  */
 export async function chooseVersion(
   text: string,
@@ -17,16 +17,16 @@ export async function chooseVersion(
 ): Promise<Result<string, Failure>> {
   const [notation = '', ...extension] = text.split('@')
   const parts = notation.split(':')
-  // The version is the last part in Maven's form, and the third in Gradle's.
-  const places = parts.length === 4 ? [3, 2] : [parts.length - 1]
-  for (const place of places) {
-    const wanted = parts[place] ?? ''
-    const fits = place < 2 ? undefined : criterionOf(wanted)
-    if (fits === undefined) continue
+  // The version is the last part in Maven's notation, and the third part in Gradle's.
+  const versionIndexes = parts.length === 4 ? [3, 2] : [parts.length - 1]
+  for (const index of versionIndexes) {
+    const wanted = parts[index] ?? ''
+    const matches = index < 2 ? undefined : versionMatcher(wanted)
+    if (matches === undefined) continue
     const [groupId = '', artifactId = ''] = parts
     const versions = await availableVersions(groupId, artifactId, repository, session)
     if (!versions.ok) return versions
-    const version = await versions.value.newest(fits)
+    const version = await versions.value.newest(matches)
     if (version === undefined) {
       const failure = refused(
         `${groupId}:${artifactId} has no version matching ${wanted} in the repository ${repository} of ${session.server.url}`,
@@ -34,14 +34,14 @@ export async function chooseVersion(
       )
       return err(await missing(repository, session, failure))
     }
-    const isBeforeClassifier = place === 2 && parts.length === 4 && extension.length === 0
-    const ending = isBeforeClassifier ? ['jar'] : extension
-    return ok([parts.with(place, version).join(':'), ...ending].join('@'))
+    const isBeforeClassifier = index === 2 && parts.length === 4 && extension.length === 0
+    const extensions = isBeforeClassifier ? ['jar'] : extension
+    return ok([parts.with(index, version).join(':'), ...extensions].join('@'))
   }
   return ok(text)
 }
 
-function criterionOf(wanted: string): VersionRange | undefined {
+function versionMatcher(wanted: string): VersionRange | undefined {
   if (wanted === 'LATEST') return () => true
   if (wanted === 'RELEASE') return (version) => !isSnapshot(version)
   return parseVersionRange(wanted)

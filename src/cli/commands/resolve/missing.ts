@@ -4,7 +4,10 @@ import { type Failure, refused } from '../../../client/failure.ts'
 import { artifactPath, type Coordinates, parsePom } from '../../../maven/index.ts'
 import type { Session } from '../../session/session.ts'
 
-/** Why a file was not found: the repository may not exist. Otherwise returns `failure`. */
+/**
+ * Explains a failed lookup. Returns a more specific error if the repository does not exist, and
+ * `failure` otherwise.
+ */
 export async function missing(
   repository: string,
   { server }: Session,
@@ -18,7 +21,10 @@ export async function missing(
   )
 }
 
-/** The same for a file of an artifact, whose version may exist with other files. */
+/**
+ * Explains why an artifact's file was not found. The repository or the version may be missing, or
+ * the version may have only other files.
+ */
 export async function missingFile(
   wanted: string,
   coordinates: Coordinates,
@@ -28,7 +34,7 @@ export async function missingFile(
   const { server } = session
   const { groupId, artifactId, version, extension, classifier } = coordinates
   const artifact = `${groupId}:${artifactId}`
-  const place = `the repository ${repository} of ${server.url}`
+  const location = `the repository ${repository} of ${server.url}`
   const pomUrl = server.urlOf(
     repository,
     artifactPath({ groupId, artifactId, version, extension: 'pom' }),
@@ -36,11 +42,11 @@ export async function missingFile(
   const pom = await server.read(pomUrl)
   if (!pom.ok || pom.value === undefined) {
     const next = `List the available versions: aether versions ${shellWord(artifact)}`
-    return missing(repository, session, refused(`${wanted} is not in ${place}`, next))
+    return missing(repository, session, refused(`${wanted} is not in ${location}`, next))
   }
-  const message = `${artifact}:${version} has no file ${basename(artifactPath(coordinates))} in ${place}`
-  const facts = parsePom(pom.value)
-  const packaging = facts.ok ? facts.value.packaging : extension
+  const message = `${artifact}:${version} has no file ${basename(artifactPath(coordinates))} in ${location}`
+  const parsed = parsePom(pom.value)
+  const packaging = parsed.ok ? parsed.value.packaging : extension
   if (classifier !== undefined || packaging === extension || !EXTENSIONS.has(packaging)) {
     return refused(message, `Its files are listed at ${new URL('.', pomUrl)}`)
   }
@@ -49,5 +55,5 @@ export async function missingFile(
   return refused(message, `Its packaging is ${packaging}: ${command}`)
 }
 
-/** The packagings that are also the extension of the main file. */
+/** Packaging types that are also the extension of the main file. */
 const EXTENSIONS: ReadonlySet<string> = new Set(['pom', 'jar', 'war', 'ear', 'rar', 'aar', 'zip'])

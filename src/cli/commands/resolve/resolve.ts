@@ -21,7 +21,7 @@ import type { Outcome, Session } from '../../session/session.ts'
 import { chooseVersion } from './choice.ts'
 import { missingFile } from './missing.ts'
 
-/** `aether resolve g:a:v`: downloads one file of an artifact and verifies its checksum. */
+/** Implements `aether resolve`. Downloads one file of an artifact, and verifies its checksum. */
 export async function resolve(
   wanted: string,
   output: string | undefined,
@@ -67,8 +67,8 @@ export async function resolve(
 }
 
 /**
- * `g:a:1.0:sources` is Gradle's, `g:a:war:1.0` Maven's form; a version begins with a digit, an
- * extension never does.
+ * Appends `@jar` to Gradle's `g:a:1.0:sources`, so that it is not parsed as Maven's `g:a:war:1.0`.
+ * A version begins with a digit, and an extension never does.
  */
 function withExtension(text: string): string {
   return /^[^:@]+:[^:@]+:\d[^:@]*:[^:@]+$/.test(text) ? `${text}@jar` : text
@@ -84,14 +84,14 @@ async function receive(
 ): Promise<Result<Received, Failure>> {
   const { cwd, stdout } = session.environment
   if (target === '-') return transfer(download, url, session, stdout, 'stdout')
-  const named = resolvePath(cwd, target)
-  // Replaces the target of a link and not the link, which may be /dev/stdout.
-  const path = await realpath(named).catch(() => named)
-  if (await isSpecial(path)) {
+  const targetPath = resolvePath(cwd, target)
+  // Follow symlinks, so that a link such as /dev/stdout is not itself replaced.
+  const path = await realpath(targetPath).catch(() => targetPath)
+  if (await isSpecialFile(path)) {
     return transfer(download, url, session, createWriteStream(path), target)
   }
   const temporary = join(dirname(path), `.${basename(path)}.${randomBytes(4).toString('hex')}.part`)
-  const forget = removeOnSignal(temporary)
+  const removeListeners = removeOnSignal(temporary)
   try {
     const file = createWriteStream(temporary, { flags: 'wx', flush: true })
     const received = await transfer(download, url, session, file, target)
@@ -100,33 +100,33 @@ async function receive(
   } catch (error) {
     return err(fileFailure(target, error))
   } finally {
-    // After the renaming there is none.
+    // After a successful rename, the temporary file is already gone.
     await rm(temporary, { force: true })
-    forget()
+    removeListeners()
   }
 }
 
-/** Removes the file if a signal ends the process, until the returned function is called. */
+/** Deletes the file if a signal terminates the process. Returns a function that cancels this. */
 function removeOnSignal(path: string): () => void {
   const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
-  const forget = () => {
-    for (const name of signals) process.off(name, end)
+  const removeListeners = () => {
+    for (const name of signals) process.off(name, onSignal)
   }
-  const end = (signal: NodeJS.Signals) => {
+  const onSignal = (signal: NodeJS.Signals) => {
     rmSync(path, { force: true })
-    // Without a listener the signal has its usual effect.
-    forget()
+    // Raise the signal again without listeners, so that it has its default effect.
+    removeListeners()
     process.kill(process.pid, signal)
   }
-  for (const name of signals) process.on(name, end)
-  return forget
+  for (const name of signals) process.on(name, onSignal)
+  return removeListeners
 }
 
 /**
- * Whether the path is something other than a file, such as a device or a pipe, which is written to
- * and never replaced.
+ * Reports whether the path exists and is not a regular file. A device or pipe must be written in
+ * place, never replaced.
  */
-async function isSpecial(path: string): Promise<boolean> {
+async function isSpecialFile(path: string): Promise<boolean> {
   const found = await stat(path).catch(() => undefined)
   return found !== undefined && !found.isFile()
 }
@@ -139,7 +139,8 @@ async function transfer(
   sink: Writable,
   sinkName: string,
 ): Promise<Result<Received, Failure>> {
-  const [sha256, sha1] = [createHash('sha256'), createHash('sha1')]
+  const sha256 = createHash('sha256')
+  const sha1 = createHash('sha1')
   let sizeBytes = 0
   const progress = new Progress(session, sinkName, download.sizeBytes)
   const measure = new Transform({
@@ -154,7 +155,7 @@ async function transfer(
   try {
     await pipeline(download.stream, measure, sink, { end: sink !== session.environment.stdout })
   } catch (error) {
-    // Download errors come from `got`; all others from the target.
+    // Download errors come from `got`. All other errors come from writing to the sink.
     if (error instanceof RequestError) return err(connectionFailure(session.server.url, error))
     return err(fileFailure(sinkName, error))
   } finally {

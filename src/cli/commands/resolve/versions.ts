@@ -5,7 +5,7 @@ import type { Outcome, Session } from '../../session/session.ts'
 import { availableVersions } from './available.ts'
 import { missing } from './missing.ts'
 
-/** `aether versions g:a`: its versions, ascending. */
+/** Implements `aether versions`, which lists an artifact's versions in ascending order. */
 export async function versions(artifact: string, session: Session): Outcome {
   const [groupId = '', artifactId = '', ...more] = artifact.split(':')
   if (groupId === '' || artifactId === '' || more.length > 0) {

@@ -7,12 +7,12 @@ import { routeText } from '../../../platform/blueprint/index.ts'
 import { plainTable } from '../../output/table.ts'
 import type { Outcome, Session } from '../../session/session.ts'
 
-/** The routes of all blueprints. */
+/** Fetches the routes of all blueprints. */
 export function listRoutes({ server }: Session) {
   return callApi(server, api.listRoutes)
 }
 
-/** `aether route list shop` */
+/** Implements `aether route list`. */
 export async function list(blueprint: string | undefined, session: Session): Outcome {
   const listed = await listRoutes(session)
   if (!listed.ok) return listed
@@ -28,16 +28,16 @@ export async function list(blueprint: string | undefined, session: Session): Out
   }
   const rows = routes.map((route) => [
     routeText(route),
-    calleeOf(route),
-    countOf(route),
+    targetOf(route),
+    instanceCountOf(route),
     originOf(route),
   ])
-  const none = 'No routes yet. To add one, see docs/platform/routing.md.'
+  const emptyText = 'No routes yet. To add one, see docs/platform/routing.md.'
   const text = plainTable(['route', 'goes to', 'instances', 'from'], rows)
-  return ok({ data: { routes }, text: routes.length === 0 ? none : text })
+  return ok({ data: { routes }, text: routes.length === 0 ? emptyText : text })
 }
 
-/** `aether route test GET /api/orders/7 --host shop.example` */
+/** Implements `aether route test`. Exits with 1 if the router would not serve the request. */
 export async function test(
   method: string,
   path: string,
@@ -51,8 +51,8 @@ export async function test(
   const tested = await callApi(server, api.testRoute, { query: { method, path, host } })
   if (!tested.ok) return tested
   const { others, refusal } = tested.value
-  const rows = others.map((route) => [routeText(route), calleeOf(route), REASONS[route.why]])
-  const lines = describe(tested.value).map(plain)
+  const rows = others.map((route) => [routeText(route), targetOf(route), REASONS[route.why]])
+  const lines = describeRouteTest(tested.value).map(plain)
   if (rows.length > 0) lines.push('', plainTable(['other routes', 'go to', 'why not'], rows))
   return ok({ data: tested.value, text: lines.join('\n'), exitCode: refusal === undefined ? 0 : 1 })
 }
@@ -63,33 +63,40 @@ const REASONS: Readonly<Record<api.RouteTest['others'][0]['why'], string>> = {
   superseded: 'superseded by another route that matches the same requests',
 }
 
-function describe({ method, path, host = '', route, refusal }: api.RouteTest): readonly string[] {
+function describeRouteTest({
+  method,
+  path,
+  host = '',
+  route,
+  refusal,
+}: api.RouteTest): readonly string[] {
   const request = `${method} ${host}${path}`
   if (route === undefined) {
-    const reason =
-      refusal === 405 ? 'this path has routes only for other HTTP methods' : 'no route matches'
-    return [`${request} returns ${refusal === 405 ? 405 : 404}: ${reason}`]
+    if (refusal === 405) {
+      return [`${request} returns 405: this path has routes only for other HTTP methods`]
+    }
+    return [`${request} returns 404: no route matches`]
   }
-  const by = `via ${routeText(route)}, ${originOf(route)}`
+  const via = `via ${routeText(route)}, ${originOf(route)}`
   if (refusal !== undefined) {
     return [
-      `${request} returns 503: ${calleeOf(route)} has no healthy instance. The request is routed ${by}`,
+      `${request} returns 503: ${targetOf(route)} has no healthy instance. The request is routed ${via}`,
     ]
   }
   const { instances, canary } = route
-  const others = canary ? `, and ${canary.percent}% by ${canary.instances.join(', ')}` : ''
+  const canaryText = canary ? `, and ${canary.percent}% by ${canary.instances.join(', ')}` : ''
   return [
-    `${request} goes to ${calleeOf(route)} ${by}`,
-    `served by ${instances.join(', ')}${others}`,
+    `${request} goes to ${targetOf(route)} ${via}`,
+    `served by ${instances.join(', ')}${canaryText}`,
   ]
 }
 
-function countOf({ instances, canary }: api.ListedRoute): string {
-  const others = canary ? ` and ${canary.instances.length} for ${canary.percent}%` : ''
-  return `${instances.length}${others}`
+function instanceCountOf({ instances, canary }: api.ListedRoute): string {
+  const canaryText = canary ? ` and ${canary.instances.length} for ${canary.percent}%` : ''
+  return `${instances.length}${canaryText}`
 }
 
-function calleeOf({ blueprint, slice, call }: api.ListedRoute): string {
+function targetOf({ blueprint, slice, call }: api.ListedRoute): string {
   const method = call === undefined ? '' : `:${call.method}(${call.parameters.join(', ')})`
   return `${blueprint}/${slice}${method}`
 }

@@ -1,18 +1,18 @@
 import type { Command } from 'commander'
 import type { Outcome, Session } from '../../session/session.ts'
 
-/** Adds `aether route …`. `run` executes the commands that call a server. */
+/** Adds the `aether route` commands. `run` executes a command and prints its result. */
 export function defineRoute(
   program: Command,
   run: (work: (session: Session) => Outcome) => Promise<void>,
 ): void {
-  const admin = () => import('./route-admin.ts')
+  const loadCommands = () => import('./route-admin.ts')
   const route = program.command('route').description('show how requests are routed to slices')
   route
     .command('list [blueprint]')
     .description('list routes and their instances')
     .action((blueprint: string | undefined) =>
-      run(async (session) => (await admin()).list(blueprint, session)),
+      run(async (session) => (await loadCommands()).list(blueprint, session)),
     )
   route
     .command('test <method> <path>')
@@ -21,6 +21,6 @@ export function defineRoute(
     )
     .option('--host <name>', 'request host name, unless <path> is a URL')
     .action((method: string, path: string, { host }: { host?: string }) =>
-      run(async (session) => (await admin()).test(method, path, host, session)),
+      run(async (session) => (await loadCommands()).test(method, path, host, session)),
     )
 }

@@ -1,46 +1,54 @@
 import { fetchAs } from '../../../outbound/fetch.ts'
 
 /**
- * The context path, below which a program expects all of its requests, as its variables or
- * arguments set it. Each is given as `name=value`.
+ * Returns the context path that a program's environment variables or arguments configure, each
+ * given as `name=value`. A context path is the URL prefix under which the program expects all
+ * requests.
  */
 export function statedContextPath(settings: readonly string[]): string | undefined {
   for (const setting of settings.toReversed()) {
     const [, name = '', path] = /^([^=]*)=((?:\/[\w.~-]+)+)\/?$/.exec(setting) ?? []
-    if (SETTINGS.test(name.replace(/[^a-z]/gi, ''))) return path
+    if (CONTEXT_PATH_SETTING.test(name.replace(/[^a-z]/gi, ''))) return path
   }
   return undefined
 }
 
-/** The settings of Spring, Micronaut, Quarkus and Play, without separators; `d` is that of `-D`. */
-const SETTINGS =
+/**
+ * Names of the context path setting in Spring, Micronaut, Quarkus and Play, without separators. The
+ * optional `d` matches a `-D` prefix.
+ */
+const CONTEXT_PATH_SETTING =
   /^d?(?:serverservletcontextpath|springwebfluxbasepath|micronautservercontextpath|quarkushttprootpath|playhttpcontext)$/i
 
 /**
- * Asks the program behind `url`, a route that removes its prefix, as a browser would. Undefined
- * when it has no context path, and when the router cannot be reached from here.
+ * Detects a program's context path by probing it as a browser would. `url` must be a route that
+ * strips its prefix. Returns undefined if the program has no context path, or if the router is
+ * unreachable.
  */
 export async function observedContextPath(url: string): Promise<string | undefined> {
   const prefix = new URL(url).pathname.slice(0, -1)
-  const page = await open(url)
+  const page = await probe(url)
   if (page === undefined) return undefined
   if (page !== 'missing') {
-    // The program redirects to a page that links to its own directory without the prefix.
+    // A context path shows as a redirect to a page whose links all start with the page's own
+    // top-level directory, without the route's prefix.
     const directory = /^(\/[\w.~-]+)\//.exec(page.url.pathname.slice(prefix.length))?.[1]
     if (directory === undefined || directory === prefix) return undefined
     const links = [...page.html.matchAll(/\b(?:href|src)=["']?(\/[^/"'\s>]+)\//gi)]
-    return links.length > 0 && links.every(([, it]) => it === directory) ? directory : undefined
+    const isLinkBase = links.length > 0 && links.every(([, base]) => base === directory)
+    return isLinkBase ? directory : undefined
   }
-  // The program sees `/shop/shop/` as `/shop/`. JSON there is just one resource of an API.
+  // The program receives `/shop/shop/` as `/shop/`. A JSON response there suggests an API resource,
+  // not a context path.
   const doubled = await get(new URL(`${url}${prefix.slice(1)}/`))
   if (doubled === undefined || doubled.status === 404 || doubled.type.includes('json'))
     return undefined
   return (await isMissing(`${url}no-such-path/`)) ? prefix : undefined
 }
 
-/** Whether `url` ends in 404, or redirects in a circle. */
+/** Reports whether `url` leads to a 404 or a redirect loop. */
 export async function isMissing(url: string): Promise<boolean> {
-  return (await open(url)) === 'missing'
+  return (await probe(url)) === 'missing'
 }
 
 type ProbeResponse = {
@@ -48,37 +56,41 @@ type ProbeResponse = {
   readonly status: number
   readonly type: string
   readonly location: URL | undefined
-  /** The beginning of a page; empty for other answers. */
+  /** The start of an HTML response body. Empty for other responses. */
   readonly html: string
 }
 
-/** A sign-in takes two or three. */
+/** Maximum redirects to follow. A sign-in flow takes two or three. */
 const REDIRECTS_MAX = 5
-/** A JVM is slow at its first request. */
-const ANSWER_MS = 10_000
-/** Enough for the head of a page, with its style sheets and scripts. */
+/** Timeout per request. It is generous, because a JVM is slow to serve its first request. */
+const RESPONSE_TIMEOUT_MS = 10_000
+/** Amount of HTML to read: enough for the page's head, with its style sheets and scripts. */
 const HTML_LENGTH_MAX = 64 * 1_024
 
-/** Follows redirects within the router. Undefined when the program does not answer. */
-async function open(url: string): Promise<ProbeResponse | 'missing' | undefined> {
-  let answer = await get(new URL(url))
-  for (let count = 0; answer?.location?.origin === new URL(url).origin; count++) {
-    if (count === REDIRECTS_MAX) return 'missing'
-    answer = await get(answer.location)
+/**
+ * Requests `url`, and follows same-origin redirects. Returns undefined if the program does not
+ * respond or returns a server error.
+ */
+async function probe(url: string): Promise<ProbeResponse | 'missing' | undefined> {
+  const start = new URL(url)
+  let response = await get(start)
+  for (let redirects = 0; response?.location?.origin === start.origin; redirects++) {
+    if (redirects === REDIRECTS_MAX) return 'missing'
+    response = await get(response.location)
   }
-  return answer?.status === 404 ? 'missing' : answer
+  return response?.status === 404 ? 'missing' : response
 }
 
 async function get(url: URL): Promise<ProbeResponse | undefined> {
   try {
     const response = await fetchAs('command-line', url, {
       headers: { accept: '*/*' },
-      signal: AbortSignal.timeout(ANSWER_MS),
+      signal: AbortSignal.timeout(RESPONSE_TIMEOUT_MS),
     })
     const { status, headers } = response
     const type = headers.get('content-type') ?? ''
     const target = status >= 300 && status < 400 ? headers.get('location') : null
-    const html = response.ok && type.includes('html') ? await beginningOf(response) : ''
+    const html = response.ok && type.includes('html') ? await readBodyStart(response) : ''
     if (!response.bodyUsed) await response.body?.cancel()
     const location = target === null ? undefined : new URL(target, url)
     return status < 500 ? { url, status, type, location, html } : undefined
@@ -87,7 +99,7 @@ async function get(url: URL): Promise<ProbeResponse | undefined> {
   }
 }
 
-async function beginningOf({ body }: Response): Promise<string> {
+async function readBodyStart({ body }: Response): Promise<string> {
   let text = ''
   for await (const bytes of body ?? []) {
     text += Buffer.from(bytes).toString('latin1')

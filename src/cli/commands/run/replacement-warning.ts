@@ -6,7 +6,7 @@ import { plain } from '../../../client/plain.ts'
 import type { Session } from '../../session/session.ts'
 import { askBlueprint } from '../blueprint/blueprint-watch.ts'
 
-/** Warns if `aether run` is about to replace a blueprint that somebody has written. */
+/** Warns if `aether run` is about to replace a hand-written blueprint. */
 export async function warnOfReplacement(name: string, session: Session): Promise<void> {
   const status = await askBlueprint(name, session)
   if (!status.ok || status.value.state === 'deleting') return
@@ -23,14 +23,17 @@ async function isHandWritten(status: BlueprintStatus, { server }: Session): Prom
   const { name, slices, requires } = status
   if (slices.length !== 1 || requires.some(({ service }) => service !== 'http-routing')) return true
   const history = await callApi(server, getBlueprintHistory, { params: { name } })
-  // A `release` token may not read the history.
+  // A `release` token may not read the history, so fall back to checking the instance count.
   if (!history.ok) return slices.some(({ wanted }) => wanted !== 1)
   const { versions } = history.value
   const current = versions.findLast(({ hasFailed }) => !hasFailed) ?? versions.at(-1)
   return current !== undefined && !isGenerated(current.text)
 }
 
-/** Every release of `aether run` has written the serializer's exact layout, with an `env` table. */
+/**
+ * Reports whether `aether run` generated a blueprint. Every release of that command writes an `env`
+ * table, in the TOML serializer's exact layout.
+ */
 function isGenerated(text: string): boolean {
   return (
     text.startsWith('[blueprint]\n') && text.includes('.env]') && stringify(parse(text)) === text

@@ -7,49 +7,61 @@ import { isMissing, observedContextPath, statedContextPath } from './context-pat
 export type RouteChoice = {
   /** The blueprint's name. */
   readonly name: string
-  /** The program's variables and arguments, as `name=value`. */
+  /** The program's environment variables and arguments, as `name=value`. */
   readonly settings: readonly string[]
-  /** Applies it: with a route that keeps this prefix, or else below `/<name>/`. */
+  /**
+   * Applies the blueprint. It is routed at `contextPath` with the prefix preserved, or at
+   * `/<name>/` by default.
+   */
   readonly apply: (contextPath?: string) => Outcome
 }
 
 /**
- * Applies the blueprint of `aether run` with a route at which the program answers: `/<name>/`, or
- * its context path if it turns out to have one. Changing a route restarts nothing.
+ * Applies the blueprint of `aether run` with a route that reaches the program: `/<name>/`, or the
+ * program's context path if it has one. Changing the route does not restart the program.
  */
 export async function applyWithWorkingRoute(choice: RouteChoice, session: Session): Outcome {
   const { name, settings, apply } = choice
-  const stated = statedContextPath(settings)
-  // The running version stays reachable while it is replaced.
-  const current = await keptPrefixOf(name, session)
-  if (current !== undefined) {
-    const replaced = await apply(current)
-    if (!replaced.ok || stated === current) return replaced
+  const configuredPath = statedContextPath(settings)
+  // Keep the current route at first, so that the running version stays reachable during the
+  // rollout.
+  const currentPrefix = await keptPrefixOf(name, session)
+  if (currentPrefix !== undefined) {
+    const replaced = await apply(currentPrefix)
+    if (!replaced.ok || configuredPath === currentPrefix) return replaced
     const url = urlOf(replaced.value)
-    if (stated === undefined && (url === undefined || !(await isMissing(url)))) return replaced
+    if (configuredPath === undefined) {
+      const isRouteBroken = url !== undefined && (await isMissing(url))
+      if (!isRouteBroken) return replaced
+    }
   }
   const applied = await apply()
   const url = applied.ok ? urlOf(applied.value) : undefined
-  const found = url && (stated ?? (await observedContextPath(url)))
+  const found = url && (configuredPath ?? (await observedContextPath(url)))
   if (!found) return applied
-  const moved = await apply(found)
-  const note = moved.ok
+  const rerouted = await apply(found)
+  const note = rerouted.ok
     ? `${name} has the context path ${found}/, so its route is now ${found}/ too. Aether forwards requests without removing that prefix`
     : `${name} has the context path ${found}/, which cannot be used as its route. Route by host name instead: --route ${shellWord(name)}.example`
   if (!session.json) session.environment.stderr.write(`note: ${plain(note)}\n`)
-  return moved.ok ? moved : applied
+  return rerouted.ok ? rerouted : applied
 }
 
-/** The prefix of the blueprint's only route, if that keeps it. */
+/**
+ * Returns the prefix of the blueprint's route, if it has only one and that preserves its prefix.
+ */
 async function keptPrefixOf(name: string, session: Session): Promise<string | undefined> {
   const listed = await listRoutes(session)
   const all = listed.ok ? listed.value.routes : []
   const [route, ...others] = all.filter((it) => it.blueprint === name && it.source === 'blueprint')
-  const isKept = route?.keepsPrefix && route.host === undefined && others.length === 0
-  return isKept ? route.path.slice(0, -'/*'.length) : undefined
+  const keepsPrefix = route?.keepsPrefix && route.host === undefined && others.length === 0
+  return keepsPrefix ? route.path.slice(0, -'/*'.length) : undefined
 }
 
-/** A program that registers routes has several, and needs no help. */
+/**
+ * Returns the program's URL if it has exactly one. A program that registers its own routes has
+ * several, and needs no context path detection.
+ */
 function urlOf({ data }: Report): string | undefined {
   const { urls = [] } = data as { readonly urls?: readonly string[] }
   return urls.length === 1 ? urls[0] : undefined

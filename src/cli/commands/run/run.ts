@@ -30,31 +30,35 @@ export type RunFlags = {
 }
 
 /**
- * `aether run shop.jar`: stores the jar as a snapshot and applies a blueprint of one slice, to
- * which everything below `/shop/` is routed. After the next build the same command replaces the
- * running version. With coordinates it runs what a repository has already.
+ * Implements `aether run`. For `shop.jar`, it stores the jar as a snapshot, and applies a
+ * single-slice blueprint that is routed at `/shop/`. Running the command again replaces the running
+ * version. Given coordinates, it runs an artifact that is already in a repository.
  */
 export async function run(
-  given: string,
+  jarOrCoordinates: string,
   args: readonly string[],
   flags: RunFlags,
   session: Session,
 ): Outcome {
-  const program = programOf(given, flags.name ?? (await nameWithoutClassifier(given, session)))
+  const chosenName = flags.name ?? (await nameWithoutClassifier(jarOrCoordinates, session))
+  const program = programOf(jarOrCoordinates, chosenName)
   if (!program.ok) return program
   const text = blueprintText(program.value, args, flags)
   if (!text.ok) return text
-  // Before a large jar is uploaded.
+  // Validate the options before uploading a jar, which may be large.
   const parsed = parseBlueprint(text.value)
   if (!parsed.ok) {
     const lines = parsed.error.map(({ detail }) => `  ${detail.replace(SETTING_PATH, optionOf)}`)
-    return err({ ...refused(`cannot run ${given} with these options`), lines })
+    return err({ ...refused(`cannot run ${jarOrCoordinates} with these options`), lines })
   }
   const { name, isFile } = program.value
   await warnOfReplacement(name, session)
   if (isFile) {
     const coordinates = { group: GROUP, artifact: name, version: VERSION, classifier: '' }
-    const stored = await deploy(given, coordinates, { ...session, repository: 'snapshots' })
+    const stored = await deploy(jarOrCoordinates, coordinates, {
+      ...session,
+      repository: 'snapshots',
+    })
     if (!stored.ok) return stored
   }
   const apply = async (contextPath?: string) => {
@@ -62,17 +66,17 @@ export async function run(
     const file = blueprintText(program.value, args, routed)
     return file.ok ? applyText(file.value, { dryRun: false, wait: true }, session) : file
   }
-  const isChosen = flags.route !== undefined || flags.keepPrefix || flags.port === false
+  const hasRouteFlags = flags.route !== undefined || flags.keepPrefix || flags.port === false
   const settings = [...(flags.env ?? []), ...args]
-  const applied = await (isChosen
+  const applied = await (hasRouteFlags
     ? apply()
     : applyWithWorkingRoute({ name, settings, apply }, session))
   if (applied.ok) return applied
-  // The line numbers refer to a generated file that the user has not seen.
+  // Remove the line numbers, which refer to a generated file that the user has not seen.
   const lines = applied.error.lines?.map((line) => line.replace(/^ {2}line \d+: /, '  '))
-  const isElsewhere = !isFile && lines?.some((line) => line.includes('store it with'))
-  const download = `Only artifacts deployed to this server can run. For a program from another server: aether resolve ${shellWord(given)} -o ${shellWord(name)}.jar && aether run ${shellWord(name)}.jar`
-  return err({ ...applied.error, lines, ...(isElsewhere && { next: download }) })
+  const isNotDeployed = !isFile && lines?.some((line) => line.includes('store it with'))
+  const downloadHint = `Only artifacts deployed to this server can run. For a program from another server: aether resolve ${shellWord(jarOrCoordinates)} -o ${shellWord(name)}.jar && aether run ${shellWord(name)}.jar`
+  return err({ ...applied.error, lines, ...(isNotDeployed && { next: downloadHint }) })
 }
 
 type Program = {
@@ -83,18 +87,23 @@ type Program = {
   readonly isFile: boolean
 }
 
-function programOf(given: string, chosen: string | undefined): Result<Program, Failure> {
-  const [, stem, extension] = ARCHIVE.exec(basename(given)) ?? []
+function programOf(
+  jarOrCoordinates: string,
+  chosenName: string | undefined,
+): Result<Program, Failure> {
+  const [, stem, extension] = ARCHIVE.exec(basename(jarOrCoordinates)) ?? []
   if (stem !== undefined) {
-    const name = chosen ?? nameOf(stem)
-    if (name === '') return err(badUsage(`${given} has no usable name`, 'Choose one with --name.'))
+    const name = chosenName ?? nameOf(stem)
+    if (name === '')
+      return err(badUsage(`${jarOrCoordinates} has no usable name`, 'Choose one with --name.'))
     const artifact = [GROUP, name, ...(extension === 'jar' ? [] : [extension]), VERSION].join(':')
     return ok({ name, artifact, slice: name, isFile: true })
   }
-  const slice = sliceNameOf(parseSliceArtifact(given)?.artifactId ?? '')
-  if (slice !== '') return ok({ name: chosen ?? slice, artifact: given, slice, isFile: false })
+  const slice = sliceNameOf(parseSliceArtifact(jarOrCoordinates)?.artifactId ?? '')
+  if (slice !== '')
+    return ok({ name: chosenName ?? slice, artifact: jarOrCoordinates, slice, isFile: false })
   const next = 'A JavaScript module must be packaged into a jar whose manifest has Slice-Main.'
-  return err(badUsage(`${given} is not a jar, a war or group:artifact:version`, next))
+  return err(badUsage(`${jarOrCoordinates} is not a jar, a war or group:artifact:version`, next))
 }
 
 const ARCHIVE = /^(.*)\.([jw]ar)$/is
@@ -104,8 +113,9 @@ function nameOf(stem: string): string {
 }
 
 /**
- * `shop-1.0-all.jar` is `shop`, so that the next version replaces it. An earlier release called it
- * `shop-1-0-all`; a blueprint of that name is kept.
+ * Returns the blueprint name for a jar with a classifier: `shop` for `shop-1.0-all.jar`, so that
+ * the next version replaces it. Returns undefined if a blueprint exists under the name that older
+ * releases chose, `shop-1-0-all`, so that it keeps that name.
  */
 async function nameWithoutClassifier(file: string, session: Session): Promise<string | undefined> {
   const [, stem = ''] = ARCHIVE.exec(basename(file)) ?? []
@@ -116,11 +126,11 @@ async function nameWithoutClassifier(file: string, session: Session): Promise<st
   return name
 }
 
-/** The coordinates of jars that were started with `aether run`. */
+/** The groupId and version under which `aether run` stores jars. */
 const GROUP = 'run'
 const VERSION = '1-SNAPSHOT'
 
-/** `My_Shop-1.0.jar` is the shop `my-shop`. */
+/** The version at the end of a file name. `My_Shop-1.0.jar` gets the name `my-shop`. */
 const VERSION_SUFFIX = /[-_.]?\d+(?:\.\d+)*(?:[-.]?SNAPSHOT)?$/i
 
 function blueprintText(
@@ -135,7 +145,8 @@ function blueprintText(
     env[setting.slice(0, equals)] = setting.slice(equals + 1)
   }
   const { memory, health, port = true, keepPrefix = false } = flags
-  const routes = (flags.route ?? (port ? [`/${name}/`] : [])).map(asPrefix)
+  const defaultRoutes = port ? [`/${name}/`] : []
+  const routes = (flags.route ?? defaultRoutes).map(asPrefix)
   const settings = {
     instances: 1,
     memory: memory || undefined,
@@ -159,18 +170,22 @@ function blueprintText(
   return ok(Buffer.from(text))
 }
 
-/** A program gets all that lies below its route: `/shop` and `/shop/` are `/shop/*`. */
+/** Converts a route to a prefix match: `/shop` and `/shop/` both become `/shop/*`. */
 function asPrefix(route: string): string {
-  if (!route.includes('/')) return route.includes('.') ? `${route}/*` : `/${route}/*`
-  return /\*$|\{/.test(route) ? route : `${route.replace(/\/$/, '')}/*`
+  if (!route.includes('/')) {
+    const isHostName = route.includes('.')
+    return isHostName ? `${route}/*` : `/${route}/*`
+  }
+  const isPattern = /\*$|\{/.test(route)
+  return isPattern ? route : `${route.replace(/\/$/, '')}/*`
 }
 
-/** As a number means in a blueprint. */
+/** Appends `s` to a bare number, since a number in a blueprint means seconds. */
 function secondsIfNumber(duration: string | undefined): string | undefined {
   return duration?.replace(/^[\d.]+$/, '$&s')
 }
 
-/** How a fault names its setting, such as `slices.run:shop:1-SNAPSHOT.memory`. */
+/** A setting's path in a blueprint error, such as `slices.run:shop:1-SNAPSHOT.memory`. */
 const SETTING_PATH =
   /^(?:blueprint|slices\.\S*?)\.(name|memory|health|classpath|env|\w+_time(?:out)?)\b/
 

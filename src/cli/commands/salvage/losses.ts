@@ -4,12 +4,12 @@ import { plain } from '../../../client/plain.ts'
 import { type CheckedFiles, fileOfEntry } from '../../../maven/index.ts'
 import type { EntryName, Salvage } from '../../../node/index.ts'
 
-/** What a salvage has found, by the names that users know. */
+/** The results of a salvage, with files identified by repository and path. */
 export type Losses = {
   readonly intactFiles: number
   readonly newestFileMs: number
   readonly control: Salvage['control']
-  /** `<repository>/<path>` */
+  /** Lost repository files, each as `<repository>/<path>`. */
   readonly lostFiles: readonly string[]
   readonly lostOthers: readonly string[]
   readonly outdated: readonly string[]
@@ -24,15 +24,15 @@ export function lossesOf(salvage: Salvage, files: CheckedFiles): Losses {
     intactFiles: files.intact,
     newestFileMs: files.newestMs,
     control: salvage.control,
-    lostFiles: sorted(lost.flatMap((entry) => fileOfEntry(entry) ?? [])),
-    lostOthers: sorted([...others, ...salvage.brokenBlobs.map((digest) => `blob ${digest}`)]),
-    outdated: sorted(salvage.outdatedEntries.map(nameOf)),
+    lostFiles: sortedUnique(lost.flatMap((entry) => fileOfEntry(entry) ?? [])),
+    lostOthers: sortedUnique([...others, ...salvage.brokenBlobs.map((digest) => `blob ${digest}`)]),
+    outdated: sortedUnique(salvage.outdatedEntries.map(nameOf)),
     lostWrites: salvage.lostWrites,
     unreadable: [...salvage.gaps.map(describeGap), ...salvage.damagedFiles],
   }
 }
 
-/** Each list is cut after `linesMax`. */
+/** Formats the losses for the user. Each list is truncated to `linesMax` lines. */
 export function describeLosses(losses: Losses, linesMax: number): string {
   const { intactFiles, newestFileMs, lostWrites } = losses
   const list = (heading: string, lines: readonly string[]) => {
@@ -47,18 +47,18 @@ export function describeLosses(losses: Losses, linesMax: number): string {
     ...list('LOST: other data, such as trash, search index or service data:', losses.lostOthers),
     ...list('Reverted to an earlier state:', losses.outdated),
     ...(lostWrites > 0 ? [writes] : []),
-    ...CONTROL[losses.control],
-    ...list(UNREADABLE, losses.unreadable),
+    ...CONTROL_STATE_NOTES[losses.control],
+    ...list(UNREADABLE_HEADING, losses.unreadable),
   ]
   const newest = intactFiles > 0 ? `, the newest from ${new Date(newestFileMs).toISOString()}` : ''
   const copied = `Copied ${showCount(intactFiles, 'intact file')}${newest}.`
   return [copied, ...(findings.length > 0 ? findings : ['No damage was found.'])].join('\n\n')
 }
 
-const UNREADABLE =
+const UNREADABLE_HEADING =
   'These parts of the data directory are unreadable. This report may not list every loss. Deleted files may return, and revoked tokens may work again:'
 
-const CONTROL: Readonly<Record<Salvage['control'], readonly string[]>> = {
+const CONTROL_STATE_NOTES: Readonly<Record<Salvage['control'], readonly string[]>> = {
   intact: [],
   diverged: [
     'The data of this node has diverged from the other members. The salvaged copy cannot rejoin them, and runs as a separate cluster. To bring its files into your cluster, first start a temporary node on the salvaged copy. Then import each repository: aether import <repository URL on the temporary node>',
@@ -81,6 +81,6 @@ function nameOf(entry: EntryName): string {
   return fileOfEntry(entry) ?? `record ${entry.space} ${entry.partitionKey} ${entry.sortKey}`
 }
 
-function sorted(names: readonly string[]): string[] {
+function sortedUnique(names: readonly string[]): string[] {
   return [...new Set(names)].sort()
 }

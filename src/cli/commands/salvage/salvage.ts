@@ -14,16 +14,19 @@ import { describeLosses, lossesOf } from './losses.ts'
 
 export type SalvageFlags = { readonly config?: string; readonly data?: string }
 
-/** Lines of each list in the terminal. The report has all. */
+/** Maximum lines per list in the terminal. The report file has the full lists. */
 const SHOWN_MAX = 20
 
-/** `aether salvage <new directory>` */
+/** Implements `aether salvage`, which copies a stopped node's readable data to `target`. */
 export async function salvage(target: string, flags: SalvageFlags, session: Session): Outcome {
   const { env, cwd, stderr } = session.environment
   let files: CheckedFiles = { intact: 0, newestMs: 0, lost: [] }
   try {
     const directory = resolve(cwd, target)
-    const node = enterUnit({ flags, env, cwd }, { prepare: (user) => createFor(user, directory) })
+    const node = enterUnit(
+      { flags, env, cwd },
+      { prepare: (user) => prepareDirectory(user, directory) },
+    )
     const { from, to, ...salvaged } = await salvageNode({
       flags: node.flags,
       env: node.env,
@@ -36,7 +39,7 @@ export async function salvage(target: string, flags: SalvageFlags, session: Sess
     const losses = lossesOf(salvaged, files)
     const report = join(to, 'salvage-report.txt')
     await writeFile(report, `${describeLosses(losses, Number.POSITIVE_INFINITY)}\n`)
-    const start =
+    const startCommand =
       losses.control === 'diverged'
         ? startOfDivergedCopy(to)
         : `aether start --data ${shellWord(to)}`
@@ -45,8 +48,8 @@ export async function salvage(target: string, flags: SalvageFlags, session: Sess
       '',
       `${from} was not modified. The full report is in ${report}.`,
       node.unitUser === undefined || losses.control === 'diverged'
-        ? `Start the node with the copy as its data directory, and keep its other settings: ${start}`
-        : startOfUnit(node, from, to),
+        ? `Start the node with the copy as its data directory, and keep its other settings: ${startCommand}`
+        : unitStartHint(node, from, to),
     ]
     return ok({ data: { from, to, ...losses }, text: text.join('\n') })
   } catch (error) {
@@ -54,15 +57,18 @@ export async function salvage(target: string, flags: SalvageFlags, session: Sess
   }
 }
 
-/** Gives the unit's user the new directory. One that has content is left to the salvage to reject. */
-function createFor(user: Owner, directory: string): void {
+/**
+ * Creates the new directory, owned by the systemd unit's user. Leaves a non-empty directory alone,
+ * because the salvage rejects it.
+ */
+function prepareDirectory(user: Owner, directory: string): void {
   const isUsable = existsSync(directory)
     ? readdirSync(directory).every((name) => name === 'lost+found')
     : existsSync(dirname(directory))
   if (isUsable) makeOwnedDirectory(directory, user)
 }
 
-function startOfUnit(node: LocalNode, from: string, to: string): string {
+function unitStartHint(node: LocalNode, from: string, to: string): string {
   const setting = `data = ${JSON.stringify(to)}`
   return `To use the copy, move the contents of ${from} elsewhere, set ${setting} in ${settingsPathOf(node)}, and run: systemctl start aether`
 }

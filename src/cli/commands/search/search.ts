@@ -14,10 +14,10 @@ import { showTime } from '../lifecycle/format.ts'
 
 export type SearchFlags = { readonly limit?: number; readonly reindex?: true }
 
-/** What fits on a line beside the other columns. */
+/** Maximum length of a description, so that it fits on a line with the other columns. */
 const NOTE_LENGTH_MAX = 70
 
-/** `aether search jackson databind`. Without words: the artifacts that were updated last. */
+/** Implements `aether search`. Without words, it lists the most recently updated artifacts. */
 export async function search(
   words: readonly string[],
   flags: SearchFlags,
@@ -60,12 +60,12 @@ export async function search(
 }
 
 function noteOf({ blocked, missingVersion, path, classes, name, description }: SearchHit): string {
-  const prose = (description ?? name ?? '').slice(0, NOTE_LENGTH_MAX)
+  const summary = (description ?? name ?? '').slice(0, NOTE_LENGTH_MAX)
   const notes = [
     blocked && `BLOCKED: ${blocked.reason}`,
     missingVersion && `${missingVersion} is not stored here`,
     path?.slice(path.lastIndexOf('/') + 1),
     classes?.join(', '),
   ]
-  return notes.filter(Boolean).join('; ') || prose
+  return notes.filter(Boolean).join('; ') || summary
 }

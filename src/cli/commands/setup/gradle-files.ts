@@ -1,4 +1,4 @@
-/** What `--write` changes in the user's `gradle.properties` and `init.d`. */
+/** The changes that `--write` makes to the user's `gradle.properties` and `init.d`. */
 
 import { dirname, join } from 'node:path'
 import { gradleLogin } from '../../../base/build-settings/gradle.ts'
@@ -31,8 +31,8 @@ export async function gradleChanges(request: WriteRequest): Promise<Result<Chang
   const stored = propertiesIn(text)
   const password = stored.get(`${id}Password`)
   const urlKey = `${id}ServerUrl`
-  const url = addressIn(oldScript.value) ?? stored.get(urlKey)
-  const server = await serverOf(url, password, request)
+  const url = serverUrlIn(oldScript.value) ?? stored.get(urlKey)
+  const server = await passwordOwner(url, password, request)
   if (server === 'other' && !request.replaceMirror) {
     return err(
       refused(`the server ID ${id} in ${dirname(path)} belongs to another server`, ID_IS_TAKEN),
@@ -41,29 +41,29 @@ export async function gradleChanges(request: WriteRequest): Promise<Result<Chang
   const takesToken = await mayStoreToken({ path, password, server }, request)
   if (!takesToken.ok) return takesToken
   const script = initScript(oldScript.value, request)
-  if (script === undefined && server === 'other' && addressIn(oldScript.value) !== undefined) {
+  if (script === undefined && server === 'other' && serverUrlIn(oldScript.value) !== undefined) {
     const message = `${oldScript.value.path} would send your token to another server`
     return err(
       refused(message, 'Nothing was changed. Delete that file, or choose another ID with --id.'),
     )
   }
   const scripts = script ? [script] : []
-  // Without a script, nothing else tells a later run which server the token belongs to.
-  const owner = script === undefined || stored.has(urlKey) ? { [urlKey]: baseUrl } : {}
+  // Without an init script, a later run needs this property to tell which server the token is for.
+  const serverProperty = script === undefined || stored.has(urlKey) ? { [urlKey]: baseUrl } : {}
   const files = (token: string | undefined) => {
     if (token === undefined) return scripts
-    const changed = withProperties(text, { ...gradleLogin(id, token), ...owner })
+    const changed = withProperties(text, { ...gradleLogin(id, token), ...serverProperty })
     return [{ ...properties.value, text: changed }, ...scripts]
   }
   const notes = scripts.map(() => 'Gradle uses this server instead of mavenCentral().')
   return ok({ files, takesToken: takesToken.value, notes })
 }
 
-function addressIn({ text }: UserFile): string | undefined {
+function serverUrlIn({ text }: UserFile): string | undefined {
   return /^def address = new URI\(["'](.+?)["']\)/m.exec(text)?.[1]
 }
 
-async function serverOf(
+async function passwordOwner(
   url: string | undefined,
   password: string | undefined,
   request: WriteRequest,
@@ -72,7 +72,10 @@ async function serverOf(
   return password === (await mavenPassword(request)) ? 'this' : 'unknown'
 }
 
-/** Undefined when Gradle needs none, or the user has a script of this name. */
+/**
+ * Returns the init script to write. Returns undefined if Gradle needs no script, or if the user's
+ * own script has the same name.
+ */
 function initScript(
   { path, text }: UserFile,
   { access: { id, baseUrl, mirrorOf, proxies }, environment }: WriteRequest,

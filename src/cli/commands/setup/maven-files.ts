@@ -1,4 +1,4 @@
-/** What `--write` changes in the user's `settings.xml`. */
+/** The changes that `--write` makes to the user's `settings.xml`. */
 
 import { join } from 'node:path'
 import { ALL_EXTERNAL } from '../../../base/build-settings/snippet.ts'
@@ -56,7 +56,7 @@ export async function mavenChanges(request: WriteRequest): Promise<Result<Change
     const next = `If downloads require your token, change the mirror ID to ${id}.`
     warn(
       { environment },
-      `${describe(mirror)} points to this server, but Maven will not send it your token. ${next}`,
+      `${describeMirror(mirror)} points to this server, but Maven will not send it your token. ${next}`,
     )
   }
   const notes = [`Maven uses this server for repositories with <id>${id}</id>.`]
@@ -68,8 +68,8 @@ export async function mavenChanges(request: WriteRequest): Promise<Result<Change
   }
   notes.push(...describeParallel(settings).map(plain))
   const files = (token: string | undefined) => {
-    const isOpen = token === undefined && access.mayDeploy
-    const { text } = isOpen ? settings : withToken(settings, id, token)
+    const needsNoLogin = token === undefined && access.mayDeploy
+    const { text } = needsNoLogin ? settings : withToken(settings, id, token)
     return [{ ...file.value, text }]
   }
   return ok({ files, takesToken: takesToken.value, notes })
@@ -97,47 +97,57 @@ function withoutForeignProfile(
   return err(refused(message, ID_IS_TAKEN))
 }
 
-/** The settings with the server's profile and mirror. Older mirrors go only if the user agrees. */
+/**
+ * Returns the settings with this server's profile and mirror. Conflicting mirrors are replaced only
+ * if the user agrees.
+ */
 async function chooseSettings(
   file: SettingsFile,
   plan: MirrorPlan,
   { replaceMirror, command, environment }: WriteRequest,
 ): Promise<Result<SettingsFile, Failure>> {
   const added = withMirror(withProfile(file, plan), plan, [])
-  const older = olderMirrors(file, plan)
-  const isInTheWay = older.some((it) => !it.isGlobal) || winningMirrors(added, plan).length > 0
-  if (!isInTheWay) return ok(added)
-  const isReplaced = replaceMirror ?? (await agreesToReplace(older, environment))
-  const namesake = older.find(({ id, isGlobal }) => id === plan.id && !isGlobal)
-  if (!isReplaced && namesake !== undefined) {
+  const conflicting = olderMirrors(file, plan)
+  const hasUserMirror = conflicting.some((mirror) => !mirror.isGlobal)
+  const hasConflict = hasUserMirror || winningMirrors(added, plan).length > 0
+  if (!hasConflict) return ok(added)
+  const shouldReplace = replaceMirror ?? (await confirmReplacement(conflicting, environment))
+  const sameIdMirror = conflicting.find(({ id, isGlobal }) => id === plan.id && !isGlobal)
+  if (!shouldReplace && sameIdMirror !== undefined) {
     return err(
       refused(
         plain(
-          `${describe(namesake)} already uses the server ID ${plan.id}, so Maven would send your token to that mirror`,
+          `${describeMirror(sameIdMirror)} already uses the server ID ${plan.id}, so Maven would send your token to that mirror`,
         ),
         ID_IS_TAKEN,
       ),
     )
   }
-  const changed = isReplaced
-    ? withMirror(withProfile(withoutOlderMirrors(file, plan), plan), plan, older)
+  const changed = shouldReplace
+    ? withMirror(withProfile(withoutOlderMirrors(file, plan), plan), plan, conflicting)
     : withProfile(file, plan)
   for (const mirror of winningMirrors(changed, plan)) {
-    const next = isReplaced
+    const next = shouldReplace
       ? 'Remove the mirror from that file.'
       : `To replace it: ${command} --replace-mirror`
-    warn({ environment }, `Maven still uses ${describe(mirror)} instead of this server. ${next}`)
+    warn(
+      { environment },
+      `Maven still uses ${describeMirror(mirror)} instead of this server. ${next}`,
+    )
   }
   return ok(changed)
 }
 
-function agreesToReplace(older: readonly Mirror[], environment: CliEnvironment): Promise<boolean> {
-  const mirrors = plain(older.map(describe).join(' and '))
+function confirmReplacement(
+  conflicting: readonly Mirror[],
+  environment: CliEnvironment,
+): Promise<boolean> {
+  const mirrors = plain(conflicting.map(describeMirror).join(' and '))
   return askYesNo(`Maven would use ${mirrors} instead of this server. Replace it?`, environment)
 }
 
-/** An address may contain a password. */
-function describe({ id, mirrorOf, url, isGlobal }: Mirror): string {
+/** Describes a mirror. Credentials are removed from its URL. */
+function describeMirror({ id, mirrorOf, url, isGlobal }: Mirror): string {
   const where = isGlobal ? " in conf/settings.xml of Maven's installation" : ''
   return `the mirror ${id} of ${mirrorOf} (${url.replace(/\/\/[^/]*@/, '//')})${where}`
 }

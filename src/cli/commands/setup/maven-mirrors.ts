@@ -1,4 +1,7 @@
-/** Makes Maven ask Aether, whatever mirrors a `settings.xml` has had before. Pure. */
+/**
+ * Edits the mirrors in a `settings.xml`, so that Maven sends its requests to Aether whichever
+ * mirrors were configured before. Performs no I/O.
+ */
 import { type MavenServer, mirrorLines, mirrorOfFor } from '../../../base/build-settings/maven.ts'
 import { isSameServer } from '../../../build-tools/maven-central.ts'
 import {
@@ -15,60 +18,64 @@ export type Mirror = {
   readonly id: string
   readonly mirrorOf: string
   readonly url: string
-  /** It is in the settings of Maven's installation, which are not ours to change. */
+  /** True if the mirror is in the Maven installation's settings, which Aether never modifies. */
   readonly isGlobal: boolean
 }
 
 export type MirrorPlan = MavenServer & {
-  /** Whether the user can get Maven Central from the server. */
+  /** Whether the user can download Maven Central's artifacts through this server. */
   readonly hasCentral: boolean
-  /** The `<mirrorOf>` that the user has asked for. */
+  /** The `<mirrorOf>` value that the user requested. */
   readonly mirrorOf: string | undefined
-  /** The settings of Maven's installation. */
+  /** The Maven installation's settings. */
   readonly global: SettingsFile | undefined
 }
 
-/** Begins the comment that a replaced mirror or profile becomes. `--undo` searches for it. */
+/** Start of the XML comment that wraps a replaced mirror or profile. `--undo` searches for it. */
 export const REPLACED_NOTE = 'Replaced by aether'
 
-/** The mirrors of other servers that take, or could take, requests that are meant for this one. */
+/** Returns the mirrors of other servers that could intercept requests meant for this server. */
 export function olderMirrors(file: SettingsFile, plan: MirrorPlan): readonly Mirror[] {
-  return mirrorsOf(file, plan).filter((mirror) => isOlder(mirror, plan))
+  return mirrorsOf(file, plan).filter((mirror) => isConflicting(mirror, plan))
 }
 
-/** The mirrors of other servers to which Maven sends what is meant for this one. */
+/** Returns the mirrors of other servers that Maven actually selects instead of this server. */
 export function winningMirrors(file: SettingsFile, plan: MirrorPlan): readonly Mirror[] {
   const mirrors = mirrorsOf(file, plan)
-  const winners = new Set(meantFor(plan).flatMap((each) => mirrorFor(mirrors, each) ?? []))
-  return [...winners].filter((mirror) => !isOwn(mirror, plan))
+  const winners = new Set(
+    repositoriesToServe(plan).flatMap((each) => mirrorFor(mirrors, each) ?? []),
+  )
+  return [...winners].filter((mirror) => !pointsToServer(mirror, plan))
 }
 
-/** The mirror by which Maven asks this server for Central, if it does. */
+/** Returns the mirror that Maven selects for Central, if that mirror points to this server. */
 export function centralMirror(file: SettingsFile, plan: MirrorPlan): Mirror | undefined {
   const mirror = mirrorFor(mirrorsOf(file, plan), MAVEN_CENTRAL)
-  return mirror && isOwn(mirror, plan) ? mirror : undefined
+  return mirror && pointsToServer(mirror, plan) ? mirror : undefined
 }
 
 /**
- * The file without the older mirrors, which become comments. Without a replacement for Central
- * they stay for everything but this server.
+ * Comments out the conflicting mirrors. If this server will not mirror anything, they are kept
+ * instead, with this server excluded from their `<mirrorOf>`.
  */
 export function withoutOlderMirrors(file: SettingsFile, plan: MirrorPlan): SettingsFile {
-  const older = file.entries('mirrors').filter((each) => isOpen(each) && isOlder(read(each), plan))
-  // The last one first, so that the offsets of the others hold.
+  const conflicting = file
+    .entries('mirrors')
+    .filter((each) => isUnblocked(each) && isConflicting(parseMirror(each), plan))
+  // Edit the last mirror first, so that the offsets of the others stay valid.
   return file.edit((xml) =>
-    older.reduceRight((text, entry) => {
-      const { id, mirrorOf } = read(entry)
-      const stays = wantedBy(plan) === undefined && id !== plan.id
-      if (!stays) return commentOut(text, entry, REPLACED_NOTE)
+    conflicting.reduceRight((text, entry) => {
+      const { id, mirrorOf } = parseMirror(entry)
+      const isKept = desiredMirrorOf(plan) === undefined && id !== plan.id
+      if (!isKept) return commentOut(text, entry, REPLACED_NOTE)
       return setChild(text, entry, 'mirrorOf', escapeXml(`!${plan.id},${mirrorOf}`))
     }, xml),
   )
 }
 
 /**
- * The file with the server's own mirror, if it needs one. That comes first, and takes over the
- * `*` of a mirror that it has `replaced`. A `<mirrorOf>` that the user has changed stays.
+ * Adds this server's mirror at the top of the list, if it is needed. The mirror inherits the `*`
+ * pattern of a `replaced` mirror. A `<mirrorOf>` that the user has customized is kept.
  */
 export function withMirror(
   file: SettingsFile,
@@ -76,63 +83,71 @@ export function withMirror(
   replaced: readonly Mirror[],
 ): SettingsFile {
   const own = file.entry('mirrors', plan.id)
-  const present = own && read(own).mirrorOf
-  const widest = replaced
+  const currentPattern = own && parseMirror(own).mirrorOf
+  const wildcardPattern = replaced
     .map(({ mirrorOf }) => mirrorOf)
     .find((each) => each.includes('*') && isMirrorOf(each, MAVEN_CENTRAL))
-  const kept = present && isMirrorOf(present, MAVEN_CENTRAL) ? present : undefined
-  const forCentral = plan.hasCentral ? (widest ?? kept ?? MAVEN_CENTRAL.id) : kept
-  // A mirror of the installation cannot be changed, only preceded.
-  const shield = replaced.some(({ isGlobal }) => isGlobal) ? plan.id : undefined
-  const mirrorOf = mirrorOfFor(plan, plan.mirrorOf ?? forCentral ?? shield)
+  const keptPattern =
+    currentPattern && isMirrorOf(currentPattern, MAVEN_CENTRAL) ? currentPattern : undefined
+  const centralPattern = plan.hasCentral
+    ? (wildcardPattern ?? keptPattern ?? MAVEN_CENTRAL.id)
+    : keptPattern
+  // A global mirror cannot be edited, so override it with a user mirror for this server's ID.
+  const overridePattern = replaced.some(({ isGlobal }) => isGlobal) ? plan.id : undefined
+  const mirrorOf = mirrorOfFor(plan, plan.mirrorOf ?? centralPattern ?? overridePattern)
   if (mirrorOf === undefined) return file
   const text = escapeXml(mirrorOf)
   if (own !== undefined) {
-    return mirrorOf === present ? file : file.edit((xml) => setChild(xml, own, 'mirrorOf', text))
+    return mirrorOf === currentPattern
+      ? file
+      : file.edit((xml) => setChild(xml, own, 'mirrorOf', text))
   }
-  const isDone = plan.mirrorOf === undefined && replaced.length === 0 && centralMirror(file, plan)
-  if (isDone) return file
+  const usesDefaults = plan.mirrorOf === undefined && replaced.length === 0
+  if (usesDefaults && centralMirror(file, plan) !== undefined) return file
   return file.addFirst('mirrors', mirrorLines(plan, text))
 }
 
-/** Another server may have the same host, and a path of its own. */
-function isOwn({ url }: Mirror, { baseUrl }: MirrorPlan): boolean {
+/**
+ * Reports whether a mirror points to this server. The path is compared too, because another server
+ * may share the host.
+ */
+function pointsToServer({ url }: Mirror, { baseUrl }: MirrorPlan): boolean {
   const { pathname } = new URL(`${baseUrl}/repository/`)
   return isSameServer(url, baseUrl) && URL.parse(url)?.pathname.startsWith(pathname) === true
 }
 
-function isOlder(mirror: Mirror, plan: MirrorPlan): boolean {
-  if (isOwn(mirror, plan)) return false
-  // Maven would send it the token.
+function isConflicting(mirror: Mirror, plan: MirrorPlan): boolean {
+  if (pointsToServer(mirror, plan)) return false
+  // Maven would send this server's token to a mirror with the same ID.
   if (mirror.id === plan.id) return true
-  return meantFor(plan).some((repository) => isMirrorOf(mirror.mirrorOf, repository))
+  return repositoriesToServe(plan).some((repository) => isMirrorOf(mirror.mirrorOf, repository))
 }
 
-function wantedBy({ mirrorOf, hasCentral }: MirrorPlan): string | undefined {
+function desiredMirrorOf({ mirrorOf, hasCentral }: MirrorPlan): string | undefined {
   return mirrorOf ?? (hasCentral ? MAVEN_CENTRAL.id : undefined)
 }
 
-/** The repositories whose requests should reach the server. */
-function meantFor(plan: MirrorPlan): readonly Mirrored[] {
+/** Returns the repositories whose requests should reach this server. */
+function repositoriesToServe(plan: MirrorPlan): readonly Mirrored[] {
   const isExternal = !['localhost', '127.0.0.1'].includes(new URL(plan.baseUrl).hostname)
   const own = { id: plan.id, isExternal }
-  return isMirrorOf(wantedBy(plan) ?? '', MAVEN_CENTRAL) ? [own, MAVEN_CENTRAL] : [own]
+  return isMirrorOf(desiredMirrorOf(plan) ?? '', MAVEN_CENTRAL) ? [own, MAVEN_CENTRAL] : [own]
 }
 
-/** In Maven's order. One of the user hides one of the installation with the same id. */
+/** Returns the mirrors in Maven's order. A user mirror hides a global mirror with the same ID. */
 function mirrorsOf(file: SettingsFile, { global }: MirrorPlan): readonly Mirror[] {
-  const own = file.entries('mirrors').filter(isOpen).map(read)
-  const others = (global?.entries('mirrors') ?? []).filter(isOpen).map(read)
-  const visible = others.filter(({ id }) => file.entry('mirrors', id) === undefined)
+  const own = file.entries('mirrors').filter(isUnblocked).map(parseMirror)
+  const globalMirrors = (global?.entries('mirrors') ?? []).filter(isUnblocked).map(parseMirror)
+  const visible = globalMirrors.filter(({ id }) => file.entry('mirrors', id) === undefined)
   return [...own, ...visible.map((mirror) => ({ ...mirror, isGlobal: true }))]
 }
 
-/** A blocked mirror is how Maven forbids plain HTTP. */
-function isOpen(mirror: XmlElement): boolean {
+/** Reports whether a mirror is not blocked. Maven uses a blocked mirror to forbid plain HTTP. */
+function isUnblocked(mirror: XmlElement): boolean {
   return textIn(mirror, 'blocked') !== 'true'
 }
 
-function read(mirror: XmlElement): Mirror {
+function parseMirror(mirror: XmlElement): Mirror {
   const id = textIn(mirror, 'id')
   return { id, mirrorOf: textIn(mirror, 'mirrorOf'), url: textIn(mirror, 'url'), isGlobal: false }
 }

@@ -1,4 +1,4 @@
-/** Applies `--parallel` to the user's `settings.xml`, and reports what keeps it from working. */
+/** Applies `--parallel` to the user's `settings.xml`, and reports anything that would defeat it. */
 import { globSync } from 'node:fs'
 import {
   PARALLEL_PROFILE,
@@ -24,7 +24,10 @@ export function withParallelProfile(file: SettingsFile): SettingsFile {
   return withActiveProfile(added, PARALLEL_PROFILE)
 }
 
-/** Describes the active profile and the values that the user has overridden, or offers it. */
+/**
+ * Describes the parallel profile and the values that the user has overridden. If the profile is not
+ * active, returns a hint on how to enable it.
+ */
 export function describeParallel(file: SettingsFile): readonly string[] {
   const active = file.entries('profiles').filter((each) => isActivated(file, textIn(each, 'id')))
   if (!active.some((each) => textIn(each, 'id') === PARALLEL_PROFILE)) return [PARALLEL_OFFER]
@@ -42,12 +45,15 @@ export function describeParallel(file: SettingsFile): readonly string[] {
   ]
 }
 
-/** Returns a warning if `mvn` is too old. That is no error, since projects may use a wrapper. */
+/**
+ * Returns a warning if `mvn` is too old. This is not an error, since projects may use a wrapper.
+ */
 export async function checkMavenVersion({ env, cwd }: CliEnvironment): Promise<string | undefined> {
   const { home, isModern } = await launcherOf('mvn', env, cwd)
   if (home === undefined) return undefined
   const requirement = `--parallel requires ${PARALLEL_REQUIREMENT}. The Maven in ${home} is older`
   if (!isModern) return `${requirement}, and will still download POMs one at a time.`
-  if (globSync('lib/maven-core-3.9.[0-3].jar', { cwd: home }).length === 0) return undefined
+  const hasStackOverflowBug = globSync('lib/maven-core-3.9.[0-3].jar', { cwd: home }).length > 0
+  if (!hasStackOverflowBug) return undefined
   return `${requirement}, and can fail with a StackOverflowError. Upgrade Maven before you build.`
 }

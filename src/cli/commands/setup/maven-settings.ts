@@ -13,8 +13,8 @@ import type { StoredPassword } from './stored-password.ts'
 import { childOf, setChild, type XmlElement } from './xml-edit.ts'
 
 /**
- * The file with the token for a server. Every other byte stays. Without a token, a server that is
- * new gets the variable.
+ * Stores the token in the `<server>` entry with this ID, and leaves the rest of the file unchanged.
+ * Without a token, a new entry refers to an environment variable, and an existing entry is kept.
  */
 export function withToken(file: SettingsFile, id: string, token: string | undefined): SettingsFile {
   const password = token === undefined ? TOKEN_FROM_VARIABLE : escapeXml(token)
@@ -28,7 +28,7 @@ export function withToken(file: SettingsFile, id: string, token: string | undefi
   return changed
 }
 
-/** Returns the password of the server's id, and which server the file uses that id for. */
+/** Returns the password stored for the server ID, and which server the file uses that ID for. */
 export function storedPasswordIn(
   file: SettingsFile,
   { id, baseUrl }: MavenServer,
@@ -38,21 +38,23 @@ export function storedPasswordIn(
   const sources = [...file.entries('mirrors'), ...file.entries('profiles').flatMap(repositoriesIn)]
   const urls = sources.filter((source) => textIn(source, 'id') === id).map(urlOf)
   if (urls.some((url) => isForeign(url, baseUrl))) return { password, server: 'other' }
-  const isNamed = urls.some((url) => isSameServer(url, baseUrl))
-  return { password, server: isNamed ? 'this' : 'unknown' }
+  const isThisServer = urls.some((url) => isSameServer(url, baseUrl))
+  return { password, server: isThisServer ? 'this' : 'unknown' }
 }
 
-/** The file with a profile that resolves from a server, unless a profile does that already. */
+/** Adds and activates a profile that resolves from the server, unless such a profile exists. */
 export function withProfile(file: SettingsFile, server: MavenServer): SettingsFile {
   const { id, baseUrl } = server
-  const mount = `${baseUrl}/repository/`
-  const isNamed = file.entries('profiles').some((profile) => {
-    // The user may switch a profile for `public` on and off on purpose.
-    const prefix = isAlwaysActive(file, profile) ? mount : `${mount}public`
+  const repositoriesUrl = `${baseUrl}/repository/`
+  const isConfigured = file.entries('profiles').some((profile) => {
+    // An inactive profile for `public` counts too, since the user may toggle it on purpose.
+    const prefix = isAlwaysActive(file, profile) ? repositoriesUrl : `${repositoriesUrl}public`
     const urls = repositoriesIn(profile).map(urlOf)
-    return urls.some((url) => url.startsWith(prefix) && !url.startsWith(mount + STAGE_PREFIX))
+    return urls.some(
+      (url) => url.startsWith(prefix) && !url.startsWith(repositoriesUrl + STAGE_PREFIX),
+    )
   })
-  if (isNamed || file.entry('profiles', id)) return file
+  if (isConfigured || file.entry('profiles', id)) return file
   return withActiveProfile(file.add('profiles', profileLines(server)), id)
 }
 
@@ -60,17 +62,21 @@ export function withActiveProfile(file: SettingsFile, id: string): SettingsFile 
   return isActivated(file, id) ? file : file.add('activeProfiles', [activeProfileLine(id)])
 }
 
-/** The profile of this id, if a repository of that id in it is on another server. */
+/** Returns the profile with this ID, if its repository with the same ID is on another server. */
 export function foreignProfile(
   file: SettingsFile,
   { id, baseUrl }: MavenServer,
 ): XmlElement | undefined {
   const profile = file.entry('profiles', id)
-  const namesakes = (profile ? repositoriesIn(profile) : []).filter((it) => textIn(it, 'id') === id)
-  return namesakes.some((each) => isForeign(urlOf(each), baseUrl)) ? profile : undefined
+  if (profile === undefined) return undefined
+  const sameId = repositoriesIn(profile).filter((repository) => textIn(repository, 'id') === id)
+  return sameId.some((repository) => isForeign(urlOf(repository), baseUrl)) ? profile : undefined
 }
 
-/** An address with a variable may be that of this server. */
+/**
+ * Reports whether a URL points to another server. An unparsable URL does not count, because it may
+ * contain a variable that expands to this server.
+ */
 function isForeign(url: string, baseUrl: string): boolean {
   return URL.canParse(url) && !isSameServer(url, baseUrl)
 }

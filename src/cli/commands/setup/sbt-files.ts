@@ -1,4 +1,4 @@
-/** What `--write` changes in the user's `.sbt`. */
+/** The changes that `--write` makes to the user's `.sbt` directory. */
 
 import { join } from 'node:path'
 import { SBT_CENTRAL, sbtLogin, sbtRepositoryLine } from '../../../base/build-settings/sbt.ts'
@@ -19,8 +19,8 @@ export async function sbtChanges(request: WriteRequest): Promise<Result<Changes,
   if (!repositories.ok) return repositories
   const credentials = await readUserFile(join(directory, `${access.id}.credentials`))
   if (!credentials.ok) return credentials
-  const namesake = new RegExp(`^\\s*${access.id}\\s*:\\s*([^\\s,]+)`, 'm')
-  const url = namesake.exec(repositories.value.text)?.[1]
+  const sameIdLine = new RegExp(`^\\s*${access.id}\\s*:\\s*([^\\s,]+)`, 'm')
+  const url = sameIdLine.exec(repositories.value.text)?.[1]
   if (url !== undefined && !isSameServer(url, access.baseUrl) && !request.replaceMirror) {
     return err(
       refused(
@@ -30,54 +30,63 @@ export async function sbtChanges(request: WriteRequest): Promise<Result<Changes,
     )
   }
   const login = propertiesIn(credentials.value.text)
-  const isOurs = url
+  const isThisServer = url
     ? isSameServer(url, access.baseUrl)
     : login.get('host') === new URL(access.baseUrl).hostname
   const takesToken = await mayStoreToken(
     {
       path: credentials.value.path,
       password: login.get('password'),
-      server: isOurs ? 'this' : 'other',
+      server: isThisServer ? 'this' : 'other',
     },
     request,
   )
   if (!takesToken.ok) return takesToken
-  const present = environment.env['SBT_CREDENTIALS']
-  if (present && present !== credentials.value.path && !access.mayDeploy) {
+  const configuredPath = environment.env['SBT_CREDENTIALS']
+  if (configuredPath && configuredPath !== credentials.value.path && !access.mayDeploy) {
     warn(
       { environment },
-      `SBT_CREDENTIALS is already set to ${present}, and can specify only one credentials file.`,
+      `SBT_CREDENTIALS is already set to ${configuredPath}, and can specify only one credentials file.`,
     )
   }
-  const listed = { ...repositories.value, text: withRepository(repositories.value.text, access) }
+  const repositoriesFile = {
+    ...repositories.value,
+    text: withRepository(repositories.value.text, access),
+  }
   const files = (token: string | undefined) => {
-    if (token === undefined) return [listed]
+    if (token === undefined) return [repositoriesFile]
     const text = withProperties(credentials.value.text, sbtLogin(access, token))
-    return [listed, { ...credentials.value, text }]
+    return [repositoriesFile, { ...credentials.value, text }]
   }
   return ok({ files, takesToken: takesToken.value, notes: [] })
 }
 
-const HEAD = '[repositories]'
+const SECTION_HEADER = '[repositories]'
 
-/** The lines that stand for what sbt uses without the file. */
-export const DEFAULT_REPOSITORIES = [HEAD, 'local', SBT_CENTRAL]
+/** Lines of a `repositories` file that match sbt's built-in defaults. */
+export const DEFAULT_REPOSITORIES = [SECTION_HEADER, 'local', SBT_CENTRAL]
 
-/** The server comes before all other remote ones. Central becomes a comment, if the server has it. */
+/**
+ * Adds the server to a `repositories` file, ahead of all other remote repositories. Comments out
+ * Maven Central if the server proxies it.
+ */
 function withRepository(text: string, access: BuildAccess): string {
   const { id, proxies } = access
   const lineEnd = text.includes('\r\n') ? '\r\n' : '\n'
-  const own = sbtRepositoryLine(access)
-  const present = text === '' ? [] : text.replace(/\r?\n$/, '').split(/\r?\n/)
-  if (present.some((line) => line.trim() === own) && !proxies.hasCentral) return text
-  const isHead = (line: string) => line.trim().endsWith(HEAD) && !line.trim().startsWith('#')
-  const all = present.some(isHead) ? present : [...present, ...DEFAULT_REPOSITORIES]
+  const serverLine = sbtRepositoryLine(access)
+  const existingLines = text === '' ? [] : text.replace(/\r?\n$/, '').split(/\r?\n/)
+  if (existingLines.some((line) => line.trim() === serverLine) && !proxies.hasCentral) return text
+  const isHeader = (line: string) =>
+    line.trim().endsWith(SECTION_HEADER) && !line.trim().startsWith('#')
+  const all = existingLines.some(isHeader)
+    ? existingLines
+    : [...existingLines, ...DEFAULT_REPOSITORIES]
   const isReplaced = (line: string) =>
     line.split(':')[0]?.trim() === id || (proxies.hasCentral && line.trim() === SBT_CENTRAL)
   const lines = all
-    .filter((line) => line.trim() !== own)
+    .filter((line) => line.trim() !== serverLine)
     .map((line) => (isReplaced(line) ? `# ${line}` : line))
-  let at = lines.findIndex(isHead) + 1
-  while (/^\s*(?:maven-)?local\s*$/.test(lines[at] ?? '')) at += 1
-  return lines.toSpliced(at, 0, own).join(lineEnd) + lineEnd
+  let insertIndex = lines.findIndex(isHeader) + 1
+  while (/^\s*(?:maven-)?local\s*$/.test(lines[insertIndex] ?? '')) insertIndex += 1
+  return lines.toSpliced(insertIndex, 0, serverLine).join(lineEnd) + lineEnd
 }

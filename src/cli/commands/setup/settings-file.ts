@@ -5,12 +5,12 @@ import { append, childOf, insertBefore, parseXml, remove, type XmlElement } from
 
 const EMPTY = '<settings xmlns="http://maven.apache.org/SETTINGS/1.0.0">\n</settings>\n'
 
-/** The text of a `settings.xml` with its elements. A change gives a new one. */
+/** An immutable `settings.xml`: its text and its parsed elements. Edits return a new instance. */
 export class SettingsFile {
   readonly text: string
   readonly root: XmlElement
 
-  /** An error is a clause. */
+  /** Parses a file. The error is a clause that the caller embeds in its message. */
   static parse(text: string): Result<SettingsFile, string> {
     const xml = text.trim() === '' ? EMPTY : text
     const root = parseXml(xml)
@@ -32,20 +32,20 @@ export class SettingsFile {
     return this.entries(section).find((entry) => textIn(entry, 'id') === id)
   }
 
-  /** Adds an entry at the end of a section, which need not exist. */
+  /** Adds an entry at the end of a section, and creates the section if it is missing. */
   add(section: string, lines: readonly string[]): SettingsFile {
     const parent = childOf(this.root, section)
     if (parent !== undefined) return this.edit((xml) => append(xml, parent, lines))
     return this.edit((xml) => append(xml, this.root, element(section, lines)))
   }
 
-  /** Adds an entry at the start of a section, which need not exist. */
+  /** Adds an entry at the start of a section, and creates the section if it is missing. */
   addFirst(section: string, lines: readonly string[]): SettingsFile {
     const [first] = this.entries(section)
     return first ? this.edit((xml) => insertBefore(xml, first, lines)) : this.add(section, lines)
   }
 
-  /** Removes an entry, and its section if that has nothing else, not even a comment. */
+  /** Removes an entry. Also removes its section if nothing is left in it, not even a comment. */
   remove(section: string, entry: XmlElement): SettingsFile {
     const changed = this.edit((xml) => remove(xml, entry))
     const parent = childOf(changed.root, section)
@@ -54,12 +54,15 @@ export class SettingsFile {
     return isEmpty ? changed.edit((xml) => remove(xml, parent)) : changed
   }
 
-  /** Whether the file has only what a new file begins with. */
+  /** Reports whether the file is just the empty template. */
   get isBlank(): boolean {
     return this.text === EMPTY
   }
 
-  /** An edit moves what follows it, so the elements of this file do not fit the new one. */
+  /**
+   * Applies a text change and parses the result. Offsets shift, so elements of this file must not
+   * be used with the returned file.
+   */
   edit(change: (xml: string) => string): SettingsFile {
     const changed = SettingsFile.parse(change(this.text))
     assert(changed.ok, 'Aether produced invalid XML while editing settings.xml')
@@ -67,7 +70,7 @@ export class SettingsFile {
   }
 }
 
-/** The trimmed text of a child; empty when there is none. */
+/** Returns the trimmed text of a child element, or an empty string if the child is missing. */
 export function textIn(parent: XmlElement, name: string): string {
   return childOf(parent, name)?.text.trim() ?? ''
 }

@@ -22,10 +22,10 @@ import { accessTo, type BuildFlags, checkId, writeSettings } from './write-setti
 
 export type SetupFlags = BuildFlags & { readonly write?: true; readonly undo?: true }
 
-/** `aether setup maven`: it never prints a token. */
+/** Implements `aether setup`. It never prints a token. */
 export async function setup(tool: BuildTool, flags: SetupFlags, session: Session): Outcome {
-  const wrong = checkFlags(tool, flags)
-  if (wrong !== undefined) return err(wrong)
+  const usageError = checkFlags(tool, flags)
+  if (usageError !== undefined) return err(usageError)
   if (flags.undo) return undoSetup(tool, flags.id, session.environment.env)
   const access = await accessTo(session.server, flags)
   if (!access.ok) return access
@@ -36,11 +36,14 @@ export async function setup(tool: BuildTool, flags: SetupFlags, session: Session
   const command = flags.parallel ? `${writeCommand} --parallel` : writeCommand
   if (!flags.write) {
     const closing = [
-      ...(access.value.mayDeploy ? [] : [WHERE_THE_TOKEN_IS]),
+      ...(access.value.mayDeploy ? [] : [TOKEN_SOURCE_NOTE]),
       `To merge these settings into your existing files, run: ${command}`,
       ...(tool === 'maven' && !flags.parallel ? [PARALLEL_OFFER] : []),
     ]
-    return ok({ data: { tool, files: [], snippets }, text: show(snippets, closing.join('\n')) })
+    return ok({
+      data: { tool, files: [], snippets },
+      text: formatSnippets(snippets, closing.join('\n')),
+    })
   }
   const { environment } = session
   const token = await tokenFor(access.value, session)
@@ -56,18 +59,18 @@ export async function setup(tool: BuildTool, flags: SetupFlags, session: Session
   } as const
   const written = await writeSettings([tool], request, session.server)
   if (!written.ok) return written
-  const rest = snippets.filter(({ kind }) => kind !== 'user')
+  const remainingSnippets = snippets.filter(({ kind }) => kind !== 'user')
   const text = `${written.value.text}\n\nAdd the remaining settings to your project or shell.`
   return ok({
-    data: { tool, files: written.value.files, snippets: rest },
-    text: `${text}\n\n${show(rest)}`,
+    data: { tool, files: written.value.files, snippets: remainingSnippets },
+    text: `${text}\n\n${formatSnippets(remainingSnippets)}`,
   })
 }
 
-const WHERE_THE_TOKEN_IS =
+const TOKEN_SOURCE_NOTE =
   'Builds use the token stored by --write, or else the environment variable AETHER_TOKEN.'
 
-function show(snippets: readonly SetupSnippet[], ...more: string[]): string {
+function formatSnippets(snippets: readonly SetupSnippet[], ...more: string[]): string {
   return [...snippets.map((snippet) => showSnippet(snippet)), ...more].join('\n\n')
 }
 
@@ -86,7 +89,10 @@ function checkFlags(tool: BuildTool, flags: SetupFlags): Failure | undefined {
   return checkId(flags.id)
 }
 
-/** A new token after a sign-in, and otherwise the one that the user has given. */
+/**
+ * Chooses the token for builds: a new token if the user is signed in, and otherwise the token that
+ * the user passed explicitly.
+ */
 async function tokenFor(
   { mayDeploy, mayRead }: BuildAccess,
   session: Session,
@@ -97,14 +103,15 @@ async function tokenFor(
   if (me.value.loginToken !== undefined) return ok(NEW_TOKEN)
   const { token } = server
   const isAdministrator = me.value.permissions.some(({ action }) => action === 'administer')
-  // A node keeps its administrator's token for the commands of its user, and not for builds.
-  const isGiven = token !== undefined && token !== keptToken(server.url, environment.env)
-  if (isGiven && isAdministrator) {
-    warn(session, `${ADMIN_TOKEN_IN_BUILDS}. ${WEAKER}`)
+  // A node saves its admin token for the local user's commands. Builds must not get that token.
+  const isExplicitToken = token !== undefined && token !== keptToken(server.url, environment.env)
+  if (isExplicitToken && isAdministrator) {
+    warn(session, `${ADMIN_TOKEN_IN_BUILDS}. ${BUILD_TOKEN_HINT}`)
   }
-  if (isGiven || mayDeploy) return ok(isGiven ? withoutStageMarker(token) : undefined)
+  if (isExplicitToken) return ok(withoutStageMarker(token))
+  if (mayDeploy) return ok(undefined)
   if (!mayRead) {
-    const next = `Nothing was changed. ${isAdministrator ? WEAKER : 'Run aether login.'}`
+    const next = `Nothing was changed. ${isAdministrator ? BUILD_TOKEN_HINT : 'Run aether login.'}`
     return err(
       refused('no token is available for builds: set AETHER_TOKEN to a separate build token', next),
     )
@@ -113,4 +120,4 @@ async function tokenFor(
   return ok(undefined)
 }
 
-const WEAKER = 'Create a token for builds: aether token create <name> --role deploy'
+const BUILD_TOKEN_HINT = 'Create a token for builds: aether token create <name> --role deploy'

@@ -1,4 +1,4 @@
-/** Decides whether `--write` may replace a password that the user's files have. */
+/** Decides whether `--write` may replace a password in the user's build settings. */
 import { err, ok, type Result } from '../../../base/result.ts'
 import { type Failure, refused } from '../../../client/failure.ts'
 import { askYesNo } from '../../input/prompt.ts'
@@ -8,20 +8,23 @@ import type { WriteRequest } from './user-files.ts'
 export type StoredPassword = {
   readonly path: string
   readonly password: string | undefined
-  /** The server that the user's files name for it. */
+  /** The server that the password belongs to, according to the user's settings. */
   readonly server: 'this' | 'other' | 'unknown'
 }
 
 export const ID_IS_TAKEN =
   'Nothing was changed. Add --replace-mirror, or choose another ID with --id.'
 
-/** Maven's `{encrypted}`, which may have a comment around it, or a `${variable}`. */
+/** Pattern for a `${variable}`, or a Maven `{encrypted}` password with optional text around it. */
 const PROTECTED = /\{.+\}/s
 
-/** The token of an earlier CI job on this machine, which has expired with that job. */
+/** Pattern for a JWT left by an earlier CI job on this machine. It expired with that job. */
 const JOB_TOKEN = /^eyJ/
 
-/** Returns whether to store the token. Fails if this server might get another server's password. */
+/**
+ * Reports whether to store the token. Fails if keeping the existing password could send another
+ * server's password to this server.
+ */
 export async function mayStoreToken(
   { path, password, server }: StoredPassword,
   { access, token, replacePassword, replaceMirror, environment }: WriteRequest,
@@ -29,8 +32,9 @@ export async function mayStoreToken(
   if (token === undefined) return ok(false)
   if (!password || password === token || replacePassword) return ok(true)
   const isProtected = PROTECTED.test(password)
-  const isOurs = server === 'this' || (server === 'unknown' && JOB_TOKEN.test(password))
-  if (!isProtected && (isOurs || replaceMirror)) return ok(true)
+  const belongsToThisServer =
+    server === 'this' || (server === 'unknown' && JOB_TOKEN.test(password))
+  if (!isProtected && (belongsToThisServer || replaceMirror)) return ok(true)
   const isKeepable = isProtected && server !== 'other'
   const reason = isKeepable
     ? 'is encrypted or refers to a variable'

@@ -2,21 +2,20 @@ import { logicalLines } from '../../../../base/properties.ts'
 import { hasProperty, propertiesIn, withoutProperties } from '../gradle-properties.ts'
 import { TOKEN_USER, type Undone, type Versions } from './undone.ts'
 
-/** Removes Aether's login from a properties file, and restores a login that it has replaced. */
+/** Removes Aether's login from a properties file, and restores the login that it replaced. */
 export function undoLogin(
   { text, original }: Versions,
   userKey: string,
   keys: readonly string[],
 ): Undone {
-  const present = propertiesIn(text)
-  if (present.get(userKey) !== TOKEN_USER) return { text, steps: [] }
+  const properties = propertiesIn(text)
+  if (properties.get(userKey) !== TOKEN_USER) return { text, steps: [] }
   const kept = withoutProperties(text, keys)
-  const isOriginalOurs = propertiesIn(original).get(userKey) === TOKEN_USER
-  const replaced = logicalLines(isOriginalOurs ? '' : original).filter((line) =>
-    hasProperty(line, keys),
-  )
+  const backupHasAetherLogin = propertiesIn(original).get(userKey) === TOKEN_USER
+  const userText = backupHasAetherLogin ? '' : original
+  const replaced = logicalLines(userText).filter((line) => hasProperty(line, keys))
   const gap = replaced.length > 0 && /[^\r\n]$/.test(kept) ? '\n' : ''
-  const steps = [`removed ${keys.filter((key) => present.has(key)).join(', ')}`]
+  const steps = [`removed ${keys.filter((key) => properties.has(key)).join(', ')}`]
   if (replaced.length > 0) steps.push('restored your earlier login')
   return { text: kept + gap + replaced.join(''), steps, hadToken: true }
 }

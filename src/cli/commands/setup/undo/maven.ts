@@ -1,4 +1,4 @@
-/** Removes from a `settings.xml` what `--write` has added, and restores what it has replaced. */
+/** Reverts `--write` in a `settings.xml`: removes added entries, and restores replaced entries. */
 import { TOKEN_FROM_VARIABLE } from '../../../../base/build-settings/maven.ts'
 import { PARALLEL_PROFILE } from '../../../../base/build-settings/maven-parallel.ts'
 import { ok, type Result } from '../../../../base/result.ts'
@@ -9,7 +9,7 @@ import { SettingsFile, textIn } from '../settings-file.ts'
 import { commentedOut, replace, setChild, type XmlElement } from '../xml-edit.ts'
 import { PUBLIC_PATH, TOKEN_USER, type Undone, type Versions } from './undone.ts'
 
-/** An error is a clause. */
+/** Returns the reverted file. The error is a clause that the caller embeds in its message. */
 export function undoMavenSettings(
   { text, original }: Versions,
   id: string,
@@ -48,7 +48,7 @@ class MavenUndo {
     return { text: this.#file.isBlank ? '' : this.#file.text, steps: this.#steps, hadToken }
   }
 
-  /** Returns whether the login had a token. */
+  /** Removes Aether's login or restores the earlier login. Reports whether it held a token. */
   #undoLogin(): boolean {
     const server = this.#file.entry('servers', this.#id)
     if (server === undefined || textIn(server, 'username') !== TOKEN_USER) return false
@@ -67,9 +67,11 @@ class MavenUndo {
     const profile = this.#file.entry('profiles', id)
     if (profile === undefined) return
     this.#remove('profiles', profile)
-    const usersProfile = id === this.#id ? this.#original?.entry('profiles', id) : undefined
+    const originalProfile = id === this.#id ? this.#original?.entry('profiles', id) : undefined
     const wasActive = this.#original !== undefined && isActivated(this.#original, id)
-    if (usersProfile !== undefined && !isAetherProfile(usersProfile) && wasActive) return
+    const hadOwnProfile = originalProfile !== undefined && !isAetherProfile(originalProfile)
+    // The user's own profile is about to be restored, so keep it active.
+    if (hadOwnProfile && wasActive) return
     const line = this.#file.entries('activeProfiles').find(({ text }) => text.trim() === id)
     if (line !== undefined) this.#file = this.#file.remove('activeProfiles', line)
   }
@@ -79,27 +81,30 @@ class MavenUndo {
     this.#steps.push(`removed the ${entry.name} ${textIn(entry, 'id')}`)
   }
 
-  /** Leaves the comments that the mirror or profile of another Aether server has replaced. */
+  /**
+   * Uncomments the mirrors and profiles that `--write` replaced. Skips entries that may have been
+   * replaced for another Aether server.
+   */
   #restoreReplaced(): void {
     const hasOtherMirror = this.#file.entries('mirrors').some(isAetherSource)
-    // The last comment first, so that the offsets of the others stay valid.
+    // Edit the last comment first, so that the offsets of the others stay valid.
     for (const comment of commentedOut(this.#file.text, REPLACED_NOTE).toReversed()) {
       const { element, xml } = comment
       const id = textIn(element, 'id')
-      const isTaken = this.#file.entry(`${element.name}s`, id) !== undefined
-      const isDue = element.name === 'mirror' ? !hasOtherMirror : id === this.#id
-      if (isTaken || !isDue) continue
+      const isIdTaken = this.#file.entry(`${element.name}s`, id) !== undefined
+      const shouldRestore = element.name === 'mirror' ? !hasOtherMirror : id === this.#id
+      if (isIdTaken || !shouldRestore) continue
       this.#file = this.#file.edit((text) => replace(text, comment, xml))
       this.#steps.push(`restored the ${element.name} ${id}`)
     }
   }
 
   #restoreMirrorOf(): void {
-    const exception = `!${this.#id},`
+    const exclusion = `!${this.#id},`
     for (const mirror of this.#file.entries('mirrors').toReversed()) {
       const mirrorOf = textIn(mirror, 'mirrorOf')
-      if (!mirrorOf.startsWith(exception)) continue
-      const earlier = escapeXml(mirrorOf.slice(exception.length))
+      if (!mirrorOf.startsWith(exclusion)) continue
+      const earlier = escapeXml(mirrorOf.slice(exclusion.length))
       this.#file = this.#file.edit((text) => setChild(text, mirror, 'mirrorOf', earlier))
       this.#steps.push(`restored <mirrorOf> of the mirror ${textIn(mirror, 'id')}`)
     }

@@ -4,27 +4,29 @@ import { PUBLIC_PATH, type Undone, type Versions } from './undone.ts'
 
 const AETHER_LINE = new RegExp(`^\\s*(\\w+): \\S+${PUBLIC_PATH}(?:, allowInsecureProtocol)?\\s*$`)
 
-/** Removes the server from `~/.sbt/repositories`, and restores the lines that it has replaced. */
+/** Removes the server from `~/.sbt/repositories`, and restores the lines that it replaced. */
 export function undoSbtRepositories({ text, original }: Versions, id: string): Undone {
-  const isOwn = (line: string) => AETHER_LINE.exec(line)?.[1] === id
+  const isServerLine = (line: string) => AETHER_LINE.exec(line)?.[1] === id
   const lines = linesOf(text)
-  if (!lines.some(isOwn)) return { text, steps: [] }
-  const kept = lines.filter((line) => !isOwn(line))
+  if (!lines.some(isServerLine)) return { text, steps: [] }
+  const kept = lines.filter((line) => !isServerLine(line))
   const hasOtherServer = kept.some((line) => AETHER_LINE.test(line))
-  const usersLines = linesOf(original).some(isOwn) ? [] : linesOf(original)
+  const originalLines = linesOf(original).some(isServerLine) ? [] : linesOf(original)
   const wasReplaced = (line: string) => {
     const name = /^# \s*([\w-]+)\s*(?::|$)/.exec(line)?.[1]
-    const isUsersComment = usersLines.some((each) => each.trim() === line.trim())
-    return !isUsersComment && (name === id || (name === SBT_CENTRAL && !hasOtherServer))
+    const isOriginalComment = originalLines.some((each) => each.trim() === line.trim())
+    if (isOriginalComment) return false
+    return name === id || (name === SBT_CENTRAL && !hasOtherServer)
   }
   const restored = kept.map((line) => (wasReplaced(line) ? line.slice('# '.length) : line))
   const steps = [`removed the repository ${id}`]
   if (kept.some(wasReplaced)) steps.push('restored the repositories that it replaced')
   const isDefault = restored.map((line) => line.trim()).join() === DEFAULT_REPOSITORIES.join()
-  return { text: isDefault && usersLines.length === 0 ? '' : restored.join(''), steps }
+  const shouldDelete = isDefault && originalLines.length === 0
+  return { text: shouldDelete ? '' : restored.join(''), steps }
 }
 
-/** Splits a text into lines with their line ends. */
+/** Splits text into lines, and keeps the line endings. */
 function linesOf(text: string): readonly string[] {
   return text.match(/[^\n]*\n|[^\n]+/g) ?? []
 }

@@ -1,6 +1,6 @@
 /**
- * `aether setup --undo`. It finds the entries of `--write` by their id, so that the user's later
- * changes stay. It needs no server, which may be gone.
+ * `aether setup --undo`. It finds the entries that `--write` added by their ID, which preserves the
+ * user's later edits. It does not contact the server, which may have been shut down.
  */
 import { dirname, join } from 'node:path'
 import { gradleLogin } from '../../../../base/build-settings/gradle.ts'
@@ -19,7 +19,7 @@ import { undoMavenSettings } from './maven.ts'
 import { undoSbtRepositories } from './sbt.ts'
 import type { Undone, Versions } from './undone.ts'
 
-/** How to undo one file. An error is a clause. */
+/** A file and the function that reverts it. The error is a clause for use in a message. */
 type Reversal = {
   readonly path: string
   readonly undo: (versions: Versions) => Result<Undone, string>
@@ -27,14 +27,14 @@ type Reversal = {
 
 type Change = Undone & UserFile
 
-const TOKEN_STAYS =
+const TOKEN_STILL_VALID_NOTE =
   'The token is still valid, and the saved copies contain it. To revoke it, see aether token list.'
 
-/** Changes nothing unless all files can be read. */
+/** Reverts the settings of one build tool. Changes nothing unless all files can be read. */
 export async function undoSetup(tool: BuildTool, id: string, env: Variables): Outcome {
   const changes: Change[] = []
   for (const reversal of reversalsFor(tool, id, env)) {
-    const change = await plan(reversal)
+    const change = await planChange(reversal)
     if (!change.ok) return change
     if (change.value.steps.length > 0) changes.push(change.value)
   }
@@ -45,7 +45,7 @@ export async function undoSetup(tool: BuildTool, id: string, env: Variables): Ou
     lines.push(`${change.path}:`, ...change.steps.map((step) => `  ${plain(step)}`))
     if (backup.value !== undefined) lines.push(`  saved the previous version to ${backup.value}`)
   }
-  if (changes.some(({ hadToken }) => hadToken)) lines.push(TOKEN_STAYS)
+  if (changes.some(({ hadToken }) => hadToken)) lines.push(TOKEN_STILL_VALID_NOTE)
   lines.push(
     changes.length === 0
       ? `Nothing to undo: your ${tool} settings have no entries from --write with the ID ${id}.`
@@ -54,7 +54,7 @@ export async function undoSetup(tool: BuildTool, id: string, env: Variables): Ou
   return ok({ data: { tool, files: changes.map(({ path }) => path) }, text: lines.join('\n') })
 }
 
-async function plan({ path, undo }: Reversal): Promise<Result<Change, Failure>> {
+async function planChange({ path, undo }: Reversal): Promise<Result<Change, Failure>> {
   const file = await readUserFile(path)
   if (!file.ok) return file
   const backup = await readUserFile(firstBackupOf(path))

@@ -1,22 +1,24 @@
+/** The current text of a settings file, and its text before `--write`. */
 export type Versions = {
   readonly text: string
   /**
-   * The first backup, or empty. If `--write` created the file, a later run made this backup, which
-   * then has Aether's entries too.
+   * Text of the first backup, or empty if there is none. If `--write` created the file, the backup
+   * comes from a later run, and so contains Aether's entries too.
    */
   readonly original: string
 }
 
+/** The result of reverting one settings file. */
 export type Undone = {
-  /** Empty if the file is to be deleted. */
+  /** The reverted text. Empty if the file should be deleted. */
   readonly text: string
-  /** What was changed, as clauses for the user. */
+  /** Descriptions of the changes, to print for the user. */
   readonly steps: readonly string[]
   readonly hadToken?: boolean
 }
 
-/** The user name that `--write` stores with a token. Logins with other names are the user's own. */
+/** The user name that `--write` stores with a token. Logins with other names belong to the user. */
 export const TOKEN_USER = 'token'
 
-/** How the URL of each repository and mirror from `--write` ends. */
+/** The URL suffix of every repository and mirror that `--write` adds. */
 export const PUBLIC_PATH = '/repository/public'
