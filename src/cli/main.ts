@@ -1,27 +1,31 @@
-/** The process `aether`: runs the command line with its own streams and settings. */
+/**
+ * Entry point of the `aether` process. Runs the command line with the process's streams and
+ * environment.
+ */
 import { EXIT_RESTART } from '../base/exit-code.ts'
 import { runCli } from './program.ts'
 import { successor } from './successor.ts'
 
-/** The time for the last output of a node that is closed. */
+/** Time allowed for a stopped node to flush its output. */
 const EXIT_GRACE_MS = 1_000
 
 const { stdin, stdout, stderr, env } = process
 
 let isNode = false
 
-// A reader that stops early (`aether versions … | head`) is no error. A node logs it and goes on.
+// A reader that closes the pipe early (`aether versions … | head`) is not an error. A node logs
+// output errors itself and keeps running.
 stdout.on('error', (error: NodeJS.ErrnoException) => {
   if (error.code === 'EPIPE' || isNode) return
   stderr.write(`aether: cannot write output: ${error.message}\n`)
   process.exitCode ||= 1
 })
 
-// Failed output, on a full disk or a closed terminal, must not end the process; the exit code
-// remains.
+// A write error, such as a full disk or a closed terminal, must not crash the process or change its
+// exit code.
 stderr.on('error', () => {})
 
-// A node that another `aether` command has started ends with it.
+// A node that was started by another `aether` command stops when that command exits.
 if (process.connected) {
   process.once('disconnect', () => process.kill(process.pid, 'SIGTERM'))
   process.channel?.unref()
@@ -33,7 +37,7 @@ const exitCode = await runCli(process.argv.slice(2), {
   stderr,
   env,
   cwd: process.cwd(),
-  // Loaded on demand, since client commands need no node.
+  // Loaded on demand, because client commands do not need the node code.
   startNode: async (options) => {
     isNode = true
     return (await import('../node/index.ts')).startNode({ ...options, successor })
@@ -42,19 +46,20 @@ const exitCode = await runCli(process.argv.slice(2), {
 
 if (exitCode !== 0) process.exitCode = exitCode
 
-// Requests that finish during a stop may open connections, to an instance for example. Those must
-// not keep the process of a closed node alive.
+// Requests that finish during shutdown may open connections, for example to an instance. Those
+// connections must not keep the process alive.
 if (isNode) setTimeout(() => process.exit(), EXIT_GRACE_MS).unref()
 
-// Replaces the program in the same process, so that its supervisor notices nothing. That would cut
-// a channel to another command, and not every system supports it.
+// Restart in place, so that the supervisor does not see an exit. This is skipped if it would close
+// the IPC channel to a parent command, or if the system has no `execve`.
 if (process.exitCode === EXIT_RESTART && !process.connected && process.execve !== undefined) {
   const { node, launcher } = successor()
-  // The new token has been shown: the next process keeps it.
+  // The new admin token was already printed, so the restarted process must not replace it again.
   const args = process.argv.slice(2).filter((arg) => arg !== '--new-admin-token')
   try {
     process.execve(node, [node, ...process.execArgv, launcher, ...args], env)
   } catch {
-    // The Node binary was removed with its version. The exit code asks the supervisor to restart.
+    // The Node binary was removed with the old version. The exit code makes the supervisor restart
+    // the node.
   }
 }

@@ -15,20 +15,21 @@ import { promisify } from 'node:util'
 import { successor } from './successor.ts'
 
 /**
- * Packages that stay outside of the bundle: Node finds them when they are needed, and they their
- * native code beside themselves.
+ * Packages that are excluded from the bundle. Node loads them on demand, and they locate their
+ * native code relative to their own files.
  */
 export const UNBUNDLED: readonly string[] = ['esbuild', 'level', 'msgpackr']
 
 /**
- * Where the program was built: the package, or a cache where the package belongs to somebody else.
+ * Root directory of the compiled program: the package, or a cache directory if another user owns
+ * the package.
  */
-const BUILT = fileURLToPath(new URL('../..', import.meta.url))
+const BUILD_ROOT = fileURLToPath(new URL('../..', import.meta.url))
 
-/** What the package consists of. */
+/** The files and folders in the package. */
 const FILES = [
   'bin',
-  // Not the whole folder, where a user may have put the secrets of Compose.
+  // Listed individually, because a user may have stored Compose secrets in `deploy`.
   'deploy/aether.service',
   'deploy/aether-applications.service',
   'deploy/compose.yaml',
@@ -43,8 +44,8 @@ const FILES = [
 ]
 
 /**
- * Packs the program that runs, however it was installed, as a package for npm. Gives the name of
- * the file in `directory`; equal programs give equal files. Rejects with what npm says.
+ * Packs the running program as an npm package in `directory`, regardless of how it was installed,
+ * and returns the file name. The output is reproducible. Rejects with npm's error.
  */
 export async function packProgram(directory: string): Promise<string> {
   const stage = await stageProgram()
@@ -64,7 +65,7 @@ export async function packProgram(directory: string): Promise<string> {
 
 type Packed = { readonly filename: string; readonly integrity: string }
 
-/** Reads the output of `npm pack --json`: an array until npm 11, and an object since npm 12. */
+/** Parses the output of `npm pack --json`: an array up to npm 11, and an object since npm 12. */
 export function parsePackOutput(json: string): Packed {
   const [packed] = Object.values<Packed>(JSON.parse(json))
   if (packed === undefined) throw new Error('npm pack produced no package')
@@ -72,18 +73,18 @@ export function parsePackOutput(json: string): Packed {
 }
 
 /**
- * A temporary directory with the package: the program as it was built, and the few packages that it
- * does not contain.
+ * Copies the compiled program to a temporary directory for packing, and returns that directory. Its
+ * `package.json` depends only on the unbundled packages.
  */
 export async function stageProgram(): Promise<string> {
   const installed = dirname(dirname(realpathSync(successor().launcher)))
   const stage = mkdtempSync(join(tmpdir(), 'aether-pack-'))
-  for (const root of new Set([installed, BUILT])) {
+  for (const root of new Set([installed, BUILD_ROOT])) {
     for (const path of FILES.filter((it) => existsSync(join(root, it)))) {
       cpSync(join(root, path), join(stage, path), { recursive: true, dereference: true })
     }
   }
-  // The source runs, so what was built may be older.
+  // When running from source, the compiled output may be stale.
   if (import.meta.url.endsWith('.ts')) await build(stage)
   const { scripts: _, devDependencies: __, ...manifest } = readManifest()
   const needed = UNBUNDLED.map((name) => [name, manifest.dependencies[name]])
@@ -93,11 +94,11 @@ export async function stageProgram(): Promise<string> {
 }
 
 async function build(stage: string): Promise<void> {
-  const script = join(BUILT, 'scripts/build.ts')
+  const script = join(BUILD_ROOT, 'scripts/build.ts')
   await promisify(execFile)(process.execPath, [script, '--quiet', '--release', stage])
 }
 
-/** A list of some hundred files. */
+/** Output limit for `npm pack`, which lists several hundred files. */
 const OUTPUT_BYTES_MAX = 16 * 1_024 * 1_024
 
 type Manifest = { readonly dependencies: Readonly<Record<string, string>> } & Readonly<
@@ -105,5 +106,5 @@ type Manifest = { readonly dependencies: Readonly<Record<string, string>> } & Re
 >
 
 function readManifest(): Manifest {
-  return JSON.parse(readFileSync(join(BUILT, 'package.json'), 'utf8'))
+  return JSON.parse(readFileSync(join(BUILD_ROOT, 'package.json'), 'utf8'))
 }

@@ -47,8 +47,8 @@ import { keptLogin, keptToken } from './session/kept-tokens.ts'
 import type { CliEnvironment, Outcome, Report, Session, StartFlags } from './session/session.ts'
 
 /**
- * Runs one command line and returns its exit code. With `--json` stdout gets one JSON document with
- * the result or the error. Errors for people go to stderr in either case.
+ * Runs one command line and returns its exit code. With `--json`, stdout receives one JSON document
+ * with the result or the error. Human-readable errors always go to stderr.
  */
 export async function runCli(
   args: readonly string[],
@@ -58,16 +58,15 @@ export async function runCli(
   const program = defineProgram(environment, (code) => {
     exitCode = code
   })
+  const argv = args[0] === '--version' ? ['version', ...args.slice(1)] : [...args]
   try {
-    await program.parseAsync(args[0] === '--version' ? ['version', ...args.slice(1)] : [...args], {
-      from: 'user',
-    })
+    await program.parseAsync(argv, { from: 'user' })
   } catch (error) {
     if (error instanceof NeedsLinux)
       return print(err(error.failure), args.includes('--json'), environment)
     if (!(error instanceof CommanderError)) return reportBug(error, environment)
     if (error.exitCode === 0) return 0
-    // Without a command the help was shown instead of an error.
+    // No command was given, and Commander has already printed the help.
     if (error.code === 'commander.help') return 2
     const message = error.message.replace(/^error: /, '').replaceAll('\n', ' ')
     const command = commandIn(program, args)
@@ -86,7 +85,9 @@ type GlobalFlags = { server?: string; token?: string; repository?: string[]; jso
 
 type Work = (session: Session) => Outcome
 
-/** Each command is loaded on demand, so that a node does not hold the client in memory. */
+/**
+ * Defines all commands. Their code is loaded on demand, so that a node does not load the client.
+ */
 export function defineProgram(environment: CliEnvironment, exit: (code: number) => void): Command {
   const program = new Command('aether')
     .description('A Maven repository that runs what you deploy to it.')
@@ -109,9 +110,9 @@ export function defineProgram(environment: CliEnvironment, exit: (code: number) 
   defineStartAndStop(program, environment, { exit, finish })
   defineCluster(program, run, async (flags) => {
     const { clusterStart } = await import('./commands/cluster/start.ts')
-    const run = await clusterStart(flags, isJson(), environment)
-    if (run.ok) exit(run.value)
-    else finish(run)
+    const result = await clusterStart(flags, isJson(), environment)
+    if (result.ok) exit(result.value)
+    else finish(result)
   })
   defineBackup(program, run)
   defineVerify(program, run)
@@ -136,7 +137,7 @@ export function defineProgram(environment: CliEnvironment, exit: (code: number) 
   defineSliceCommands(program, run, async (work) => {
     finish(await work({ environment, json: isJson() }))
   })
-  defineArtifacts(program, run)
+  defineArtifactCommands(program, run)
   defineSearch(program, run)
   defineContents(program, run)
   defineStage(program, run)
@@ -156,7 +157,7 @@ export function defineProgram(environment: CliEnvironment, exit: (code: number) 
   return program
 }
 
-type Ending = {
+type ExitHandlers = {
   readonly exit: (code: number) => void
   readonly finish: (result: Result<Report, Failure>) => void
 }
@@ -164,7 +165,7 @@ type Ending = {
 function defineStartAndStop(
   program: Command,
   environment: CliEnvironment,
-  { exit, finish }: Ending,
+  { exit, finish }: ExitHandlers,
 ): void {
   withoutServer(program.command('start'))
     .description('run a node until Ctrl-C or aether stop')
@@ -190,13 +191,12 @@ function defineStartAndStop(
     .action(async (flags: Pick<StartFlags, 'data' | 'config'> & { node?: string }) => {
       const { stop } = await import('./commands/node/stop.ts')
       const global = program.opts<GlobalFlags>()
-      const named = { ...flags, server: global.server, token: global.token }
-      finish(await stop(named, environment, () => openSession(global, environment)))
+      const stopFlags = { ...flags, server: global.server, token: global.token }
+      finish(await stop(stopFlags, environment, () => openSession(global, environment)))
     })
 }
 
-/** The commands for artifacts. */
-function defineArtifacts(program: Command, run: (work: Work) => Promise<void>): void {
+function defineArtifactCommands(program: Command, run: (work: Work) => Promise<void>): void {
   program
     .command('deploy')
     .argument('<jar...>', 'jars, POMs or other files', collectFiles)
@@ -293,9 +293,9 @@ async function openSession(
   const { env, stderr } = environment
   const url = parseServer(flags.server ?? (env['AETHER_SERVER'] || defaultServer()))
   if (!url.ok) return url
-  // Secrets that were written with an editor or echo end with a line break.
-  const given = flags.token ?? (env['AETHER_TOKEN']?.trim() || undefined)
-  const token = given ?? keptToken(url.value, env)
+  // A secret written with an editor or `echo` ends with a line break.
+  const explicitToken = flags.token ?? (env['AETHER_TOKEN']?.trim() || undefined)
+  const token = explicitToken ?? keptToken(url.value, env)
   if (token !== undefined && !/^[\x21-\x7e]+$/.test(token)) {
     return err(badUsage('the token contains invalid characters'))
   }
@@ -307,20 +307,23 @@ async function openSession(
   const { Server } = await import('../client/server.ts')
   const notice = (text: string) => void stderr.write(`aether: ${text}\n`)
   let server = new Server(url.value, token, notice)
-  if (given === undefined && token !== undefined) {
-    // The address may belong to a node with another data directory by now, which does not know this
-    // token.
-    const known = await server.ask('GET', '/api/v1/status')
-    const isStale = !known.ok && known.error.statusCode === 401
+  if (explicitToken === undefined && token !== undefined) {
+    // The saved token may be stale: a node with another data directory may have taken over the
+    // address.
+    const probe = await server.ask('GET', '/api/v1/status')
+    const isStale = !probe.ok && probe.error.statusCode === 401
     if (isStale && token === keptLogin(url.value, env))
-      notice(`your sign-in is not accepted. ${known.error.message}`)
+      notice(`your sign-in is not accepted. ${probe.error.message}`)
     if (isStale) server = new Server(url.value, undefined, notice)
   }
   const repository = repositories.at(-1)
   return ok({ server, repository, repositories, environment, json: flags.json === true })
 }
 
-/** For root that is the node of the systemd unit, whatever its port and scheme are. */
+/**
+ * Returns the default server URL. For root, this is the URL of the systemd unit's node, if there is
+ * one.
+ */
 function defaultServer(): string {
   return readLocalAccess()?.url ?? DEFAULT_SERVER
 }
@@ -340,14 +343,14 @@ function parseServer(text: string): Result<string, Failure> {
       ),
     )
   }
-  return refuseRepository(url) ?? ok(url.href.replace(/\/+$/, ''))
+  return rejectRepositoryUrl(url) ?? ok(url.href.replace(/\/+$/, ''))
 }
 
 /**
- * With the URL of a repository, as in build files, everything would go below a second
- * `/repository/`.
+ * Rejects a repository URL, as copied from a build file. Using it as the server URL would repeat
+ * `/repository/` in every path.
  */
-function refuseRepository({ href, origin, pathname }: URL): Result<never, Failure> | undefined {
+function rejectRepositoryUrl({ href, origin, pathname }: URL): Result<never, Failure> | undefined {
   const parts = /^(.*?)\/+repository(?:\/+([^/]*).*)?$/.exec(pathname)
   if (parts === null) return undefined
   const [, prefix, name] = parts
@@ -373,18 +376,18 @@ function print(
   const { kind, message, next, lines, data } = result.error
   const document = { ...data, error: { kind, message, next, lines } }
   if (json) stdout.write(`${JSON.stringify(document, null, 2)}\n`)
-  const more = [...(lines ?? []), ...(next === undefined ? [] : [`  ${next}`])]
-  stderr.write([`aether: ${message}`, ...more, ''].join('\n'))
+  const details = [...(lines ?? []), ...(next === undefined ? [] : [`  ${next}`])]
+  stderr.write([`aether: ${message}`, ...details, ''].join('\n'))
   return exitCodeOf(result.error)
 }
 
-/** A bug is shown as one line; its stack only with AETHER_DEBUG=1. */
+/** Prints an unexpected error as one line. Prints the stack trace only if AETHER_DEBUG=1. */
 function reportBug(error: unknown, { env, stderr }: CliEnvironment): number {
   const { message, stack } = error instanceof Error ? error : new Error(String(error))
-  const isWanted = env['AETHER_DEBUG'] === '1'
-  const more = isWanted
+  const showsStack = env['AETHER_DEBUG'] === '1'
+  const details = showsStack
     ? stack
     : '  Please report it, and include the output of a run with AETHER_DEBUG=1.'
-  stderr.write(`aether: this is a bug in aether: ${message}\n${more}\n`)
+  stderr.write(`aether: this is a bug in aether: ${message}\n${details}\n`)
   return 1
 }

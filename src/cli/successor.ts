@@ -2,30 +2,35 @@ import { existsSync, realpathSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
-/** What to execute to run `aether`: a Node, and the launcher as its first argument. */
+/** The Node binary and the launcher script that run `aether`. */
 export type Program = { readonly node: string; readonly launcher: string }
 
 /**
- * The directory of the version that runs, without links: Node has resolved them when it loaded
- * this.
+ * Root directory of the running version. Node resolved its symbolic links when it loaded this
+ * module.
  */
 const ROOT = fileURLToPath(new URL('../..', import.meta.url))
 
 /**
- * The program that replaces this process, or that it starts, when a new version may have been
- * installed. The launcher keeps the path by which it was called, since a link in it may lead to the
- * new version by now; a Node that belongs to this version is replaced by the other's.
+ * Returns the program to use for a restart or a child process, which may be a newly installed
+ * version. The launcher path is kept as it was invoked, because a symbolic link in it may point to
+ * the new version. A bundled Node binary is replaced with the new version's binary.
  */
-export function successor(called = process.argv[1], node = process.execPath, root = ROOT): Program {
-  const launcher = called === undefined || !isLauncher(called) ? join(root, LAUNCHER) : called
-  const next = existsSync(launcher) ? dirname(dirname(realpathSync(launcher))) : root
-  const itsNode = join(next, relative(root, node))
-  return { node: existsSync(itsNode) ? itsNode : node, launcher }
+export function successor(
+  invokedPath = process.argv[1],
+  node = process.execPath,
+  root = ROOT,
+): Program {
+  const launcher =
+    invokedPath !== undefined && isLauncher(invokedPath) ? invokedPath : join(root, LAUNCHER)
+  const nextRoot = existsSync(launcher) ? dirname(dirname(realpathSync(launcher))) : root
+  const nextNode = join(nextRoot, relative(root, node))
+  return { node: existsSync(nextNode) ? nextNode : node, launcher }
 }
 
 const LAUNCHER = join('bin', 'aether.mjs')
 
-/** Resolved, since `npm` and users call it by links with other names. */
+/** Reports whether `path` is the launcher. Resolves symbolic links, which may have other names. */
 function isLauncher(path: string): boolean {
   return existsSync(path) && realpathSync(path).endsWith(LAUNCHER)
 }

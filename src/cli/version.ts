@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import type { Report } from './session/session.ts'
 
-/** `aether version`: which Aether and which Node this is. */
+/** Runs `aether version`: reports the Aether and Node versions. */
 export function version(): Report {
   const manifest = new URL('../../package.json', import.meta.url)
   const { version } = JSON.parse(readFileSync(manifest, 'utf8')) as { version: string }

@@ -1,4 +1,4 @@
-/** The other names that people try for a command, because other tools have them. */
+/** Command aliases that users know from other tools. */
 import type { Command } from 'commander'
 import { pathOf } from '../input/unused-options.ts'
 
@@ -8,25 +8,27 @@ const TOP_LEVEL: Readonly<Record<string, readonly string[]>> = {
   delete: ['rm', 'remove'],
 }
 
-const CREATING = ['create', 'add']
-const REMOVING = ['rm', 'remove', 'delete']
+const CREATE_ALIASES = ['create', 'add']
+const REMOVE_ALIASES = ['rm', 'remove', 'delete']
 
 const SUBCOMMANDS: Readonly<Record<string, readonly string[]>> = {
-  add: CREATING,
-  create: CREATING,
+  add: CREATE_ALIASES,
+  create: CREATE_ALIASES,
   new: ['create'],
   open: ['create'],
   list: ['ls'],
-  remove: REMOVING,
-  delete: REMOVING,
-  revoke: REMOVING,
-  drop: REMOVING,
+  remove: REMOVE_ALIASES,
+  delete: REMOVE_ALIASES,
+  revoke: REMOVE_ALIASES,
+  drop: REMOVE_ALIASES,
 }
 
-/** `cluster add` adds a node, whereas `cluster create` would promise a cluster. */
+/** Aliases to skip. `cluster add` adds a node, but `cluster create` suggests creating a cluster. */
 const MISLEADING: ReadonlySet<string> = new Set(['cluster create'])
 
-/** Adds the aliases that no other command has taken. Call it when all commands are defined. */
+/**
+ * Adds the aliases that do not clash with other commands. Call it after all commands are defined.
+ */
 export function defineAliases(program: Command): void {
   addAliases(program, TOP_LEVEL)
   for (const noun of program.commands) addAliases(noun, SUBCOMMANDS)
@@ -35,14 +37,14 @@ export function defineAliases(program: Command): void {
 
 function addAliases(parent: Command, aliases: Readonly<Record<string, readonly string[]>>): void {
   for (const command of parent.commands) {
-    const free = (aliases[command.name()] ?? []).filter(
+    const available = (aliases[command.name()] ?? []).filter(
       (alias) => !subcommandOf(parent, alias) && !MISLEADING.has(`${pathOf(parent)} ${alias}`),
     )
-    command.aliases(free)
+    command.aliases(available)
   }
 }
 
-/** Defines `aether ls`. An alias cannot stand for a subcommand of another command. */
+/** Defines `aether ls` as a command, because a top-level alias cannot point to a subcommand. */
 function defineList(program: Command): void {
   const repo = subcommandOf(program, 'repo')
   program

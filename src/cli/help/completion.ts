@@ -1,6 +1,6 @@
 /**
- * Completion for shells. Their scripts ask `aether complete` at each key press, so they stay right
- * after an upgrade. Without an answer a shell completes file names.
+ * Shell completion. The scripts call `aether complete` for each completion, so they remain correct
+ * after an upgrade. If there are no candidates, the shell completes file names.
  */
 
 import { Argument, type Command, type Option } from 'commander'
@@ -54,30 +54,32 @@ export function defineCompletion(program: Command, write: (text: string) => void
     .command('complete [before...]', { hidden: true })
     .option('--word <text>', 'the part of the word that was typed so far', '')
     .action((before: string[], { word }: { word: string }) => {
-      const fitting = candidates(program, before, word).filter(([it]) => it.startsWith(word))
-      write(fitting.map((candidate) => `${candidate.join('\t')}\n`).join(''))
+      const matching = candidates(program, before, word).filter(([it]) => it.startsWith(word))
+      write(matching.map((candidate) => `${candidate.join('\t')}\n`).join(''))
     })
 }
 
 function candidates(program: Command, before: readonly string[], word: string): Candidate[] {
-  // What follows two dashes belongs to another program.
+  // Arguments after `--` belong to another program.
   if (before.includes('--')) return []
   const command = commandIn(program, before)
   const help = command.createHelp()
   const inherited = program.options.filter(({ long }) => long !== '--repository')
   const options = [...help.visibleOptions(command), ...(command === program ? [] : inherited)]
-  const awaiting = (flag: string | undefined) =>
+  const optionWithValue = (flag: string | undefined) =>
     options.find((it) => it.required && flag !== undefined && isNamed(it, flag))
-  const option = awaiting(before.at(-1))
+  const option = optionWithValue(before.at(-1))
   if (option !== undefined) return choicesOf(option)
   if (word.startsWith('-')) return options.map((it) => [it.long ?? it.flags, it.description])
   if (command.commands.length > 0) {
     return help.visibleCommands(command).map((it) => [it.name(), help.subcommandDescription(it)])
   }
-  const given = before
+  const positionals = before
     .slice(before.findIndex((it) => namesOf(command).includes(it)) + 1)
-    .filter((it, at, all) => !it.startsWith('-') && awaiting(all[at - 1]) === undefined)
-  return choicesOf(command.registeredArguments[given.length])
+    .filter(
+      (it, index, all) => !it.startsWith('-') && optionWithValue(all[index - 1]) === undefined,
+    )
+  return choicesOf(command.registeredArguments[positionals.length])
 }
 
 function isNamed({ long, short }: Option, flag: string): boolean {

@@ -1,6 +1,6 @@
 /**
- * The examples of `--help`. Each is shown by the command that it names, and a command's first one
- * also by its parent.
+ * Examples for `--help`. Each example appears in the help of its command. A command's first example
+ * also appears in the help of its parent.
  */
 export const EXAMPLES: readonly string[] = [
   'aether start',

@@ -1,4 +1,4 @@
-/** The commands of `aether --help` by task, the commonest first, each with its line there. */
+/** The commands in `aether --help` with their summaries, grouped by task, most common first. */
 export const GROUPS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   'Get started': {
     start: 'run a server',

@@ -14,7 +14,9 @@ Get started:
 
 Each command shows its options and examples with --help.`
 
-/** Groups the commands, and gives them aliases and examples. Call it when all are defined. */
+/**
+ * Groups the commands, and adds their aliases and examples. Call it after all commands are defined.
+ */
 export function defineHelp(program: Command): void {
   defineAliases(program)
   for (const [name, text] of Object.entries(TOPICS)) {
@@ -32,10 +34,10 @@ export function defineHelp(program: Command): void {
   program.configureHelp({
     subcommandTerm: (command) => command.name(),
     visibleCommands: (command) =>
-      new Help().visibleCommands(command).toSorted((a, b) => placeOf(a) - placeOf(b)),
+      new Help().visibleCommands(command).toSorted((a, b) => positionOf(a) - positionOf(b)),
     groupItems: (_all, visible, groupOf) => Map.groupBy(visible, groupOf),
   })
-  // An `afterAll` of the program is called for the help of every command.
+  // Commander calls the program's `afterAll` handler for the help of every subcommand too.
   program.addHelpText('afterAll', ({ command }) => {
     if (command === program) return FOOTER
     const examples = examplesOf(command).map((example) => `  ${example}`)
@@ -43,23 +45,23 @@ export function defineHelp(program: Command): void {
   })
 }
 
-function placeOf(command: Command): number {
-  const place = ORDER.indexOf(command.name())
-  return place < 0 ? ORDER.length : place
+function positionOf(command: Command): number {
+  const position = ORDER.indexOf(command.name())
+  return position < 0 ? ORDER.length : position
 }
 
-/** Its own, and the first one of each subcommand. */
+/** Returns a command's own examples, and the first example of each subcommand. */
 export function examplesOf(command: Command): readonly string[] {
-  const named = Map.groupBy(EXAMPLES, (example) =>
+  const byCommand = Map.groupBy(EXAMPLES, (example) =>
     commandIn(rootOf(command), example.split(' ').slice(1, 3)),
   )
-  return [...named].flatMap(([each, examples]) => {
-    if (each === command) return examples
-    return each.parent === command ? examples.slice(0, 1) : []
+  return [...byCommand].flatMap(([owner, examples]) => {
+    if (owner === command) return examples
+    return owner.parent === command ? examples.slice(0, 1) : []
   })
 }
 
-/** The command that these arguments name, as far as there is one. */
+/** Returns the deepest command that the arguments name, or the program if they name none. */
 export function commandIn(program: Command, args: readonly string[]): Command {
   return args.reduce(
     (command, arg) => command.commands.find((it) => namesOf(it).includes(arg)) ?? command,

@@ -39,7 +39,7 @@ aether stage run, stage test and mirror record return the build's exit code if t
 With --json, a failure is printed as {"error":{"kind":…,"message":…}}.
 `
 
-/** Help that belongs to no single command, by the word after `aether help`. */
+/** General help topics, keyed by the word after `aether help`. */
 export const TOPICS: Readonly<Record<string, string>> = {
   environment: ENVIRONMENT,
   'exit-codes': EXIT_CODES,

@@ -1,4 +1,4 @@
-/** Suggests a command by its meaning first. A similar spelling counts only if it is a typo. */
+/** Suggests alternatives for an unknown command: synonyms first, then likely typos. */
 import type { Command } from 'commander'
 import { ownValue } from '../../base/own-value.ts'
 import { badUsage, type Failure } from '../../client/failure.ts'
@@ -6,28 +6,31 @@ import { pathOf } from '../input/unused-options.ts'
 import { subcommandOf } from './aliases.ts'
 import { namesOf } from './help.ts'
 
-const SHOWING = ['show', 'status', 'list']
-const CHANGING = ['set', 'apply', 'upgrade']
-const EMPTYING = ['clear', 'purge']
+const SHOW_COMMANDS = ['show', 'status', 'list']
+const CHANGE_COMMANDS = ['set', 'apply', 'upgrade']
+const CLEAR_COMMANDS = ['clear', 'purge']
 
-/** For words that are no aliases, since the command does not do quite what they promise. */
-const MEANINGS: Readonly<Record<string, readonly string[]>> = {
+/**
+ * Commands to suggest for a word. These words are not aliases, because their meaning differs
+ * slightly.
+ */
+const SYNONYMS: Readonly<Record<string, readonly string[]>> = {
   create: ['init', 'set', 'apply'],
   add: ['set', 'apply'],
   new: ['create'],
-  rm: EMPTYING,
-  remove: EMPTYING,
-  delete: EMPTYING,
-  empty: EMPTYING,
-  clear: EMPTYING,
+  rm: CLEAR_COMMANDS,
+  remove: CLEAR_COMMANDS,
+  delete: CLEAR_COMMANDS,
+  empty: CLEAR_COMMANDS,
+  clear: CLEAR_COMMANDS,
   ls: ['status'],
   list: ['status'],
-  show: SHOWING,
-  info: SHOWING,
-  describe: SHOWING,
+  show: SHOW_COMMANDS,
+  info: SHOW_COMMANDS,
+  describe: SHOW_COMMANDS,
   get: ['resolve', 'show', 'status', 'list'],
-  edit: CHANGING,
-  update: CHANGING,
+  edit: CHANGE_COMMANDS,
+  update: CHANGE_COMMANDS,
   download: ['resolve'],
   pull: ['resolve'],
   push: ['deploy'],
@@ -46,25 +49,27 @@ const MEANINGS: Readonly<Record<string, readonly string[]>> = {
   ps: ['status'],
 }
 
-/** Shorter words are one letter away from words that mean something else. */
+/**
+ * Minimum word length for typo matching. Shorter words are often one letter from an unrelated word.
+ */
 const TYPO_LENGTH_MIN = 4
 
-/** Rejects the first argument of `parent`, which is none of its subcommands. */
+/** Returns the usage error for an unknown subcommand, which is the first argument of `parent`. */
 export function refuseUnknownCommand(parent: Command, next: string): Failure {
   const [word = ''] = parent.args
-  const meant = commandsMeantBy(word.toLowerCase(), parent).map(pathOf)
-  const suggestion = meant.length === 0 ? '' : ` (Did you mean ${meant.join(', ')}?)`
+  const suggested = suggestCommands(word.toLowerCase(), parent).map(pathOf)
+  const suggestion = suggested.length === 0 ? '' : ` (Did you mean ${suggested.join(', ')}?)`
   return badUsage(`unknown command '${word}'${suggestion}`, next)
 }
 
-function commandsMeantBy(word: string, parent: Command): readonly Command[] {
+function suggestCommands(word: string, parent: Command): readonly Command[] {
   const shown = parent.createHelp().visibleCommands(parent)
   const visible = parent.commands.filter((it) => shown.includes(it))
-  // A verb without its noun, such as `aether restore`.
-  const withNoun = visible.flatMap((noun) => subcommandOf(noun, word) ?? [])
-  if (withNoun.length > 0) return withNoun
-  const byMeaning = [word, ownValue(MEANINGS, word) ?? []].flat()
-  const [synonym] = byMeaning.flatMap((name) => subcommandOf(parent, name) ?? [])
+  // The word may be a subcommand without its parent, as in `aether restore`.
+  const nested = visible.flatMap((noun) => subcommandOf(noun, word) ?? [])
+  if (nested.length > 0) return nested
+  const synonymNames = [word, ownValue(SYNONYMS, word) ?? []].flat()
+  const [synonym] = synonymNames.flatMap((name) => subcommandOf(parent, name) ?? [])
   if (synonym !== undefined) return [synonym]
   if (word.length < TYPO_LENGTH_MIN) return visible.filter((it) => it.name() === `${word}s`)
   const mistyped = visible.filter((it) => namesOf(it).some((name) => isTypo(word, name)))
@@ -72,15 +77,17 @@ function commandsMeantBy(word: string, parent: Command): readonly Command[] {
   return visible.filter((it) => it.name().startsWith(word))
 }
 
-/** Whether one letter is wrong, missing or surplus, or two neighbours are swapped. */
+/** Reports whether one letter is wrong, missing or extra, or two adjacent letters are swapped. */
 function isTypo(word: string, name: string): boolean {
-  const at = [...word].findIndex((letter, index) => letter !== name[index])
-  // A typo rarely changes the first letter, but another word often does: `lock` and `block`.
-  if (at === 0) return false
-  if (at === -1) return name.length <= word.length + 1
-  const [typed, right] = [word.slice(at), name.slice(at)]
-  const swapped = `${typed[1]}${typed[0]}${typed.slice(2)}`
-  return (
-    [typed.slice(1), swapped].includes(right) || [typed, typed.slice(1)].includes(right.slice(1))
-  )
+  const firstMismatch = [...word].findIndex((letter, index) => letter !== name[index])
+  // A different first letter usually means a different word, as in `lock` and `block`.
+  if (firstMismatch === 0) return false
+  if (firstMismatch === -1) return name.length <= word.length + 1
+  const typed = word.slice(firstMismatch)
+  const expected = name.slice(firstMismatch)
+  const hasExtraLetter = typed.slice(1) === expected
+  const hasSwappedLetters = `${typed[1]}${typed[0]}${typed.slice(2)}` === expected
+  const hasMissingLetter = typed === expected.slice(1)
+  const hasWrongLetter = typed.slice(1) === expected.slice(1)
+  return hasExtraLetter || hasSwappedLetters || hasMissingLetter || hasWrongLetter
 }

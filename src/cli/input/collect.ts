@@ -1,4 +1,4 @@
-/** The parser of a flag that may be repeated: its values in their order. */
+/** Collects the values of a repeatable flag, in order. */
 export function collect(value: string, earlier: readonly string[] = []): string[] {
   return [...earlier, value]
 }

@@ -1,6 +1,6 @@
 /**
- * How a command declares which options of the program it uses. The program parses them all, since
- * they may stand before the command's name too.
+ * Lets a command declare which global options it uses. The root program parses all global options,
+ * because they may also appear before the command name.
  */
 import { type Command, Option } from 'commander'
 import { collect } from './collect.ts'
@@ -15,7 +15,7 @@ export function repositoriesOption(): Option {
   return new Option('--repository <name>', 'only this repository; repeatable').argParser(collect)
 }
 
-/** Declares a command that asks no server, and so uses neither `--server` nor `--token`. */
+/** Marks a command as local: it contacts no server, and ignores `--server` and `--token`. */
 export function withoutServer(command: Command): Command {
   WITHOUT_SERVER.add(command)
   return command
@@ -25,7 +25,7 @@ export function asksServer(command: Command): boolean {
   return !WITHOUT_SERVER.has(command)
 }
 
-/** How many of `--repository` the command has declared. */
+/** Returns how many `--repository` values the command accepts. */
 export function repositoriesOf(command: Command): 'none' | 'one' | 'several' {
   const option = command.options.find(({ long }) => long === '--repository')
   if (option === undefined) return 'none'

@@ -7,7 +7,7 @@ import { type Failure, fileFailure, refused } from '../../client/failure.ts'
 import { UNPACKERS } from '../../maven/advisories/archive/unpackers.driver.ts'
 import { takeInventory } from '../../maven/index.ts'
 
-/** Reads what an archive says of its libraries. The file itself never leaves this machine. */
+/** Lists the libraries in a local archive. The file is never uploaded. */
 export async function readLocalJar(path: string): Promise<Result<Inventory, Failure>> {
   try {
     await using file = await open(path)

@@ -2,40 +2,45 @@ import { createInterface } from 'node:readline'
 import { Writable } from 'node:stream'
 import type { CliEnvironment } from '../session/session.ts'
 
-/** Asks a question whose answer is no by default, and without a terminal. */
+/**
+ * Prompts for yes or no. The default is no, which is also the result if stdin is not a terminal.
+ */
 export async function askYesNo(question: string, environment: CliEnvironment): Promise<boolean> {
   if (environment.stdin.isTTY !== true) return false
-  return /^y(es)?$/i.test((await askLine(`${question} [y/N] `, environment)).trim())
+  const answer = await askLine(`${question} [y/N] `, environment)
+  return /^y(es)?$/i.test(answer.trim())
 }
 
 /**
- * Reads one line from stdin; empty when that ends before. The question is shown on a terminal
- * only, and a secret answer not at all.
+ * Reads one line from stdin, or returns an empty string at end of input. The prompt is shown only
+ * on a terminal, and secret input is not echoed.
  */
 export async function askLine(
   question: string,
   environment: CliEnvironment,
   { isSecret = false } = {},
 ): Promise<string> {
-  const [answer = ''] = await askLines([question], environment, isSecret)
+  const [answer = ''] = await promptLines([question], environment, isSecret)
   return answer
 }
 
-/** As `askLine` for each. Separate calls would lose the later lines of a pipe. */
+/**
+ * Prompts for several secrets with one reader. Separate `promptLine` calls would lose piped lines.
+ */
 export function askSecrets(
   questions: readonly string[],
   environment: CliEnvironment,
 ): Promise<readonly string[]> {
-  return askLines(questions, environment, true)
+  return promptLines(questions, environment, true)
 }
 
-async function askLines(
+async function promptLines(
   questions: readonly string[],
   { stdin, stderr }: CliEnvironment,
   isSecret: boolean,
 ): Promise<readonly string[]> {
   const isTerminal = stdin.isTTY === true
-  // With `terminal` readline takes over the echo, which then goes nowhere.
+  // In `terminal` mode, readline handles the echo and writes it to `output`, which discards it.
   const isHidden = isTerminal && isSecret
   const silent = new Writable({ write: (_chunk, _encoding, done) => done() })
   const reader = createInterface({ input: stdin, output: silent, terminal: isHidden })
@@ -45,7 +50,7 @@ async function askLines(
     for (const question of questions) {
       if (isTerminal) stderr.write(question)
       const line = await lines.next()
-      // PowerShell pipes a byte order mark.
+      // PowerShell prefixes piped input with a byte order mark.
       answers.push(line.done ? '' : line.value.replace(/^\uFEFF/, ''))
       if (isHidden) stderr.write('\n')
     }

@@ -1,7 +1,10 @@
 import { InvalidArgumentError } from 'commander'
 import { parseDuration } from '../../base/quantity.ts'
 
-/** Parses an age such as `7d`, `2026-12-01`, or `2026-12-01 14:30` as tables show it. */
+/**
+ * Parses an age (`7d`), a date (`2026-12-01`) or a date and time (`2026-12-01 14:30`, as printed in
+ * tables) into epoch milliseconds. The default time zone is UTC.
+ */
 export function parseTime(text: string): number {
   const ageMs = parseDuration(text)
   if (ageMs !== undefined) return Math.max(0, Date.now() - ageMs)

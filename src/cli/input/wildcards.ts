@@ -1,11 +1,13 @@
 import { globSync } from 'node:fs'
 
-/** The parser of a list of files. The shells of Windows leave `*` and `?` to the program. */
+/** Collects file arguments. Expands `*` and `?` on Windows, whose shells do not expand them. */
 export function collectFiles(value: string, earlier: readonly string[] = []): string[] {
   return [...earlier, ...(process.platform === 'win32' ? expandWildcards(value) : [value])]
 }
 
-/** As in a POSIX shell, a pattern without a match stays, so that the error names it. */
+/**
+ * Expands a pattern. As in a POSIX shell, a pattern with no match is kept, so that errors show it.
+ */
 export function expandWildcards(pattern: string): readonly string[] {
   if (!/[*?]/.test(pattern)) return [pattern]
   // Brackets are ordinary characters on Windows.

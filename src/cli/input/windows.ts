@@ -1,10 +1,10 @@
-/** Windows runs the client's commands only: a node needs Unix sockets, signals and `fsync` of directories. */
+/** Limits Windows to client commands. A node needs Unix sockets, signals and directory `fsync`. */
 import type { Command } from 'commander'
 import { type Failure, refused } from '../../client/failure.ts'
 import { pathOf } from './unused-options.ts'
 
-/** The commands that start a node, or work on its data directory. */
-const OF_A_NODE: ReadonlySet<string> = new Set([
+/** The commands that start a node or access its data directory. */
+const NODE_COMMANDS: ReadonlySet<string> = new Set([
   'backup setup',
   'cluster form',
   'cluster init',
@@ -26,6 +26,6 @@ export class NeedsLinux extends Error {
 export function refuseNodesOn(platform: NodeJS.Platform, program: Command): void {
   if (platform !== 'win32') return
   program.hook('preAction', (_program, command) => {
-    if (OF_A_NODE.has(pathOf(command))) throw new NeedsLinux()
+    if (NODE_COMMANDS.has(pathOf(command))) throw new NeedsLinux()
   })
 }

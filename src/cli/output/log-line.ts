@@ -1,22 +1,26 @@
 import { parseJsonObject } from '../../base/json.ts'
 
 /**
- * A line of a node's log for people: time of day, level unless it is `info`, message, and the other
- * fields. A line that is no JSON stays the same. Control characters are removed.
+ * Formats a node's JSON log line for humans: time of day, level (unless `info`), message and the
+ * remaining fields. Other lines are passed through. Control characters are replaced with spaces.
  */
 export function readableLine(line: string): string {
   return format(line).replace(/\p{Cc}/gu, ' ')
 }
 
-/** Builds cause these all the time: a challenge before credentials, and a probe for a file. */
+/**
+ * Statuses that builds cause routinely: 401 before they send credentials, and 404 when probing for
+ * files.
+ */
 const ORDINARY_STATUSES = [401, 404]
 
-/** The greeting already says that the start has succeeded. */
+/** Startup messages to hide, because the startup banner already reports success. */
 const START_MESSAGES = ['slice active', 'ready']
 
 /**
- * Formats a log line of a node that runs in a terminal, with its line break. Returns an empty text
- * for what would bury the greeting: ordinary requests, unless `showsAll`.
+ * Formats a log line, including its line break, for a node that runs in a terminal. Unless
+ * `showsAll` is set, returns an empty string for startup messages and routine requests, which would
+ * bury the startup banner.
  */
 export function terminalLine(line: string, showsAll: boolean): string {
   const entry = parse(line)

@@ -4,17 +4,18 @@ import { shellWord } from '../../base/shell-word.ts'
 import { successor } from '../successor.ts'
 
 /**
- * The command that runs this program in any directory: its name if the shell finds it, otherwise
- * its path. Not `npx`, which could run another program of that name.
+ * Returns the shell command that runs this program from any directory: `aether` if the PATH leads
+ * to it, otherwise its full path. `npx` is avoided because it could run another package of that
+ * name.
  */
 export function ownCommand(launcher = successor().launcher, path = process.env['PATH']): string {
   const script = realpathSync(launcher)
-  // Where a Node came with the program there may be no other, and this command starts that one.
-  const withNode = join(dirname(script), 'aether')
-  const program = existsSync(withNode) ? realpathSync(withNode) : script
+  // Prefer the wrapper that starts the bundled Node, because the machine may have no other Node.
+  const wrapper = join(dirname(script), 'aether')
+  const program = existsSync(wrapper) ? realpathSync(wrapper) : script
   const found = (path ?? '')
     .split(delimiter)
-    // Only npm and its scripts look there.
+    // `node_modules/.bin` is on the PATH only for npm and its scripts.
     .filter((directory) => !/node_modules.\.bin$/.test(directory))
     .map((directory) => join(directory, 'aether'))
     .find(existsSync)

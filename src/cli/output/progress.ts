@@ -1,9 +1,9 @@
 import type { Session } from '../session/session.ts'
 
-/** A terminal needs no more than ten updates a second. */
+/** Minimum time between updates. Ten updates a second are enough for a terminal. */
 const INTERVAL_MS = 100
 
-/** A progress line on stderr, only on a terminal and never with `--json`. */
+/** A progress line on stderr. Shown only on a terminal, and never with `--json`. */
 export class Progress {
   readonly #session: Session
   readonly #name: string
@@ -19,13 +19,14 @@ export class Progress {
   show(doneBytes: number, name = this.#name): void {
     const { stderr } = this.#session.environment
     const nowMs = performance.now()
-    if (stderr.isTTY !== true || this.#session.json || nowMs - this.#shownMs < INTERVAL_MS) return
+    if (stderr.isTTY !== true || this.#session.json) return
+    if (nowMs - this.#shownMs < INTERVAL_MS) return
     this.#shownMs = nowMs
-    const whole = this.#sizeBytes ? ` of ${megabytes(this.#sizeBytes)}` : ''
-    stderr.write(`\r\x1b[K${name}  ${megabytes(doneBytes)}${whole} MB`)
+    const total = this.#sizeBytes ? ` of ${megabytes(this.#sizeBytes)}` : ''
+    stderr.write(`\r\x1b[K${name}  ${megabytes(doneBytes)}${total} MB`)
   }
 
-  /** Removes the line. */
+  /** Clears the progress line. */
   end(): void {
     if (this.#shownMs > 0) this.#session.environment.stderr.write('\r\x1b[K')
   }

@@ -1,16 +1,14 @@
 import { plain } from '../../client/plain.ts'
 
-/**
- * Lines of columns as wide as their widest cell, two spaces apart; the first row are the headings.
- */
+/** Formats rows as aligned columns, two spaces apart. The first row contains the headings. */
 export function table(rows: readonly (readonly string[])[]): string[] {
-  const widths = (rows[0] ?? []).map((_, at) =>
-    Math.max(...rows.map((row) => (row[at] ?? '').length)),
+  const widths = (rows[0] ?? []).map((_, column) =>
+    Math.max(...rows.map((row) => (row[column] ?? '').length)),
   )
-  return rows.map((row) => row.map((cell, at) => cell.padEnd(widths[at] ?? 0)).join('  '))
+  return rows.map((row) => row.map((cell, column) => cell.padEnd(widths[column] ?? 0)).join('  '))
 }
 
-/** The same as one text, without control characters. */
+/** Formats a table as a single string, with control characters removed from the cells. */
 export function plainTable(
   headings: readonly string[],
   rows: readonly (readonly string[])[],

@@ -2,12 +2,12 @@ import { plain } from '../../client/plain.ts'
 import type { AdminProgress } from '../../slice/index.ts'
 import type { Session } from '../session/session.ts'
 
-/** A log file needs a sign of life, not every step. */
+/** Minimum time between lines when stderr is not a terminal, so that logs are not flooded. */
 const LOG_INTERVAL_MS = 10_000
 
 const CLEAR_LINE = '\r\x1b[K'
 
-/** The progress of a server's task on stderr: one line that is rewritten on a terminal. */
+/** Shows a server task's progress on stderr. On a terminal, a single line is updated in place. */
 export class TaskProgress implements Disposable {
   readonly #session: Session
   #shownMs: number | undefined

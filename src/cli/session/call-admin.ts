@@ -6,7 +6,7 @@ import type { Immutable } from '../../slice/index.ts'
 import { TaskProgress } from '../output/task-progress.ts'
 import type { Session } from './session.ts'
 
-/** Calls an admin method of a service, and shows its progress. */
+/** Calls a service's admin method and shows its progress. */
 export async function callAdmin<Input extends z.ZodMiniType, Output extends z.ZodMiniType>(
   session: Session,
   service: string,

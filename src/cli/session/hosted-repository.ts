@@ -5,8 +5,9 @@ import { callAdmin } from './call-admin.ts'
 import type { Session } from './session.ts'
 
 /**
- * For commands that take `--repository` as a filter, and so succeed with any name. Only
- * administrators may list the repositories, so others get no warning.
+ * Warns if `--repository` is not a hosted repository. Commands that use the option as a filter
+ * would otherwise accept any name silently. Only administrators may list repositories, so other
+ * users get no warning.
  */
 export async function warnUnlessHosted(session: Session): Promise<void> {
   const { repository: name } = session

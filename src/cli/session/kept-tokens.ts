@@ -5,17 +5,17 @@ import { readLocalAccess } from '../../node/access/local-access.ts'
 
 type Environment = Readonly<Record<string, string | undefined>>
 
-const TOKENS = 'tokens.json'
+const TOKENS_FILE = 'tokens.json'
 
 /**
- * The token of this user's sign-in, or else the administrator's token of a node that this user
- * has started. Undefined when there is none for `server`, or the user has no folder for settings.
+ * Returns the saved token for `server`: the user's sign-in token, or else the admin token of a
+ * local node. Returns undefined if there is neither.
  */
 export function keptToken(server: string, env: Environment): string | undefined {
   return keptLogin(server, env) ?? localToken(server) ?? find(addressOf(server), env)
 }
 
-/** Returns the token with which root administers the systemd unit's node, if that is `server`. */
+/** Returns root's admin token for the systemd unit's node, if that node is `server`. */
 function localToken(server: string): string | undefined {
   const access = readLocalAccess()
   return access && addressOf(access.url) === addressOf(server) ? access.token : undefined
@@ -25,23 +25,25 @@ export function keptLogin(server: string, env: Environment): string | undefined 
   return find(`login ${addressOf(server)}`, env)
 }
 
-/** Stores it in a file that only this user may read. Throws the system's error. */
+/**
+ * Saves a node's admin token in a file that only this user can read. Throws on file system errors.
+ */
 export function keepToken(server: string, token: string, env: Environment): void {
-  keep(addressOf(server), token, env)
+  save(addressOf(server), token, env)
 }
 
-/** The same for a sign-in, which never replaces the administrator's token. Undefined removes it. */
+/** Saves a sign-in token, separately from the admin token. Passing undefined removes it. */
 export function keepLogin(server: string, token: string | undefined, env: Environment): void {
-  keep(`login ${addressOf(server)}`, token, env)
+  save(`login ${addressOf(server)}`, token, env)
 }
 
 function find(key: string, env: Environment): string | undefined {
-  const file = userFile(TOKENS, env)
+  const file = userFile(TOKENS_FILE, env)
   return file === undefined ? undefined : read(file)[key]
 }
 
-function keep(key: string, token: string | undefined, env: Environment): void {
-  const file = userFile(TOKENS, env)
+function save(key: string, token: string | undefined, env: Environment): void {
+  const file = userFile(TOKENS_FILE, env)
   if (file === undefined) return
   const tokens = { ...read(file), [key]: token }
   mkdirSync(dirname(file), { recursive: true, mode: 0o700 })
@@ -49,8 +51,9 @@ function keep(key: string, token: string | undefined, env: Environment): void {
 }
 
 /**
- * A file among this user's settings, if there is a folder for them:
- * https://specifications.freedesktop.org/basedir-spec, and where Windows has such files.
+ * Returns the path of a file in the user's configuration folder, or undefined if there is no such
+ * folder. Follows https://specifications.freedesktop.org/basedir-spec, and uses `APPDATA` on
+ * Windows.
  */
 export function userFile(name: string, env: Environment): string | undefined {
   const home = env['HOME'] ? join(env['HOME'], '.config') : undefined
@@ -66,9 +69,10 @@ function read(file: string): Readonly<Record<string, string>> {
   }
 }
 
-/** The names of this machine count as one. */
+/** Normalises a server URL for use as a key. All loopback host names map to `localhost`. */
 function addressOf(server: string): string {
   const { protocol, hostname, port } = new URL(server)
   const host = /^(localhost|127\.0\.0\.1|\[::1\])$/.test(hostname) ? 'localhost' : hostname
-  return `${protocol}//${host}:${port || (protocol === 'https:' ? 443 : 80)}`
+  const defaultPort = protocol === 'https:' ? 443 : 80
+  return `${protocol}//${host}:${port || defaultPort}`
 }

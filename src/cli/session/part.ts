@@ -3,10 +3,7 @@ import { createReadStream } from 'node:fs'
 import { err, ok, type Result } from '../../base/result.ts'
 import { type Failure, fileFailure, refused } from '../../client/failure.ts'
 
-/**
- * One file of a deployment, with the digests (lowercase hex) of its bytes. `open` can be called
- * again.
- */
+/** One file of a deployment, with its digests in lowercase hex. `open` may be called repeatedly. */
 export type Part = {
   /** The path within the repository. */
   readonly path: string
@@ -16,7 +13,7 @@ export type Part = {
   open(): AsyncIterable<Uint8Array>
 }
 
-/** A part with its bytes in memory. */
+/** Creates a part from bytes in memory. */
 export function partOfBytes(path: string, bytes: Uint8Array): Part {
   const digest = (algorithm: string) => createHash(algorithm).update(bytes).digest('hex')
   return {
@@ -30,7 +27,7 @@ export function partOfBytes(path: string, bytes: Uint8Array): Part {
   }
 }
 
-/** A part whose bytes are read from a file each time they are needed. */
+/** Creates a part that reads `file` each time it is opened. */
 export async function partOfFile(path: string, file: string): Promise<Result<Part, Failure>> {
   const [sha1, sha256] = [createHash('sha1'), createHash('sha256')]
   let sizeBytes = 0
@@ -54,14 +51,14 @@ export async function partOfFile(path: string, file: string): Promise<Result<Par
 }
 
 /**
- * The length is announced before the bytes are read again, so a file that has shrunk must be
- * noticed.
+ * Reads `sizeBytes` bytes of a file. Throws if the file has shrunk, because its length has already
+ * been sent to the server.
  */
 async function* readExactly(file: string, sizeBytes: number): AsyncGenerator<Uint8Array> {
-  let restBytes = sizeBytes
+  let remainingBytes = sizeBytes
   for await (const chunk of createReadStream(file, { end: sizeBytes - 1 })) {
-    restBytes -= (chunk as Buffer).length
+    remainingBytes -= (chunk as Buffer).length
     yield chunk as Buffer
   }
-  if (restBytes > 0) throw new Error('the file changed while it was being read')
+  if (remainingBytes > 0) throw new Error('the file changed while it was being read')
 }

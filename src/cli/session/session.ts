@@ -7,17 +7,17 @@ import type { StartOptions, startNode } from '../../node/index.ts'
 
 export type Session = {
   readonly server: Server
-  /** The last `--repository`, when given. */
+  /** The last `--repository` value, if any. */
   readonly repository: string | undefined
-  /** Each `--repository`, for the commands that take several. */
+  /** All `--repository` values, for commands that accept several. */
   readonly repositories: readonly string[]
   readonly environment: CliEnvironment
-  /** `--json` was given: stdout is for one document. */
+  /** True with `--json`, which reserves stdout for a single JSON document. */
   readonly json: boolean
 }
 
 /**
- * The process's own streams and settings, handed in so that a command can run inside another
+ * The process's streams and environment. They are injected so that a command can run inside another
  * process.
  */
 export type CliEnvironment = Environment & {
@@ -30,13 +30,16 @@ export type CliEnvironment = Environment & {
 export type StartFlags = StartOptions['flags'] & Pick<StartOptions, 'newAdminToken' | 'check'>
 
 /**
- * The result of a command: `data` for `--json`, `text` for people. Without data the command has
- * printed everything itself.
+ * A command's result: `data` for `--json`, and `text` for humans. `data` is undefined if the
+ * command has printed its own output.
  */
 export type Report = {
   readonly data: object | undefined
   readonly text: string
-  /** Of a program that the command has run, or 1 when the report shows a failure; otherwise 0. */
+  /**
+   * The exit code of a program that the command ran, or 1 if the report shows a failure. Defaults
+   * to 0.
+   */
   readonly exitCode?: number
 }
 

@@ -1,4 +1,4 @@
-/** Reads and writes the settings of build tools, in whatever encoding they are. */
+/** Reads and writes build tool settings files, preserving their encoding. */
 import { existsSync } from 'node:fs'
 import { lchown, lstat, mkdir, readFile, realpath, rm, stat } from 'node:fs/promises'
 import { dirname } from 'node:path'
@@ -8,7 +8,7 @@ import { err, ok, type Result } from '../../../base/result.ts'
 import { type Failure, fileFailure } from '../../../client/failure.ts'
 import type { CliEnvironment } from '../../session/session.ts'
 
-/** A personal token that is created once it is certain that a file takes it. */
+/** Placeholder for a new personal token, which is created only if a file will store it. */
 export const NEW_TOKEN = Symbol('new token')
 
 export type WriteRequest = {
@@ -16,32 +16,40 @@ export type WriteRequest = {
   readonly replaceMirror?: true | undefined
   readonly replacePassword?: true | undefined
   readonly token: string | typeof NEW_TOKEN | undefined
-  /** The command that the user runs, for advice. */
+  /** The command that the user ran, to quote in error advice. */
   readonly command: string
   readonly environment: CliEnvironment
 }
 
-/** The files of one tool as they will be. Without a token, one that they have stays. */
+/**
+ * Planned changes to one tool's files. If `files` is called without a token, an existing token is
+ * kept.
+ */
 export type Changes = {
   readonly files: (token: string | undefined) => readonly UserFile[]
   readonly takesToken: boolean
   readonly notes: readonly string[]
 }
 
-/** Latin-1 keeps the bytes of every encoding that extends ASCII. */
+/**
+ * A settings file. Latin-1 is used for all ASCII-compatible encodings, because it preserves their
+ * bytes.
+ */
 export type UserFile = {
   readonly path: string
   readonly text: string
   readonly encoding: 'latin1' | 'utf16le' | 'utf16be'
 }
 
-/** A missing file is empty. */
+/** Reads a file and detects UTF-16 by its byte order mark. A missing file is read as empty. */
 export async function readUserFile(path: string): Promise<Result<UserFile, Failure>> {
   try {
     const bytes = await readFile(path)
-    const mark = bytes.length % 2 === 0 ? bytes.toString('hex', 0, 2) : ''
-    if (mark === 'fffe') return ok({ path, text: bytes.toString('utf16le'), encoding: 'utf16le' })
-    if (mark !== 'feff') return ok({ path, text: bytes.toString('latin1'), encoding: 'latin1' })
+    const byteOrderMark = bytes.length % 2 === 0 ? bytes.toString('hex', 0, 2) : ''
+    if (byteOrderMark === 'fffe')
+      return ok({ path, text: bytes.toString('utf16le'), encoding: 'utf16le' })
+    if (byteOrderMark !== 'feff')
+      return ok({ path, text: bytes.toString('latin1'), encoding: 'latin1' })
     return ok({ path, text: bytes.swap16().toString('utf16le'), encoding: 'utf16be' })
   } catch (cause) {
     const isMissing = (cause as NodeJS.ErrnoException).code === 'ENOENT'
@@ -52,8 +60,9 @@ export async function readUserFile(path: string): Promise<Result<UserFile, Failu
 type Owner = { readonly uid: number; readonly gid: number }
 
 /**
- * Replaces the file, and returns the path of its backup copy if it has changed. The owner and a
- * symbolic link stay. The copy is beside the link, which often points into a Git repository.
+ * Replaces the file, preserving its owner and any symbolic link. Returns the backup path if an
+ * existing file was changed. The backup is stored next to the link, because the link often points
+ * into a Git repository.
  */
 export async function writeUserFile({
   path,
@@ -70,7 +79,7 @@ export async function writeUserFile({
     const before = await readFile(path)
     if (before.equals(bytes)) return ok(undefined)
     const owner = await stat(path)
-    // The first copy is never overwritten.
+    // The first backup is never overwritten.
     const first = firstBackupOf(path)
     const backup = existsSync(first) ? `${first}-latest` : first
     await writePrivately(backup, before, owner)
@@ -97,7 +106,7 @@ export function firstBackupOf(path: string): string {
   return `${path}.aether-backup`
 }
 
-/** Writes atomically, readable by the owner only. */
+/** Writes a file atomically, readable only by its owner. */
 async function writePrivately(
   path: string,
   bytes: Uint8Array,
@@ -109,16 +118,19 @@ async function writePrivately(
   })
 }
 
-/** Returns the owner of new files there: for root, the owner of the nearest existing directory. */
+/**
+ * Creates a directory and its parents. When running as root, returns the owner to use for new
+ * files: the owner of the nearest existing directory.
+ */
 async function createDirectory(directory: string): Promise<Owner | undefined> {
   if (existsSync(directory)) return process.getuid?.() === 0 ? stat(directory) : undefined
   const owner = await createDirectory(dirname(directory))
   await mkdir(directory, { recursive: true })
-  await giveTo(owner, directory)
+  await chownIfRoot(owner, directory)
   return owner
 }
 
-/** Changes the owner if the process is root. Nobody else may give a file away. */
-async function giveTo(owner: Owner | undefined, path: string): Promise<void> {
+/** Changes the owner if the process runs as root. Other users are not permitted to. */
+async function chownIfRoot(owner: Owner | undefined, path: string): Promise<void> {
   if (owner !== undefined && process.getuid?.() === 0) await lchown(path, owner.uid, owner.gid)
 }

@@ -1,4 +1,4 @@
-/** Writes the settings of build tools, for `aether setup --write` and `aether login`. */
+/** Writes build tool settings for `aether setup --write` and `aether login`. */
 import { randomBytes } from 'node:crypto'
 import { listPublicProxies } from '../../../api-types/repositories.ts'
 import { createOwnToken } from '../../../api-types/tokens.ts'
@@ -26,38 +26,38 @@ import { type Changes, NEW_TOKEN, type WriteRequest, writeUserFile } from './use
 
 export type BuildFlags = {
   readonly id: string
-  /** `central`, or `external:*`. */
+  /** Maven's `mirrorOf` value: `central` or `external:*`. */
   readonly mirrorOf?: string
   readonly parallel?: true
   readonly replaceMirror?: true
   readonly replacePassword?: true
 }
 
-/** A token for the files. It has a name if it is new. */
+/** The token to store in the settings files. `name` is set if the token was just created. */
 type BuildToken = { readonly token?: string | undefined; readonly name?: string }
 
 type Written = { readonly files: readonly string[]; readonly text: string }
 
-const CHANGES = {
+const PLANNERS = {
   maven: mavenChanges,
   gradle: gradleChanges,
   'gradle-kotlin': gradleChanges,
   sbt: sbtChanges,
 } as const
 
-/** Gradle makes the names of properties from the id. */
+/** Validates `--id`. The rule is strict because Gradle derives property names from the id. */
 export function checkId(id: string): Failure | undefined {
   return /^[a-z][a-z0-9]*$/i.test(id)
     ? undefined
     : badUsage('--id must start with a letter, and contain only letters and digits')
 }
 
-/** The files that `aether login` offers to write. */
+/** Returns the files that `aether login` offers to write. */
 export function buildFilesOf(env: CliEnvironment['env']): readonly string[] {
   return [mavenSettingsPath(env), gradlePropertiesPath(env)]
 }
 
-/** For `aether login`: Maven and Gradle get a new personal token. */
+/** Configures Maven and Gradle with a new personal token, for `aether login`. */
 export async function setUpBuildTools(
   server: Server,
   flags: BuildFlags,
@@ -77,15 +77,15 @@ export async function setUpBuildTools(
   }
   const written = await writeSettings(['maven', 'gradle'], request, server)
   if (!written.ok) return written
-  return ok({ ...written.value, text: `${written.value.text}\n${FOR_PROJECTS}` })
+  return ok({ ...written.value, text: `${written.value.text}\n${PROJECT_SETTINGS_HINT}` })
 }
 
-const FOR_PROJECTS =
+const PROJECT_SETTINGS_HINT =
   'To print the project settings, run: aether setup maven (or gradle, gradle-kotlin, sbt)'
 
 /**
- * Changes the user's files of these tools, and keeps everything else in them. No token is made and
- * nothing is written unless all files can be read.
+ * Updates the user's settings files for `tools`, preserving unrelated content. Creates no token and
+ * writes nothing unless all files can be read.
  */
 export async function writeSettings(
   tools: readonly BuildTool[],
@@ -94,13 +94,15 @@ export async function writeSettings(
 ): Promise<Result<Written, Failure>> {
   const changes: Changes[] = []
   for (const tool of tools) {
-    const planned = await CHANGES[tool](request)
+    const planned = await PLANNERS[tool](request)
     if (!planned.ok) return planned
     changes.push(planned.value)
   }
-  const wanted = changes.some(({ takesToken }) => takesToken) ? request.token : undefined
+  const requestedToken = changes.some(({ takesToken }) => takesToken) ? request.token : undefined
   const found =
-    wanted === NEW_TOKEN ? await newBuildToken(server) : ok<BuildToken>({ token: wanted })
+    requestedToken === NEW_TOKEN
+      ? await newBuildToken(server)
+      : ok<BuildToken>({ token: requestedToken })
   if (!found.ok) return found
   const { token, name } = found.value
   const files = changes.flatMap((each) => each.files(each.takesToken ? token : undefined))
@@ -110,10 +112,11 @@ export async function writeSettings(
     if (!backup.ok) return backup
     if (backup.value !== undefined) backups.push(backup.value)
   }
+  const tokenLabel = name ? `new token ${name}` : 'token'
   const lines = [
     ...files.map(({ path, text }) => {
       const hasToken = token !== undefined && text.includes(token)
-      return `Wrote ${path}${hasToken ? `, with your ${name ? `new token ${name}` : 'token'}` : ''}.`
+      return hasToken ? `Wrote ${path}, with your ${tokenLabel}.` : `Wrote ${path}.`
     }),
     ...backups.map((path) => `The previous version was saved to ${path}.`),
     ...(files.length === 0 ? ['Your settings files are already up to date.'] : []),
@@ -129,14 +132,17 @@ function undoCommand(tool: BuildTool, id: string): string {
   return id === DEFAULT_ID ? command : `${command} --id ${shellWord(id)}`
 }
 
-/** It is not the token of the sign-in: builds run other people's code, which should at most deploy. */
+/**
+ * Creates a deploy-only token. The sign-in token is not reused, because builds run third-party
+ * code.
+ */
 async function newBuildToken(server: Server): Promise<Result<BuildToken, Failure>> {
   const name = `builds-${randomBytes(4).toString('hex')}`
   const created = await callApi(server, createOwnToken, { body: { name, role: 'deploy' } })
   return created.ok ? ok({ name, token: created.value.token }) : created
 }
 
-/** Asks the server what builds of this user need. */
+/** Queries the server for the URL, permissions and proxies that this user's builds need. */
 export async function accessTo(
   server: Server,
   { id, mirrorOf, parallel }: BuildFlags,
@@ -144,16 +150,16 @@ export async function accessTo(
   const withoutToken = new Server(server.url, undefined, () => {})
   const anonymous = await callApi(withoutToken, whoAmI)
   if (!anonymous.ok && anonymous.error.statusCode !== 401) return anonymous
-  const proxies = await proxiesOf(server)
+  const proxies = await fetchPublicProxies(server)
   if (!proxies.ok) return proxies
   const signIn = await callApi(withoutToken, signInMethod)
   if (!signIn.ok) return signIn
-  const rights = new PermissionIndex(anonymous.ok ? anonymous.value.permissions : [])
+  const anonymousPermissions = new PermissionIndex(anonymous.ok ? anonymous.value.permissions : [])
   return ok({
     id,
     baseUrl: await publicUrlOf(server),
-    mayRead: rights.find('read', {}) !== undefined,
-    mayDeploy: rights.find('deploy', {}) !== undefined,
+    mayRead: anonymousPermissions.find('read', {}) !== undefined,
+    mayDeploy: anonymousPermissions.find('deploy', {}) !== undefined,
     realm: signIn.value.realm,
     mirrorOf,
     isParallel: parallel,
@@ -161,8 +167,12 @@ export async function accessTo(
   })
 }
 
-/** None for a user who may read nothing, and from a server that is too old to tell. */
-async function proxiesOf(server: Server): Promise<Result<PublicProxies, Failure>> {
+/**
+ * Returns the public proxies, or none if the user has no read permission or the server is too old
+ * to list them.
+ */
+async function fetchPublicProxies(server: Server): Promise<Result<PublicProxies, Failure>> {
   const found = await callRepository(server, listPublicProxies, {})
-  return !found.ok && [403, 404].includes(found.error.statusCode ?? 0) ? ok(NO_PROXIES) : found
+  if (found.ok) return found
+  return [403, 404].includes(found.error.statusCode ?? 0) ? ok(NO_PROXIES) : found
 }

@@ -1,4 +1,4 @@
-/** Changes an XML document in its text, so that comments, order and white space stay. */
+/** Edits an XML document as text, preserving comments, order and whitespace. */
 
 import sax from 'sax'
 import { err, ok, type Result } from '../../../base/result.ts'
@@ -8,12 +8,12 @@ export type XmlElement = {
   readonly name: string
   readonly children: XmlElement[]
   text: string
-  /** Offsets in the document: of its first `<`, and after its last `>`. */
+  /** Document offsets: `start` is at the element's first `<`, and `end` is after its last `>`. */
   readonly start: number
   end: number
 }
 
-/** The root element. An error is a clause. */
+/** Parses a document and returns its root element. The error is a phrase to embed in a message. */
 export function parseXml(xml: string): Result<XmlElement, string> {
   const parser = sax.parser(true)
   const document: XmlElement = { name: '', children: [], text: '', start: 0, end: xml.length }
@@ -37,7 +37,7 @@ export function parseXml(xml: string): Result<XmlElement, string> {
     throw error
   }
   try {
-    // The text is Latin-1, in which the byte order mark of UTF-8 is three characters.
+    // The text was decoded as Latin-1, so a UTF-8 byte order mark appears as three characters.
     parser.write(xml.replace(/^\xef\xbb\xbf/, '   ')).close()
   } catch (cause) {
     return err(`line ${parser.line + 1}: ${errorMessage(cause).split('\n')[0]}`)
@@ -50,7 +50,7 @@ export function childOf({ children }: XmlElement, name: string): XmlElement | un
   return children.find((child) => child.name === name)
 }
 
-/** Adds lines of XML at the end of an element, one level deeper than it. */
+/** Appends XML lines to an element, indented one level deeper than the element. */
 export function append(xml: string, parent: XmlElement, lines: readonly string[]): string {
   const { name, start, end } = parent
   const lineEnd = lineEndOf(xml)
@@ -62,7 +62,7 @@ export function append(xml: string, parent: XmlElement, lines: readonly string[]
   return `${before}${added}${lineEnd}${indent}</${name}>${xml.slice(end)}`
 }
 
-/** Replaces or adds a child that has only text. `content` is escaped already. */
+/** Replaces or adds a text-only child. `content` must already be escaped. */
 export function setChild(xml: string, parent: XmlElement, name: string, content: string): string {
   const line = `<${name}>${content}</${name}>`
   const child = childOf(parent, name)
@@ -70,13 +70,13 @@ export function setChild(xml: string, parent: XmlElement, name: string, content:
   return replace(xml, child, line)
 }
 
-/** Adds lines of XML before an element, at its level. */
+/** Inserts XML lines before an element, with the same indentation. */
 export function insertBefore(xml: string, { start }: XmlElement, lines: readonly string[]): string {
   const gap = lineEndOf(xml) + indentAt(xml, start)
   return xml.slice(0, start) + lines.join(gap) + gap + xml.slice(start)
 }
 
-/** Makes a comment of an element. A comment cannot contain two dashes. */
+/** Comments out an element. Consecutive dashes are separated, because XML comments forbid them. */
 export function commentOut(xml: string, { start, end }: XmlElement, note: string): string {
   const text = `${note}: ${xml.slice(start, end)}`.replace(/-(?=-)/g, '- ')
   return `${xml.slice(0, start)}<!-- ${text} -->${xml.slice(end)}`
@@ -86,7 +86,9 @@ type Span = Pick<XmlElement, 'start' | 'end'>
 
 type CommentedOut = Span & { readonly xml: string; readonly element: XmlElement }
 
-/** Finds the comments that `commentOut` has made with this note, unless they were damaged since. */
+/**
+ * Finds the comments that `commentOut` created with this note. Skips comments that fail to parse.
+ */
 export function commentedOut(xml: string, note: string): readonly CommentedOut[] {
   const comments = xml.matchAll(new RegExp(`<!-- ${note}: (.*?) -->`, 'gs'))
   return [...comments].flatMap(({ 0: comment, 1: content = '', index: start }) => {

@@ -12,8 +12,8 @@ import { type JarEntry, packJar } from './jar.ts'
 import { findSlices, type SliceProject } from './project.ts'
 
 /**
- * `aether slice build`: makes a jar in the working directory of the slice in `folder`, or of each
- * of those below it.
+ * Runs `aether slice build`: builds the slice in `folder`, or each slice in its subfolders, and
+ * writes the jars to the working directory.
  */
 export async function buildSlices(
   folder: string,
@@ -51,7 +51,7 @@ export function isColoured({ stderr, env }: CliEnvironment): boolean {
 
 export type BuiltSlice = { readonly jar: Buffer; readonly warnings: readonly string[] }
 
-/** Equal sources and packages give equal bytes. */
+/** Builds a slice's jar. The same sources and packages always produce the same bytes. */
 export async function buildSlice(
   project: SliceProject,
   color: boolean,
@@ -77,7 +77,10 @@ export async function buildSlice(
   return ok({ jar: await jarOf(project, module, [...extra.value, ...descriptor.value]), warnings })
 }
 
-/** The coordinates are there twice: for this platform, and where Maven leaves them. */
+/**
+ * Packs a slice's jar. The coordinates are stored twice: in the slice manifest for Aether, and in
+ * `pom.properties`, as Maven does.
+ */
 export function jarOf(
   project: SliceProject,
   module: Uint8Array,
@@ -98,7 +101,7 @@ export function jarOf(
   ])
 }
 
-/** What `files` in the manifest names, folders with all that is in them. */
+/** Reads the files that match `files` in `package.json`. Folders are included recursively. */
 export function filesOf({ folder, files }: SliceProject): Result<readonly JarEntry[], Failure> {
   const names = new Set<string>()
   for (const pattern of files) {
@@ -118,22 +121,22 @@ export function filesOf({ folder, files }: SliceProject): Result<readonly JarEnt
 }
 
 /**
- * Runs the compiler that the projects have, if any: once where several have the settings of the
- * folder above them.
+ * Runs each project's TypeScript compiler, if installed. Projects that share the parent folder's
+ * `tsconfig.json` are checked once.
  */
 export async function checkTypes(
   projects: readonly SliceProject[],
   environment: CliEnvironment,
 ): Promise<Result<void, Failure>> {
-  const known = new Map(projects.map((project) => [settingsOf(project), project]))
-  for (const [settings, { folder }] of known) {
+  const projectsByTsconfig = new Map(projects.map((project) => [findTsconfig(project), project]))
+  for (const [tsconfig, { folder }] of projectsByTsconfig) {
     const compiler = findUp(folder, 'node_modules/typescript/bin/tsc')
-    if (compiler === undefined || settings === undefined) continue
+    if (compiler === undefined || tsconfig === undefined) continue
     const pretty = String(isColoured(environment))
-    const args = [compiler, '--noEmit', '--pretty', pretty, '--project', settings]
-    const output = await new Promise<string | undefined>((settle) => {
+    const args = [compiler, '--noEmit', '--pretty', pretty, '--project', tsconfig]
+    const output = await new Promise<string | undefined>((resolveOutput) => {
       execFile(process.execPath, args, { cwd: environment.cwd }, (error, stdout) =>
-        settle(error === null ? undefined : stdout || error.message),
+        resolveOutput(error === null ? undefined : stdout || error.message),
       )
     })
     if (output === undefined) continue
@@ -142,9 +145,9 @@ export async function checkTypes(
   return ok(undefined)
 }
 
-function settingsOf({ folder }: SliceProject): string | undefined {
-  const places = [folder, dirname(folder)].map((place) => join(place, 'tsconfig.json'))
-  return places.find((path) => existsSync(path))
+function findTsconfig({ folder }: SliceProject): string | undefined {
+  const candidates = [folder, dirname(folder)].map((directory) => join(directory, 'tsconfig.json'))
+  return candidates.find((path) => existsSync(path))
 }
 
 function findUp(folder: string, path: string): string | undefined {

@@ -12,14 +12,17 @@ import { shellWord } from '../../../base/shell-word.ts'
 import type { SliceProject } from './project.ts'
 
 /**
- * The module's place in the jar: as deep as its source, so that it finds further files by the same
- * path.
+ * Returns the module's path in the jar. It is in the same directory as the source, so relative
+ * paths to other files still work.
  */
 export function mainOf({ entry, artifactId }: SliceProject): string {
   return join(dirname(entry), `${artifactId}.mjs`)
 }
 
-/** Bundles the module of a slice with its packages, for the Node on which it will run. */
+/**
+ * Returns the esbuild options that bundle a slice with its packages for the Node version it runs
+ * on.
+ */
 export function bundleOptions(project: SliceProject): BuildOptions & { metafile: true } {
   const { folder, entry } = project
   return {
@@ -35,24 +38,24 @@ export function bundleOptions(project: SliceProject): BuildOptions & { metafile:
     metafile: true,
     legalComments: 'inline',
     logLevel: 'silent',
-    banner: { js: COMMONJS },
-    plugins: [nativeCode, ownExport],
+    banner: { js: COMMONJS_SHIM },
+    plugins: [rejectNativeCode, sliceApiFallback],
   }
 }
 
 /**
- * What CommonJS packages expect and an ES module lacks. Global, since a module may declare the same
- * names itself.
+ * Defines the variables that CommonJS packages expect but ES modules do not have. They are globals,
+ * because a module may declare the same names.
  */
-const COMMONJS = [
+const COMMONJS_SHIM = [
   "import { createRequire as requireOfSlice } from 'node:module'",
   'globalThis.require ??= requireOfSlice(import.meta.url)',
   'globalThis.__filename ??= import.meta.filename',
   'globalThis.__dirname ??= import.meta.dirname',
 ].join('\n')
 
-/** Names what a jar cannot contain, where it is imported. */
-const nativeCode: Plugin = {
+/** Plugin that reports an error at each import of native code, which a jar cannot contain. */
+const rejectNativeCode: Plugin = {
   name: 'native-code',
   setup({ onResolve }) {
     onResolve({ filter: /\.node$/ }, ({ path }) => ({
@@ -61,15 +64,18 @@ const nativeCode: Plugin = {
   },
 }
 
-/** A project that has not installed this program gets its export all the same. */
-const ownExport: Plugin = {
+/**
+ * Plugin that resolves `aether/slice` to this program's copy if the project has not installed
+ * Aether.
+ */
+const sliceApiFallback: Plugin = {
   name: 'own-export',
   setup({ onResolve, resolve }) {
     onResolve(
       { filter: /^aether\/slice(\/(test|messaging|placement|service))?$/ },
-      async ({ path, pluginData, ...place }) => {
-        if (pluginData === ownExport) return undefined
-        const found = await resolve(path, { ...place, pluginData: ownExport })
+      async ({ path, pluginData, ...resolveOptions }) => {
+        if (pluginData === sliceApiFallback) return undefined
+        const found = await resolve(path, { ...resolveOptions, pluginData: sliceApiFallback })
         return found.errors.length === 0
           ? found
           : { path: fileURLToPath(import.meta.resolve(path)) }
@@ -78,26 +84,26 @@ const ownExport: Plugin = {
   },
 }
 
-/** Packages in a bundle with native code, which their own code looks for only when it runs. */
+/** Returns the bundled packages that contain native code, which they load only at run time. */
 export function nativePackagesIn({ metafile }: BuildResult, folder: string): readonly string[] {
   const packages = Object.keys(metafile?.inputs ?? {}).flatMap(
     (input) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(input)?.[0] ?? [],
   )
   return [...new Set(packages)]
-    .filter((path) => NATIVE.some((sign) => existsSync(join(folder, path, sign))))
+    .filter((path) => NATIVE_MARKERS.some((marker) => existsSync(join(folder, path, marker))))
     .map((path) => path.replace(/^.*node_modules\//, ''))
 }
 
-const NATIVE = ['binding.gyp', 'prebuilds']
+const NATIVE_MARKERS = ['binding.gyp', 'prebuilds']
 
-/** Errors or warnings with their lines of source, for a terminal. */
+/** Formats errors or warnings for a terminal, with their source lines. */
 export async function describeMessages(
   kind: 'error' | 'warning',
   messages: readonly Message[],
   { folder, color }: { readonly folder: string; readonly color: boolean },
 ): Promise<readonly string[]> {
-  const placed = messages.map((message) => withAdvice(message, folder))
-  const texts = await formatMessages(placed, { kind, color })
+  const annotated = messages.map((message) => withAdvice(message, folder))
+  const texts = await formatMessages(annotated, { kind, color })
   return texts.map((text) => text.trimEnd())
 }
 
@@ -105,8 +111,8 @@ function withAdvice(message: Message, folder: string): Message {
   const { location, text } = message
   const name = /^Could not resolve "((?:@[^/"]+\/)?[^./"][^/"]*)/.exec(text)?.[1]
   const advice = { location: null, text: `Install it: npm install ${shellWord(name ?? '')}` }
-  const isHere = location === null || relative('', folder) === ''
-  const file = isHere ? location?.file : join(relative('', folder), location.file)
+  const keepsPath = location === null || relative('', folder) === ''
+  const file = keepsPath ? location?.file : join(relative('', folder), location.file)
   return {
     ...message,
     ...(location !== null && { location: { ...location, file: file ?? '' } }),

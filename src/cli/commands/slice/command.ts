@@ -8,11 +8,11 @@ import type { Outcome, Session } from '../../session/session.ts'
 type NewFlags = { readonly java?: boolean; readonly gradle?: boolean }
 type DevFlags = { readonly debug?: boolean; readonly debugPort?: number }
 
-/** Adds `aether slice …`, the commands for those who write slices. */
+/** Adds `aether slice …`, the commands for slice authors. */
 export function defineSliceCommands(
   program: Command,
   run: (work: (session: Session) => Outcome) => Promise<void>,
-  runHere: (work: (place: Pick<Session, 'environment' | 'json'>) => Outcome) => Promise<void>,
+  runLocally: (work: (context: Pick<Session, 'environment' | 'json'>) => Outcome) => Promise<void>,
 ): void {
   const slice = program
     .command('slice')
@@ -27,22 +27,22 @@ export function defineSliceCommands(
         ? run(async (session) =>
             (await import('./new-java.ts')).newJavaSlice(name, gradle, session),
           )
-        : runHere(async ({ environment }) =>
+        : runLocally(async ({ environment }) =>
             (await import('./new.ts')).newSlice(name, environment),
           ),
     )
   withoutServer(slice.command('update [folder]'))
     .description("update a project's Aether dependency to this version")
     .action((folder = '.') =>
-      runHere(async ({ environment }) =>
+      runLocally(async ({ environment }) =>
         (await import('./new.ts')).updateSlice(folder, environment),
       ),
     )
   withoutServer(slice.command('build [folder]'))
     .description('build a jar for the slice in a folder, or for each slice in its subfolders')
     .action((folder = '.') =>
-      runHere((place) =>
-        withCompiler(async () => (await import('./build.ts')).buildSlices(folder, place)),
+      runLocally((context) =>
+        withBundler(async () => (await import('./build.ts')).buildSlices(folder, context)),
       ),
     )
   slice
@@ -57,15 +57,18 @@ export function defineSliceCommands(
     .action((folder = '.', { debug, debugPort }: DevFlags) => {
       const debugging = debug || debugPort !== undefined ? { port: debugPort } : undefined
       return run((session) =>
-        withCompiler(async () =>
+        withBundler(async () =>
           (await import('./dev.ts')).developSlices(folder, debugging, session),
         ),
       )
     })
 }
 
-/** The container image goes without the package that bundles slices. */
-async function withCompiler(work: () => Outcome): Outcome {
+/**
+ * Runs a command that needs esbuild, and explains the failure if it is missing, as in the container
+ * image.
+ */
+async function withBundler(work: () => Outcome): Outcome {
   try {
     return await work()
   } catch (cause) {

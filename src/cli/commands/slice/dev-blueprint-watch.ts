@@ -4,28 +4,31 @@ import { type Failure, fileFailure } from '../../../client/failure.ts'
 import { blueprintFolders, type DevBlueprint } from './dev-blueprint.ts'
 import { SETTLE_MS } from './dev-java.ts'
 
-type Read = Result<DevBlueprint, Failure>
+type ReadResult = Result<DevBlueprint, Failure>
 
-/** Reads the blueprint again after each change of a TOML file. Editors replace files: watch folders. */
+/**
+ * Rereads the blueprint whenever a TOML file changes. Watches folders instead of files, because
+ * editors save by replacing the file.
+ */
 export function watchBlueprints(
   folder: string,
-  read: () => Read,
-  changed: (read: Read) => void,
+  read: () => ReadResult,
+  onChange: (read: ReadResult) => void,
 ): { dispose(): void } {
   let timer: NodeJS.Timeout | undefined
-  const readAgain = (): Read => {
+  const readAgain = (): ReadResult => {
     try {
       return read()
     } catch (error) {
       return err(fileFailure(folder, error))
     }
   }
-  const watchers = blueprintFolders(folder).map((place) =>
-    watch(place, (_, name) => {
+  const watchers = blueprintFolders(folder).map((directory) =>
+    watch(directory, (_, name) => {
       if (!name?.endsWith('.toml')) return
       clearTimeout(timer)
-      timer = setTimeout(() => changed(readAgain()), SETTLE_MS)
-    }).on('error', (error) => changed(err(fileFailure(place, error)))),
+      timer = setTimeout(() => onChange(readAgain()), SETTLE_MS)
+    }).on('error', (error) => onChange(err(fileFailure(directory, error)))),
   )
   return {
     dispose() {

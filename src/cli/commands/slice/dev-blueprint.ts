@@ -14,97 +14,118 @@ import {
 import type { JavaProject } from './java-project.ts'
 import type { Project, SliceProject } from './project.ts'
 
-/** A slice whose source is here. */
+/** A slice that is built from local source. */
 export type SourceProject = SliceProject | JavaProject
 
 /**
- * The blueprint of `slice dev`: the slices in these folders, and what a blueprint beside them
- * names.
+ * The blueprint that `slice dev` applies: the local slices, plus anything else that a nearby
+ * blueprint file declares.
  */
 export type DevBlueprint = {
   readonly name: string
-  /** The file that says so; undefined when there is none. */
+  /** Path of the blueprint file. Undefined if the blueprint was generated. */
   readonly file: string | undefined
   readonly projects: readonly SourceProject[]
   readonly text: string
-  /** The ports that `--debug` asks for. */
+  /** The ports opened for `--debug`. */
   readonly debugPorts: readonly DebugPort[]
 }
 
-/** Where the jars under development are stored. */
+/** The groupId under which development jars are stored. */
 export const DEV_GROUP = 'dev'
 export const DEV_VERSION = '1-SNAPSHOT'
 
-/** A developer wants the new code at once, and sees a crash in the log. */
-const AT_ONCE = { min_healthy_time: 0 }
+/**
+ * Skips the health wait: a developer wants the new code immediately, and sees crashes in the log.
+ */
+const NO_HEALTH_WAIT = { min_healthy_time: 0 }
 
-type Table = {
+type BlueprintTable = {
   readonly blueprint?: { readonly name?: string }
   readonly slices?: Readonly<Record<string, unknown>>
 }
 
 /**
- * The blueprint for the slices in `folder`: the file in it, or beside it, that names one of them,
- * with all slices whose source is there too; else one that routes `/<name>/` to each.
+ * Returns the blueprint for the slices in `folder`. Uses the first blueprint file in `folder` or
+ * its parent that references one of them, and also builds the neighbouring slices that the file
+ * references. Without such a file, generates a blueprint that routes `/<name>/` to each slice.
  */
 export function devBlueprint(
   folder: string,
-  own: readonly SourceProject[],
+  localProjects: readonly SourceProject[],
   neighbours: readonly SourceProject[],
   debugging?: Debugging,
 ): DevBlueprint {
   for (const file of tomlFilesNear(folder)) {
     const read = readBlueprintTable(readFileSync(file))
-    const table: Table = read.ok ? read.value.table : {}
-    const named = (project: Project) =>
-      Object.entries(table.slices ?? {}).some((entry) => runs(entry, project))
-    if (table.blueprint === undefined || !own.some(named)) continue
-    const known = [...own, ...neighbours.filter((it) => own.every(isOther(it)))]
-    return { ...adapted(table, known.filter(named), debugging), file }
+    const table: BlueprintTable = read.ok ? read.value.table : {}
+    const isReferenced = (project: Project) =>
+      Object.entries(table.slices ?? {}).some((entry) => runsProject(entry, project))
+    if (table.blueprint === undefined || !localProjects.some(isReferenced)) continue
+    const candidates = [
+      ...localProjects,
+      ...neighbours.filter((it) => localProjects.every(isOther(it))),
+    ]
+    return { ...adaptForDevelopment(table, candidates.filter(isReferenced), debugging), file }
   }
-  const [first] = own
-  const name = devName(own.length === 1 && first !== undefined ? first.artifactId : 'slices')
-  const ports = debugging === undefined ? [] : debugPorts(own, debugging)
-  const slices = own.map((project) => [devArtifact(project), settingsOf(project, {}, ports)])
+  const [first] = localProjects
+  const name = devName(
+    localProjects.length === 1 && first !== undefined ? first.artifactId : 'slices',
+  )
+  const ports = debugging === undefined ? [] : debugPorts(localProjects, debugging)
+  const slices = localProjects.map((project) => [
+    devArtifact(project),
+    settingsOf(project, {}, ports),
+  ])
   const text = stringify({
-    blueprint: { name, requires: ['http-routing'], ...AT_ONCE },
+    blueprint: { name, requires: ['http-routing'], ...NO_HEALTH_WAIT },
     slices: Object.fromEntries(slices),
-    routing: Object.fromEntries(own.map(({ artifactId }) => [`/${artifactId}/*`, artifactId])),
+    routing: Object.fromEntries(
+      localProjects.map(({ artifactId }) => [`/${artifactId}/*`, artifactId]),
+    ),
   })
-  return { name, file: undefined, projects: own, text, debugPorts: ports }
+  return { name, file: undefined, projects: localProjects, text, debugPorts: ports }
 }
 
-/** Why a file that names one of the slices is no TOML. `devBlueprint` would pass over it. */
+/**
+ * Returns the parse error of a file that mentions one of the slices but is not valid TOML.
+ * `devBlueprint` would silently skip such a file.
+ */
 export function unreadableBlueprint(
   folder: string,
-  own: readonly SourceProject[],
+  localProjects: readonly SourceProject[],
 ): Failure | undefined {
   for (const file of tomlFilesNear(folder)) {
     const bytes = readFileSync(file)
     const read = readBlueprintTable(bytes)
     const text = decodeUserText(bytes)
-    if (read.ok || !own.some((it) => text.includes(`${it.groupId}:${it.artifactId}:`))) continue
+    if (read.ok) continue
+    const mentionsSlice = localProjects.some((it) =>
+      text.includes(`${it.groupId}:${it.artifactId}:`),
+    )
+    if (!mentionsSlice) continue
     return refused(`${relative('', file)}, line ${read.error.line}: ${read.error.detail}`)
   }
   return undefined
 }
 
-/** The folders in which a blueprint is looked for. */
+/** Returns the folders to search for a blueprint file. */
 export function blueprintFolders(folder: string): readonly string[] {
   return [...new Set([folder, dirname(folder)])]
 }
 
 function tomlFilesNear(folder: string): readonly string[] {
-  return blueprintFolders(folder).flatMap((place) =>
-    readdirSync(place)
+  return blueprintFolders(folder).flatMap((directory) =>
+    readdirSync(directory)
       .filter((name) => name.endsWith('.toml') && !name.startsWith('.'))
-      .map((name) => join(place, name)),
+      .map((name) => join(directory, name)),
   )
 }
 
 /**
- * The URLs shown to a developer. A slice without a blueprint has a route below its name, for its
- * `fetch` handler; one that registers routes rarely has such a handler, and would answer 404 there.
+ * Returns the URLs to show to the developer. A generated blueprint routes `/<name>/` to the slice's
+ * `fetch` handler. That URL is omitted if the slice registers its own routes, because such a slice
+ * rarely has a `fetch` handler and would return 404.
  */
 export function usefulUrls(
   urls: readonly string[],
@@ -116,8 +137,11 @@ export function usefulUrls(
   return registered.length > 0 ? registered : urls
 }
 
-/** Tells whether an entry of `[slices]` runs the project's artifact. */
-function runs([key, settings]: [string, unknown], { groupId, artifactId }: Project): boolean {
+/** Reports whether a `[slices]` entry runs the project's artifact. */
+function runsProject(
+  [key, settings]: [string, unknown],
+  { groupId, artifactId }: Project,
+): boolean {
   const { artifact = key } = Object(settings) as SliceTable
   return `${artifact}`.startsWith(`${groupId}:${artifactId}:`)
 }
@@ -126,9 +150,11 @@ function isOther({ folder }: Project) {
   return (other: Project) => other.folder !== folder
 }
 
-/** With one instance of each slice, and the sources in the place of their releases. */
-function adapted(
-  table: Table,
+/**
+ * Adapts a blueprint for development: one instance per slice, and local builds instead of releases.
+ */
+function adaptForDevelopment(
+  table: BlueprintTable,
   projects: readonly SourceProject[],
   debugging: Debugging | undefined,
 ): Omit<DevBlueprint, 'file'> {
@@ -137,34 +163,36 @@ function adapted(
   const entries = Object.entries(table.slices ?? {})
   const slices = entries.map((entry) => {
     const [key, given] = entry
-    const project = projects.find((it) => runs(entry, it))
+    const project = projects.find((it) => runsProject(entry, it))
     const settings = typeof given === 'object' && given !== null ? given : {}
     if (project === undefined) return [key, { ...settings, instances: 1 }]
     // A project has one debug port, which goes to the first slice that runs it.
-    const isFirst = entries.find((it) => runs(it, project)) === entry
+    const isFirst = entries.find((it) => runsProject(it, project)) === entry
     const dev = settingsOf(project, { ...settings }, isFirst ? ports : [])
     const artifact = devArtifact(project)
     return 'artifact' in settings ? [key, { ...dev, artifact }] : [artifact, dev]
   })
-  const blueprint = { ...table.blueprint, name, ...AT_ONCE }
+  const blueprint = { ...table.blueprint, name, ...NO_HEALTH_WAIT }
   const text = stringify({ ...table, blueprint, slices: Object.fromEntries(slices) })
   return { name, projects, text, debugPorts: ports }
 }
 
 function settingsOf(project: Project, given: SliceTable, ports: readonly DebugPort[]): object {
-  // So that errors name lines of the source.
+  // Source maps make stack traces point to source lines.
   const env = { NODE_OPTIONS: '--enable-source-maps', ...given.env }
-  // The jars of a build are stored under names of their own, which only the stored POM has.
-  const thin = 'tool' in project ? { classpath: 'pom' } : {}
+  // Dependencies are stored under generated coordinates, which only the uploaded POM lists.
+  const classpathSetting = 'tool' in project ? { classpath: 'pom' } : {}
   const debug = ports.find(({ slice }) => slice === project.artifactId)
-  return debuggable({ ...given, ...thin, instances: 1, env }, debug)
+  return debuggable({ ...given, ...classpathSetting, instances: 1, env }, debug)
 }
 
 function devArtifact({ artifactId }: Project): string {
   return `${DEV_GROUP}:${artifactId}:${DEV_VERSION}`
 }
 
-/** Differs from the blueprint's usual name, so that a node that also runs that one keeps it. */
+/**
+ * Returns a development name, so that the real blueprint is not replaced if the node also runs it.
+ */
 function devName(name: string): string {
   return `${name.slice(0, 36)}-dev`
 }

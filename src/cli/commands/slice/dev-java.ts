@@ -10,7 +10,7 @@ import { DEV_GROUP, DEV_VERSION } from './dev-blueprint.ts'
 import { JavaBuild } from './java-build.ts'
 import type { JavaProject } from './java-project.ts'
 
-/** Stores the latest build on the node. */
+/** Uploads the latest build to the node. */
 export type StoreBuild = () => Promise<Result<unknown, Failure>>
 
 export type JavaWatchOptions = {
@@ -25,69 +25,71 @@ type Gav = { readonly group: string; readonly artifact: string; readonly version
 
 const BUILD_FILE = /^(?:pom\.xml|.*\.gradle(?:\.kts)?|gradle\.(?:properties|lockfile))$/
 
-/** Editors write a file in several steps, and refactorings many files. */
+/** Debounce delay. Editors save a file in several steps, and refactorings change many files. */
 export const SETTLE_MS = 100
 
 /**
- * Builds a slice now, and after each change of its build files or of `src/main`. The jars that
- * Maven or Gradle has resolved are stored with it, so the node needs no upstream.
+ * Builds a Java slice immediately, and again whenever its build files or `src/main` change. The
+ * dependencies that Maven or Gradle resolved are uploaded with it, so the node needs no upstream.
  */
 export class JavaWatch {
   readonly #options: JavaWatchOptions
   readonly #watchers: FSWatcher[]
-  readonly #ending = new AbortController()
+  readonly #abort = new AbortController()
   #builds = Promise.resolve()
   #timer: NodeJS.Timeout | undefined
-  #isWaiting = false
+  #isQueued = false
   readonly #tool: JavaBuild
-  /** By their paths, the times of the dependencies that the node has. */
+  /** Modification times of the uploaded dependencies, by path. */
   readonly #stored = new Map<string, number>()
 
   constructor(options: JavaWatchOptions) {
     this.#options = options
     const { project, session, directory } = options
-    this.#tool = new JavaBuild({ project, session, directory, signal: this.#ending.signal })
+    this.#tool = new JavaBuild({ project, session, directory, signal: this.#abort.signal })
     const { folder } = project
     const sources = join(folder, 'src/main')
     this.#watchers = [
-      watch(folder, (_, name) => BUILD_FILE.test(name ?? '') && this.#changed()),
-      ...(existsSync(sources) ? [watch(sources, { recursive: true }, () => this.#changed())] : []),
+      watch(folder, (_, name) => BUILD_FILE.test(name ?? '') && this.#onChange()),
+      ...(existsSync(sources) ? [watch(sources, { recursive: true }, () => this.#onChange())] : []),
     ]
-    // A folder that is removed while it is being read.
-    for (const watcher of this.#watchers) watcher.on('error', () => this.#changed())
+    // A watcher fails if a folder is removed while it is being read.
+    for (const watcher of this.#watchers) watcher.on('error', () => this.#onChange())
     this.#enqueue()
   }
 
-  /** Ends a build that is under way too. */
+  /** Stops watching, and aborts any build in progress. */
   async dispose(): Promise<void> {
     clearTimeout(this.#timer)
     for (const watcher of this.#watchers) watcher.close()
-    this.#ending.abort()
+    this.#abort.abort()
   }
 
-  #changed(): void {
+  #onChange(): void {
     clearTimeout(this.#timer)
     this.#timer = setTimeout(() => this.#enqueue(), SETTLE_MS)
   }
 
-  /** One build at a time, and one more for all changes meanwhile. */
+  /**
+   * Queues a build. Builds run one at a time, and changes during a build trigger a single rebuild.
+   */
   #enqueue(): void {
-    if (this.#isWaiting) return
-    this.#isWaiting = true
+    if (this.#isQueued) return
+    this.#isQueued = true
     this.#builds = this.#builds.then(async () => {
-      this.#isWaiting = false
+      this.#isQueued = false
       const build = await this.#build().catch(({ message }: Error) => err(refused(message)))
-      if (!this.#ending.signal.aborted) this.#options.built(build)
+      if (!this.#abort.signal.aborted) this.#options.built(build)
     })
   }
 
   async #build(): Promise<Result<StoreBuild, Failure>> {
-    const built = await this.#tool.run()
-    if (!built.ok) return built
-    // The next build rewrites the original.
-    const jar = this.#temporary('jar')
-    copyFileSync(built.value.jar, jar)
-    return ok(() => this.#store(jar, built.value.classPath))
+    const output = await this.#tool.run()
+    if (!output.ok) return output
+    // Copy the jar, because the next build overwrites it.
+    const jar = this.#temporaryPath('jar')
+    copyFileSync(output.value.jar, jar)
+    return ok(() => this.#store(jar, output.value.classPath))
   }
 
   async #store(jar: string, classPath: readonly string[]): Promise<Result<unknown, Failure>> {
@@ -95,31 +97,34 @@ export class JavaWatch {
     for (const path of classPath) {
       const dependency = dependencyOf(path)
       dependencies.push(dependency)
-      // Another module of the build changes under the same name.
-      const changedMs = statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0
-      if (dependency.group === JAVA_LIBRARY.groupId || this.#stored.get(path) === changedMs)
-        continue
+      // The jar of a sibling module can change while its path stays the same.
+      const modifiedMs = statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0
+      const isAetherLibrary = dependency.group === JAVA_LIBRARY.groupId
+      if (isAetherLibrary || this.#stored.get(path) === modifiedMs) continue
       const stored = await this.#deploy(path, dependency, [])
       if (!stored.ok) return stored
-      this.#stored.set(path, changedMs)
+      this.#stored.set(path, modifiedMs)
     }
     const artifact = this.#options.project.artifactId
     return this.#deploy(jar, { group: DEV_GROUP, artifact, version: DEV_VERSION }, dependencies)
   }
 
   #deploy(jar: string, gav: Gav, dependencies: readonly Gav[]): Promise<Result<unknown, Failure>> {
-    const pom = this.#temporary('pom')
+    const pom = this.#temporaryPath('pom')
     writeFileSync(pom, pomOf(gav, dependencies))
     return deploy(jar, { ...gav, pom }, this.#options.session)
   }
 
-  #temporary(extension: string): string {
+  #temporaryPath(extension: string): string {
     const { directory, project } = this.#options
     return join(directory, `${project.artifactId}.${extension}`)
   }
 }
 
-/** The library keeps its name, since the node has it. Other jars are named by their files. */
+/**
+ * Returns the coordinates for a dependency. The Aether library keeps its real coordinates, because
+ * the node already has it. Other jars get coordinates derived from their path.
+ */
 function dependencyOf(path: string): Gav {
   const { groupId, artifactId } = JAVA_LIBRARY
   const [, version] = new RegExp(`^${artifactId}-(\\d.*)\\.jar$`).exec(basename(path)) ?? []
@@ -130,8 +135,8 @@ function dependencyOf(path: string): Gav {
 }
 
 function pomOf(own: Gav, dependencies: readonly Gav[]): string {
-  const named = ({ group, artifact, version }: Gav) =>
+  const coordinatesXml = ({ group, artifact, version }: Gav) =>
     `<groupId>${group}</groupId><artifactId>${artifact}</artifactId><version>${version}</version>`
-  const list = dependencies.map((it) => `<dependency>${named(it)}</dependency>\n`).join('')
-  return `<project><modelVersion>4.0.0</modelVersion>${named(own)}\n<dependencies>\n${list}</dependencies></project>\n`
+  const list = dependencies.map((it) => `<dependency>${coordinatesXml(it)}</dependency>\n`).join('')
+  return `<project><modelVersion>4.0.0</modelVersion>${coordinatesXml(own)}\n<dependencies>\n${list}</dependencies></project>\n`
 }

@@ -7,7 +7,7 @@ import type { Session } from '../../session/session.ts'
 import { linesOf } from '../blueprint/logs.ts'
 import type { Project } from './project.ts'
 
-/** Prints what the instances of a blueprint write, from now on until `signal`. */
+/** Prints new output from a blueprint's instances until `signal` is aborted. */
 export async function followLog(
   blueprint: string,
   projects: readonly Project[],
@@ -26,23 +26,25 @@ export async function followLog(
     signal.addEventListener('abort', () => stream.destroy())
     try {
       for await (const line of linesOf(stream)) {
-        environment.stdout.write(`${readable(JSON.parse(line) as LogLine, projects)}\n`)
+        environment.stdout.write(`${formatLine(JSON.parse(line) as LogLine, projects)}\n`)
       }
     } catch {
-      // The node has ended, or this command has.
+      // The node has stopped, or this command is exiting.
     }
   }
 }
 
 const RETRY_MS = 100
 
-/** `place-order | message field=value`: lines of a slice's `context.log` are JSON. */
-function readable({ instance, text }: LogLine, projects: readonly Project[]): string {
+/** Formats a log line as `place-order | message field=value`. Lines from `context.log` are JSON. */
+function formatLine({ instance, text }: LogLine, projects: readonly Project[]): string {
   const slice = instance.split('.')[1] ?? instance
   const folder = projects.find(({ artifactId }) => artifactId === slice)?.folder
   const lines = messageIn(text).split('\n')
   return lines
-    .map((line) => (folder === undefined ? line : line.replace(UNPACKED, sourceFolder(folder))))
+    .map((line) =>
+      folder === undefined ? line : line.replace(UNPACKED_JAR_PATH, sourceFolder(folder)),
+    )
     .map((line) => `${slice} | ${plain(line)}`)
     .join('\n')
 }
@@ -52,8 +54,8 @@ function sourceFolder(folder: string): string {
   return path === '' ? '' : path + sep
 }
 
-/** Where the files of its jar are while it runs. */
-const UNPACKED = /(?:file:\/\/)?\/[^\s()]*\/jars\/[0-9a-f]{64}\/files\/?/g
+/** Matches the directory into which a running slice's jar is unpacked. */
+const UNPACKED_JAR_PATH = /(?:file:\/\/)?\/[^\s()]*\/jars\/[0-9a-f]{64}\/files\/?/g
 
 function messageIn(text: string): string {
   if (!text.startsWith('{')) return text
@@ -61,10 +63,10 @@ function messageIn(text: string): string {
     const { level, message, ...fields } = JSON.parse(text)
     if (typeof message !== 'string') return text
     const words = level === 'info' ? [] : [String(level).toUpperCase()]
-    const more = Object.entries(fields).map(([name, value]) => {
+    const pairs = Object.entries(fields).map(([name, value]) => {
       return `${name}=${typeof value === 'string' ? value : JSON.stringify(value)}`
     })
-    return [...words, message, ...more].join(' ')
+    return [...words, message, ...pairs].join(' ')
   } catch {
     return text
   }

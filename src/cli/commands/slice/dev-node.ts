@@ -12,22 +12,22 @@ import { keepToken, keptToken } from '../../session/kept-tokens.ts'
 import type { Session } from '../../session/session.ts'
 import { TrialProcess } from '../cluster/trial-node.ts'
 
-/** The node on which slices run while they are developed. */
+/** The node that runs slices during development. */
 export type DevNode = {
   readonly session: Session
-  /** Undefined for a node that was there already. */
+  /** The node process that this command started. Undefined if a node was already running. */
   readonly own?: OwnNode | undefined
 }
 
 export type OwnNode = {
   readonly ended: Promise<unknown>
-  /** Ends it with all that it runs. */
+  /** Stops the node and everything it runs. */
   stop(): Promise<void>
 }
 
 /**
- * Uses the server of the session if there is one, or starts a node at its address, with its data in
- * `folder`.
+ * Uses the session's server if it is running. Otherwise starts a local node at that address, with
+ * its data in `folder`.
  */
 export async function openNode(
   folder: string,
@@ -35,16 +35,16 @@ export async function openNode(
 ): Promise<Result<DevNode, Failure>> {
   const { server } = session
   const url = new URL(server.url)
-  const isHere = /^(localhost|127\.0\.0\.1|\[::1\])$/.test(url.hostname)
-  const isTaken = await isListening(url)
-  if (isTaken || !isHere) {
-    const known = await callApi(server, listBlueprints)
-    if (known.ok) return ok({ session })
-    const { statusCode = 0 } = known.error
-    if (!isHere || statusCode === 401 || statusCode === 403) return known
+  const isLocal = /^(localhost|127\.0\.0\.1|\[::1\])$/.test(url.hostname)
+  const isPortInUse = await isListening(url)
+  if (isPortInUse || !isLocal) {
+    const probe = await callApi(server, listBlueprints)
+    if (probe.ok) return ok({ session })
+    const { statusCode = 0 } = probe.error
+    if (!isLocal || statusCode === 401 || statusCode === 403) return probe
   }
-  // Another port if the program there is no Aether server.
-  return startNode(folder, isTaken ? 0 : Number(url.port), session)
+  // If another program occupies the port, use any free port.
+  return startNode(folder, isPortInUse ? 0 : Number(url.port), session)
 }
 
 async function startNode(
@@ -53,11 +53,11 @@ async function startNode(
   session: Session,
 ): Promise<Result<DevNode, Failure>> {
   const { env, stderr } = session.environment
-  const former = keptToken(session.server.url, env)
+  const previousToken = keptToken(session.server.url, env)
   const config = join(folder, 'node.toml')
   try {
     mkdirSync(folder, { recursive: true })
-    // A path as JSON is a TOML string too.
+    // A JSON string is also a valid TOML string.
     const data = JSON.stringify(join(folder, 'data'))
     writeFileSync(config, `data = ${data}\nport = ${httpPort}\nrequest_log = false\n`)
   } catch (error) {
@@ -68,37 +68,40 @@ async function startNode(
   const node = { id: 'dev', config, httpPort, clusterPort: 0 }
   const own = new TrialProcess(node, env, (line) => {
     lines.push(readableLine(line))
-    if (lines.length > LINES_KEPT) lines.shift()
+    if (lines.length > LOG_LINES_MAX) lines.shift()
   })
-  const first = await Promise.race([own.announced, own.ended])
-  if (!('url' in first)) return err({ ...refused('the node has exited:'), lines })
-  const token = tokenOf(folder, first.token)
-  // For the commands in other terminals.
-  if (token !== undefined) keepToken(first.url, token, env)
+  const startup = await Promise.race([own.announced, own.ended])
+  if (!('url' in startup)) return err({ ...refused('the node has exited:'), lines })
+  const token = tokenOf(folder, startup.token)
+  // Save the token for commands that run in other terminals.
+  if (token !== undefined) keepToken(startup.url, token, env)
   const stop = async () => {
     own.stop()
     await own.ended
-    if (former !== undefined) keepToken(session.server.url, former, env)
+    if (previousToken !== undefined) keepToken(session.server.url, previousToken, env)
   }
-  const server = new Server(first.url, token, () => {})
+  const server = new Server(startup.url, token, () => {})
   return ok({ own: { ended: own.ended, stop }, session: { ...session, server } })
 }
 
-/** A node shows the administrator's token at its first start only. */
-function tokenOf(folder: string, fresh: string | undefined): string | undefined {
+/**
+ * Returns the admin token, and saves it in `folder` because a node prints it only on its first
+ * start.
+ */
+function tokenOf(folder: string, newToken: string | undefined): string | undefined {
   const file = join(folder, 'token')
-  if (fresh !== undefined) writeDurablySync(file, fresh, { mode: 0o600 })
+  if (newToken !== undefined) writeDurablySync(file, newToken, { mode: 0o600 })
   return existsSync(file) ? readFileSync(file, 'utf8') : undefined
 }
 
-/** What is shown when it does not start. */
-const LINES_KEPT = 10
+/** Number of log lines to show if the node fails to start. */
+const LOG_LINES_MAX = 10
 
 function isListening({ hostname, port, protocol }: URL): Promise<boolean> {
-  const usual = protocol === 'https:' ? 443 : 80
+  const defaultPort = protocol === 'https:' ? 443 : 80
   const host = hostname.replace(/^\[|\]$/g, '')
   return new Promise((resolve) => {
-    const socket = connect({ host, port: Number(port || usual), timeout: CONNECT_MS })
+    const socket = connect({ host, port: Number(port || defaultPort), timeout: CONNECT_TIMEOUT_MS })
     const settle = (isOpen: boolean) => () => {
       socket.destroy()
       resolve(isOpen)
@@ -107,4 +110,4 @@ function isListening({ hostname, port, protocol }: URL): Promise<boolean> {
   })
 }
 
-const CONNECT_MS = 2_000
+const CONNECT_TIMEOUT_MS = 2_000

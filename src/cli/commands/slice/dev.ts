@@ -32,8 +32,8 @@ import { findSlices, type SliceProject } from './project.ts'
 import { type Build, watchSlice } from './watch.ts'
 
 /**
- * `aether slice dev`: runs the slices in `folder` on a node of this machine, again after each
- * change, with their output, until a signal. Ends all that it has started.
+ * Runs `aether slice dev`: runs the slices in `folder` on a local node, prints their output, and
+ * redeploys them after each change. On a signal, stops everything that it started.
  */
 export async function developSlices(
   folder: string,
@@ -53,14 +53,14 @@ export async function developSlices(
   const readBlueprint = () => {
     const failure = unreadableBlueprint(home, own.value)
     if (failure !== undefined) return err(failure)
-    const beside = findProjects(dirname(home), folder)
-    return ok(devBlueprint(home, own.value, beside.ok ? beside.value : [], debugging))
+    const neighbours = findProjects(dirname(home), folder)
+    return ok(devBlueprint(home, own.value, neighbours.ok ? neighbours.value : [], debugging))
   }
   const blueprint = readBlueprint()
   if (!blueprint.ok) return blueprint
   const node = await openNode(join(home, '.aether'), session)
   if (!node.ok) return node
-  const development = new Development(node.value, blueprint.value)
+  const development = new DevLoop(node.value, blueprint.value)
   const watch = watchBlueprints(home, readBlueprint, (read) => development.follow(read))
   const { own: ownNode } = node.value
   const signal = new Promise<void>((settle) => {
@@ -72,14 +72,18 @@ export async function developSlices(
   return ok({ data: undefined, text: '' })
 }
 
-/** The slices of all languages in a folder, or in those right below it. */
-function findProjects(folder: string, shown: string): Result<readonly SourceProject[], Failure> {
-  const modules = findSlices(folder, shown)
+/** Finds the JavaScript and Java slices in a folder or its direct subfolders. */
+function findProjects(
+  folder: string,
+  displayPath: string,
+): Result<readonly SourceProject[], Failure> {
+  const modules = findSlices(folder, displayPath)
   const java = findJavaSlices(folder)
-  if (!java.ok) return modules.ok && modules.value[0]?.folder === folder ? modules : java
+  const isModuleFolder = modules.ok && modules.value[0]?.folder === folder
+  if (!java.ok) return isModuleFolder ? modules : java
   if (java.value.length === 0) return modules
   if (java.value[0]?.folder === folder) return java
-  // Bad usage means that there is none.
+  // `findSlices` reports bad usage if there are no JavaScript slices.
   if (!modules.ok) return modules.error.kind === 'bad-usage' ? java : modules
   return ok([...modules.value, ...java.value])
 }
@@ -90,93 +94,101 @@ function isModule(project: SourceProject): project is SliceProject {
 
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
 
-class Development {
+class DevLoop {
   readonly #node: DevNode
   readonly #session: Session
   #blueprint: DevBlueprint
-  /** The blueprint has changed since it was applied. */
-  #isChanged = false
+  /** True if the blueprint has changed since it was last applied. */
+  #hasBlueprintChanged = false
   readonly #directory = mkdtempSync(join(tmpdir(), 'aether-slice-'))
-  /** These three have the slices by their artifactIds. */
-  readonly #waiting = new Map<string, StoreBuild>()
-  readonly #broken = new Set<string>()
-  readonly #watched = new Map<string, Promise<{ dispose(): Promise<void> }>>()
-  readonly #ending = new AbortController()
+  /** Finished builds that have not been uploaded yet, by artifactId. */
+  readonly #pendingBuilds = new Map<string, StoreBuild>()
+  /** The artifactIds of the slices whose first build is pending or whose last build failed. */
+  readonly #unbuilt = new Set<string>()
+  readonly #watchers = new Map<string, Promise<{ dispose(): Promise<void> }>>()
+  readonly #abort = new AbortController()
   #wake = () => {}
-  /** The last one that was applied. */
+  /** The most recently applied revision. */
   #revision = 0
-  #isFollowed = false
+  #isFollowingLog = false
   #isRunning = false
 
   constructor(node: DevNode, blueprint: DevBlueprint) {
     this.#node = node
-    // What it reports itself says enough.
+    // `json` suppresses progress output, because this class reports progress itself.
     this.#session = { ...node.session, repository: 'snapshots', json: true }
     this.#blueprint = blueprint
   }
 
-  /** Rejects, or never ends. */
+  /** Applies builds as they finish. Never resolves, but may reject. */
   async run(): Promise<never> {
     const { file, projects } = this.#blueprint
     const names = projects.map(({ artifactId }) => artifactId).join(', ')
-    this.#say(`building ${names}${file === undefined ? '' : `, for ${relative('', file)}`}`)
+    this.#print(`building ${names}${file === undefined ? '' : `, for ${relative('', file)}`}`)
     await this.#watchProjects()
     for (;;) {
-      const isComplete = this.#broken.size === 0 && (this.#waiting.size > 0 || this.#isChanged)
-      if (isComplete) await this.#update()
-      else
+      const hasChanges = this.#pendingBuilds.size > 0 || this.#hasBlueprintChanged
+      if (hasChanges && this.#unbuilt.size === 0) {
+        await this.#update()
+      } else {
         await new Promise<void>((resolve) => {
           this.#wake = resolve
         })
+      }
     }
   }
 
-  /** Applies a changed blueprint, as soon as all its slices are built. */
+  /** Accepts a changed blueprint, which is applied as soon as all its slices are built. */
   follow(read: Result<DevBlueprint, Failure>): void {
-    if (!read.ok) this.#show(read)
-    if (!read.ok || read.value.text === this.#blueprint.text) return
+    if (!read.ok) {
+      this.#printFailure(read)
+      return
+    }
+    if (read.value.text === this.#blueprint.text) return
     if (read.value.name !== this.#blueprint.name) {
       const { name } = this.#blueprint
-      this.#say(
+      this.#print(
         `the blueprint name has changed: restart this command to use the new name. ` +
           `Until then, the old blueprint ${name} keeps running unchanged`,
       )
       return
     }
     this.#blueprint = read.value
-    this.#isChanged = true
-    this.#watchProjects().catch(({ message }: Error) => this.#say(message))
+    this.#hasBlueprintChanged = true
+    this.#watchProjects().catch(({ message }: Error) => this.#print(message))
     this.#wake()
   }
 
-  /** Begins to build the slices that the blueprint has gained, and forgets those that it has lost. */
+  /**
+   * Starts watching the slices that were added to the blueprint, and stops watching removed slices.
+   */
   async #watchProjects(): Promise<void> {
     const { projects } = this.#blueprint
-    for (const name of this.#watched.keys()) {
-      if (!projects.some(({ artifactId }) => artifactId === name)) this.#forget(name)
+    for (const name of this.#watchers.keys()) {
+      if (!projects.some(({ artifactId }) => artifactId === name)) this.#unwatch(name)
     }
-    for (const project of projects.filter((it) => !this.#watched.has(it.artifactId))) {
-      this.#broken.add(project.artifactId)
-      this.#watched.set(project.artifactId, this.#watch(project))
+    for (const project of projects.filter((it) => !this.#watchers.has(it.artifactId))) {
+      this.#unbuilt.add(project.artifactId)
+      this.#watchers.set(project.artifactId, this.#watch(project))
     }
-    await Promise.all(this.#watched.values())
+    await Promise.all(this.#watchers.values())
   }
 
-  #forget(name: string): void {
-    // Ctrl-C may have ended the compiler already, which then gives no answer.
-    this.#watched
+  #unwatch(name: string): void {
+    // Not awaited: Ctrl-C may already have killed the compiler, which then never responds.
+    this.#watchers
       .get(name)
-      ?.then((watched) => watched.dispose())
+      ?.then((watcher) => watcher.dispose())
       .catch(() => {})
-    for (const slices of [this.#watched, this.#broken, this.#waiting]) slices.delete(name)
+    for (const slices of [this.#watchers, this.#unbuilt, this.#pendingBuilds]) slices.delete(name)
   }
 
   async end(): Promise<void> {
-    this.#ending.abort()
+    this.#abort.abort()
     const { own } = this.#node
     if (own === undefined) await remove(this.#blueprint.name, false, this.#session)
     else await own.stop()
-    for (const name of this.#watched.keys()) this.#forget(name)
+    for (const name of this.#watchers.keys()) this.#unwatch(name)
     rmSync(this.#directory, { recursive: true })
   }
 
@@ -184,52 +196,52 @@ class Development {
     if (isModule(project)) {
       return watchSlice(project, (build) => {
         const isBroken = build.errors.length > 0
-        if (isBroken) void this.#showErrors(project, build)
-        this.#take(project, isBroken ? undefined : () => this.#store(project, build))
+        if (isBroken) void this.#printBuildErrors(project, build)
+        this.#recordBuild(project, isBroken ? undefined : () => this.#store(project, build))
       })
     }
     const built = (build: Result<StoreBuild, Failure>) => {
-      if (!build.ok) this.#show(build)
-      this.#take(project, build.ok ? build.value : undefined)
+      if (!build.ok) this.#printFailure(build)
+      this.#recordBuild(project, build.ok ? build.value : undefined)
     }
     return new JavaWatch({ project, session: this.#session, directory: this.#directory, built })
   }
 
-  /** `store` is undefined when the build has failed. */
-  #take({ artifactId }: SourceProject, store: StoreBuild | undefined): void {
-    if (!this.#watched.has(artifactId)) return
+  /** Records a build result. `store` is undefined if the build failed. */
+  #recordBuild({ artifactId }: SourceProject, store: StoreBuild | undefined): void {
+    if (!this.#watchers.has(artifactId)) return
     if (store === undefined) {
-      this.#broken.add(artifactId)
+      this.#unbuilt.add(artifactId)
       return
     }
-    this.#broken.delete(artifactId)
-    this.#waiting.set(artifactId, store)
+    this.#unbuilt.delete(artifactId)
+    this.#pendingBuilds.set(artifactId, store)
     this.#wake()
   }
 
-  /** The slices run in spite of such errors. */
-  async #check(changed: readonly SliceProject[]): Promise<void> {
+  /** Prints type errors. They do not prevent the slices from running. */
+  async #checkTypes(changed: readonly SliceProject[]): Promise<void> {
     const checked = await checkTypes(changed, this.#session.environment)
-    if (!checked.ok) this.#show(checked)
+    if (!checked.ok) this.#printFailure(checked)
   }
 
-  async #showErrors({ folder, artifactId }: SliceProject, { errors }: Build): Promise<void> {
+  async #printBuildErrors({ folder, artifactId }: SliceProject, { errors }: Build): Promise<void> {
     const color = isColoured(this.#session.environment)
     const lines = await describeMessages('error', errors, { folder, color })
-    this.#say([`${artifactId} cannot be built:`, ...lines].join('\n'))
+    this.#print([`${artifactId} cannot be built:`, ...lines].join('\n'))
   }
 
-  /** Stores what has changed, and runs it. */
+  /** Uploads the changed slices and applies the blueprint. */
   async #update(): Promise<void> {
     const startMs = performance.now()
     const { text, projects, file = 'the blueprint' } = this.#blueprint
-    const changed = new Map(this.#waiting)
-    this.#waiting.clear()
-    this.#isChanged = false
+    const changed = new Map(this.#pendingBuilds)
+    this.#pendingBuilds.clear()
+    this.#hasBlueprintChanged = false
     for (const store of changed.values()) {
       const stored = await store()
       if (!stored.ok) {
-        this.#show(stored)
+        this.#printFailure(stored)
         return
       }
     }
@@ -239,32 +251,35 @@ class Development {
       this.#session,
     )
     if (!applied.ok) {
-      this.#show(applied)
+      this.#printFailure(applied)
       return
     }
     const { revision } = applied.value.data as { readonly revision: number }
     this.#revision = revision
     const names = [...changed.keys()].join(', ') || basename(file)
     void this.#report(revision, names, startMs)
-    void this.#check(projects.filter(isModule).filter((it) => changed.has(it.artifactId)))
+    void this.#checkTypes(projects.filter(isModule).filter((it) => changed.has(it.artifactId)))
   }
 
-  /** Says how a change has ended, unless there is a later one. */
+  /**
+   * Waits for a revision to become healthy and prints the result, unless a newer revision was
+   * applied.
+   */
   async #report(revision: number, names: string, startMs: number): Promise<void> {
     const { name, projects } = this.#blueprint
-    if (!this.#isFollowed) void followLog(name, projects, this.#session, this.#ending.signal)
-    this.#isFollowed = true
-    const isLatest = () => this.#revision === revision && !this.#ending.signal.aborted
+    if (!this.#isFollowingLog) void followLog(name, projects, this.#session, this.#abort.signal)
+    this.#isFollowingLog = true
+    const isLatest = () => this.#revision === revision && !this.#abort.signal.aborted
     const status = await untilHealthy(name, revision, this.#session, isLatest)
     if (!isLatest()) return
     if (!status.ok) {
-      // The lines of its log have been shown.
-      this.#show({ error: { ...status.error, lines: [], next: 'Waiting for changes.' } })
+      // Omit the log lines, which `followLog` has already printed.
+      this.#printFailure({ error: { ...status.error, lines: [], next: 'Waiting for changes.' } })
       return
     }
     const seconds = ((performance.now() - startMs) / 1_000).toFixed(1)
-    this.#say(`${names} ${this.#isRunning ? 'replaced' : 'running'} after ${seconds} s`)
-    if (!this.#isRunning) this.#welcome(status.value)
+    this.#print(`${names} ${this.#isRunning ? 'replaced' : 'running'} after ${seconds} s`)
+    if (!this.#isRunning) this.#printInstructions(status.value)
     this.#isRunning = true
   }
 
@@ -287,24 +302,25 @@ class Development {
     return deploy(path, coordinates, this.#session)
   }
 
-  #welcome({ urls }: { readonly urls: readonly string[] }): void {
+  #printInstructions({ urls }: { readonly urls: readonly string[] }): void {
     const { url } = this.#session.server
     const [slice] = this.#blueprint.projects
     const quotedServer = url === DEFAULT_SERVER ? '' : ` --server ${shellWord(url)}`
-    const call = `${ownCommand()} call ${slice ? shellWord(slice.artifactId) : '<slice>'} <method> '<json>'${quotedServer}`
+    const quotedSlice = slice ? shellWord(slice.artifactId) : '<slice>'
+    const call = `${ownCommand()} call ${quotedSlice} <method> '<json>'${quotedServer}`
     const debuggers = this.#blueprint.debugPorts.map(
       ({ slice, port }) => `attach a debugger to ${slice} at 127.0.0.1:${port}`,
     )
     const lines = [...usefulUrls(urls, this.#blueprint), call, ...debuggers, 'Press Ctrl-C to stop']
-    this.#say(lines.map((line) => `  ${line}`).join('\n'))
+    this.#print(lines.map((line) => `  ${line}`).join('\n'))
   }
 
-  #show({ error }: { readonly error: Failure }): void {
+  #printFailure({ error }: { readonly error: Failure }): void {
     const { message, next, lines = [] } = error
-    this.#say([message, ...lines, ...(next === undefined ? [] : [`  ${next}`])].join('\n'))
+    this.#print([message, ...lines, ...(next === undefined ? [] : [`  ${next}`])].join('\n'))
   }
 
-  #say(text: string): void {
-    if (!this.#ending.signal.aborted) this.#session.environment.stderr.write(`${text}\n`)
+  #print(text: string): void {
+    if (!this.#abort.signal.aborted) this.#session.environment.stderr.write(`${text}\n`)
   }
 }

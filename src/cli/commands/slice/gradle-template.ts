@@ -9,7 +9,7 @@ export type GradleTemplate = {
   readonly serverUrl: string
 }
 
-/** The build of a new Gradle project, by the paths of its files. */
+/** Returns the build files of a new Gradle project, keyed by path. */
 export function gradleFiles(template: GradleTemplate): Readonly<Record<string, string>> {
   return {
     'settings.gradle.kts': `rootProject.name = "${template.name}"\n`,
@@ -19,8 +19,8 @@ export function gradleFiles(template: GradleTemplate): Readonly<Record<string, s
 }
 
 /**
- * The list is written by a task and is no lock file: that would need `--write-locks` after each
- * change, which writes it only when the jar has been packed.
+ * Returns `build.gradle.kts`. A task lists the class path instead of a lock file, because a lock
+ * file needs `--write-locks` after each change and is written only after the jar is packed.
  */
 function buildScript({ group, version, sliceClass, libraryVersion }: GradleTemplate): string {
   const { groupId, artifactId, javaLeast } = JAVA_LIBRARY

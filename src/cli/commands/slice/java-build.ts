@@ -9,7 +9,7 @@ import { plain } from '../../../client/plain.ts'
 import type { Session } from '../../session/session.ts'
 import type { JavaProject } from './java-project.ts'
 
-/** The files of a slice's jar, and of its runtime dependencies in their order. */
+/** Paths of a slice's jar and of its runtime dependencies, in class path order. */
 export type BuiltJar = { readonly jar: string; readonly classPath: readonly string[] }
 
 export type JavaBuildOptions = {
@@ -17,21 +17,21 @@ export type JavaBuildOptions = {
   readonly session: Session
   /** The directory for temporary files. */
   readonly directory: string
-  /** Ends a build that is under way. */
+  /** Aborts a build in progress. */
   readonly signal: AbortSignal
 }
 
-/** Has Maven or Gradle build the jar of a slice, without its tests. */
+/** Builds a slice's jar with Maven or Gradle, skipping its tests. */
 export class JavaBuild {
   readonly #options: JavaBuildOptions
-  /** The file into which the tool writes the class path. */
-  readonly #list: string
-  /** The POM for which Maven has written it. */
+  /** The file to which the build tool writes the class path. */
+  readonly #classPathFile: string
+  /** The POM text for which Maven last resolved the class path. */
   #resolvedPom = ''
 
   constructor(options: JavaBuildOptions) {
     this.#options = options
-    this.#list = join(options.directory, `${options.project.artifactId}.classpath`)
+    this.#classPathFile = join(options.directory, `${options.project.artifactId}.classpath`)
   }
 
   run(): Promise<Result<BuiltJar, Failure>> {
@@ -41,14 +41,20 @@ export class JavaBuild {
   async #maven(): Promise<Result<BuiltJar, Failure>> {
     const { project, session } = this.#options
     const pom = readFileSync(join(project.folder, 'pom.xml'), 'latin1')
-    const resolving = ['dependency:build-classpath', '-DincludeScope=runtime']
-    const more = pom === this.#resolvedPom ? [] : [...resolving, `-Dmdep.outputFile=${this.#list}`]
+    const isResolved = pom === this.#resolvedPom
+    const resolveArgs = isResolved
+      ? []
+      : [
+          'dependency:build-classpath',
+          '-DincludeScope=runtime',
+          `-Dmdep.outputFile=${this.#classPathFile}`,
+        ]
     const flags = ['-B', '-q', `-Daether.url=${session.server.url}`, '-Dmaven.test.skip=true']
-    const ran = await this.#execute('mvn', [...flags, 'package', ...more])
-    if (!ran.ok) return ran
+    const result = await this.#execute('mvn', [...flags, 'package', ...resolveArgs])
+    if (!result.ok) return result
     this.#resolvedPom = pom
-    const jar = await sliceJarIn(join(project.folder, 'target'))
-    if (jar !== undefined) return ok({ jar, classPath: this.#listed() })
+    const jar = await findSliceJar(join(project.folder, 'target'))
+    if (jar !== undefined) return ok({ jar, classPath: this.#readClassPath() })
     const { artifactId } = project
     return err(refused(`Maven produced no jar with a Slice-Class for ${artifactId} in target`))
   }
@@ -57,18 +63,21 @@ export class JavaBuild {
     const { directory, project, session } = this.#options
     const script = join(directory, `${project.artifactId}.init.gradle`)
     writeFileSync(script, INIT_SCRIPT)
-    const properties = [`-PaetherUrl=${session.server.url}`, `-PaetherDevList=${this.#list}`]
-    const ran = await this.#execute('gradle', ['-q', '-I', script, ...properties, 'aetherDev'])
-    if (!ran.ok) return ran
-    const [jar = '', ...classPath] = this.#listed()
+    const properties = [
+      `-PaetherUrl=${session.server.url}`,
+      `-PaetherDevList=${this.#classPathFile}`,
+    ]
+    const result = await this.#execute('gradle', ['-q', '-I', script, ...properties, 'aetherDev'])
+    if (!result.ok) return result
+    const [jar = '', ...classPath] = this.#readClassPath()
     return ok({ jar, classPath })
   }
 
-  #listed(): readonly string[] {
-    return readFileSync(this.#list, 'utf8').trim().split(delimiter).filter(Boolean)
+  #readClassPath(): readonly string[] {
+    return readFileSync(this.#classPathFile, 'utf8').trim().split(delimiter).filter(Boolean)
   }
 
-  /** Prefers the wrapper of the project, or of the build that it is a module of. */
+  /** Runs the build tool. Prefers a wrapper script in the project folder or its parent. */
   #execute(command: string, args: readonly string[]): Promise<Result<void, Failure>> {
     const { project, session, signal } = this.#options
     const { folder, artifactId, tool } = project
@@ -76,23 +85,18 @@ export class JavaBuild {
     const wrapper = ['.', '..'].map((it) => join(folder, it, `${command}w`)).find(existsSync)
     const options = {
       cwd: folder,
-      // A JVM that lives for seconds is faster without the optimising compiler.
+      // A short-lived JVM is faster without the optimising compiler.
       env: { ...env, MAVEN_OPTS: `-XX:TieredStopAtLevel=1 ${env['MAVEN_OPTS'] ?? ''}` },
       signal,
     }
     return new Promise((resolve) => {
       execFile(wrapper ?? command, args, options, (error, stdout, stderr) => {
-        if (error === null) resolve(ok(undefined))
-        else if (error.code === 'ENOENT') {
+        if (error === null) {
+          resolve(ok(undefined))
+        } else if (error.code === 'ENOENT') {
+          const message = `${command} is not on the PATH, but is required to build ${artifactId}`
           const next = `Install ${tool} and JDK ${JAVA_LIBRARY.javaLeast} or newer, or add the ${tool} wrapper to the project.`
-          resolve(
-            err(
-              refused(
-                `${command} is not on the PATH, but is required to build ${artifactId}`,
-                next,
-              ),
-            ),
-          )
+          resolve(err(refused(message, next)))
         } else {
           const lines = errorsIn(`${stdout}${stderr}`, folder)
           resolve(err({ ...refused(`${artifactId} cannot be built:`), lines }))
@@ -102,7 +106,10 @@ export class JavaBuild {
   }
 }
 
-/** Adds a task that builds the jar, and lists it with its class path. Modules below add nothing. */
+/**
+ * Gradle init script. Adds a task that builds the jar and writes its path and class path to a file.
+ * The task is not added to subprojects.
+ */
 const INIT_SCRIPT = `allprojects { project ->
   if (project.projectDir != project.gradle.startParameter.currentDir) return
   project.plugins.withId('java') {
@@ -116,8 +123,8 @@ const INIT_SCRIPT = `allprojects { project ->
 }
 `
 
-/** The newest one, since those of earlier versions stay there. */
-async function sliceJarIn(target: string): Promise<string | undefined> {
+/** Returns the newest jar that has a `Slice-Class`. Jars of earlier versions remain in `target`. */
+async function findSliceJar(target: string): Promise<string | undefined> {
   const jars = globSync('*.jar', { cwd: target }).map((name) => join(target, name))
   for (const jar of jars.sort((a, b) => statSync(b).mtimeMs - statSync(a).mtimeMs)) {
     const manifest = await readFromJar(jar, /^META-INF\/MANIFEST\.MF$/)
@@ -126,7 +133,7 @@ async function sliceJarIn(target: string): Promise<string | undefined> {
   return undefined
 }
 
-/** Where Maven and Gradle begin to repeat their errors, or to give advice about their flags. */
+/** Matches the point where Maven or Gradle starts to repeat errors or to suggest flags. */
 const END_OF_ERRORS =
   /\[ERROR\] +(?:-> \[Help 1\]|Failed .*Compilation failure)|^\* Try:|(?<=^\d+ errors?\s+)FAILURE:/m
 

@@ -8,14 +8,18 @@ import { type Project, SLICE_NAME } from './project.ts'
 
 export type JavaProject = Project & { readonly tool: 'Maven' | 'Gradle' }
 
-/** The projects whose build gives their jar a `Slice-Class`: the folder, or those right below. */
+/**
+ * Finds the projects whose build sets a `Slice-Class`: the direct subfolders, or the folder itself
+ * if no subfolder matches.
+ */
 export function findJavaSlices(folder: string): Result<readonly JavaProject[], Failure> {
   if (!existsSync(folder)) return ok([])
   try {
-    const below = readdirSync(folder).filter((name) => !name.startsWith('.'))
-    const found = below.map((name) => join(folder, name)).filter(hasJavaSlice)
+    const entryNames = readdirSync(folder).filter((name) => !name.startsWith('.'))
+    const found = entryNames.map((name) => join(folder, name)).filter(hasJavaSlice)
+    const paths = found.length === 0 && hasJavaSlice(folder) ? [folder] : found.sort()
     const projects: JavaProject[] = []
-    for (const path of found.length === 0 && hasJavaSlice(folder) ? [folder] : found.sort()) {
+    for (const path of paths) {
       const project = projectIn(path)
       if (!project.ok) return project
       projects.push(project.value)
@@ -27,17 +31,17 @@ export function findJavaSlices(folder: string): Result<readonly JavaProject[], F
 }
 
 function hasJavaSlice(folder: string): boolean {
-  return isMavenSlice(folder) || textIn(folder, GRADLE_BUILDS).includes('Slice-Class')
+  return isMavenSlice(folder) || readTexts(folder, GRADLE_BUILDS).includes('Slice-Class')
 }
 
 function isMavenSlice(folder: string): boolean {
-  return textIn(folder, ['pom.xml']).includes('<Slice-Class>')
+  return readTexts(folder, ['pom.xml']).includes('<Slice-Class>')
 }
 
 const GRADLE_BUILDS = ['build.gradle.kts', 'build.gradle']
 
-/** Those of the files that exist, one after the other. */
-function textIn(folder: string, names: readonly string[]): string {
+/** Returns the concatenated text of the named files, skipping missing files. */
+function readTexts(folder: string, names: readonly string[]): string {
   const files = names.map((name) => join(folder, name)).filter(existsSync)
   return files.map((file) => decodeUserText(readFileSync(file))).join('\n')
 }
@@ -45,11 +49,14 @@ function textIn(folder: string, names: readonly string[]): string {
 function projectIn(folder: string): Result<JavaProject, Failure> {
   const project = isMavenSlice(folder) ? mavenProjectIn(folder) : ok(gradleProjectIn(folder))
   if (!project.ok || SLICE_NAME.test(project.value.artifactId)) return project
-  const shown = relative('', folder) || 'the project'
+  const displayPath = relative('', folder) || 'the project'
   const rule = 'Use at most 40 lowercase letters, digits and -.'
   const { artifactId } = project.value
   return err(
-    refused(`${shown} has the artifactId "${artifactId}", which is not a valid slice name`, rule),
+    refused(
+      `${displayPath} has the artifactId "${artifactId}", which is not a valid slice name`,
+      rule,
+    ),
   )
 }
 
@@ -61,13 +68,16 @@ function mavenProjectIn(folder: string): Result<JavaProject, Failure> {
   return ok({ folder, groupId, artifactId, tool: 'Maven' })
 }
 
-/** Reads the usual assignments, since Gradle takes seconds to start. A module inherits its group. */
+/**
+ * Reads the name and group from the usual assignments in the build files, because Gradle takes
+ * seconds to start. A subproject inherits the group from its parent folder.
+ */
 function gradleProjectIn(folder: string): JavaProject {
-  const settings = textIn(folder, ['settings.gradle.kts', 'settings.gradle'])
+  const settings = readTexts(folder, ['settings.gradle.kts', 'settings.gradle'])
   const [, artifactId = basename(folder)] =
     /rootProject\.name\s*=\s*["'](.+?)["']/.exec(settings) ?? []
   const builds = [folder, dirname(folder)].map((it) =>
-    textIn(it, [...GRADLE_BUILDS, 'gradle.properties']),
+    readTexts(it, [...GRADLE_BUILDS, 'gradle.properties']),
   )
   const [, groupId = ''] =
     /^\s*group\s*[= ]\s*["']?([\w.-]+)["']?\s*$/m.exec(builds.join('\n')) ?? []

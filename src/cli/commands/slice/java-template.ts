@@ -30,22 +30,24 @@ export const GRADLE: BuildTool = {
   ignored: 'build/\n.gradle/\n.kotlin/\n',
 }
 
-/** The files of a new project, by their paths. Its sample takes orders. */
+/** Returns the files of a new Java project, keyed by path. The sample slice stores orders. */
 export function javaProjectFiles(template: JavaTemplate): Readonly<Record<string, string>> {
   const { name, version, serverUrl, isGradle } = template
-  const words = name.replace(/^(?=\d)/, 'run-').replace(/(?:^|-+)(.)/g, (_, it) => it.toUpperCase())
-  // With its suffix it is no keyword, and no name that the sample uses.
-  const type = `${words}Slice`
+  const pascalCaseName = name
+    .replace(/^(?=\d)/, 'run-')
+    .replace(/(?:^|-+)(.)/g, (_, it) => it.toUpperCase())
+  // The suffix avoids clashes with Java keywords and with the sample's other type names.
+  const className = `${pascalCaseName}Slice`
   const build = isGradle
     ? gradleFiles({
         group: GROUP,
         name,
         version: VERSION,
-        sliceClass: `${GROUP}.${type}`,
+        sliceClass: `${GROUP}.${className}`,
         libraryVersion: version,
         serverUrl,
       })
-    : { 'pom.xml': pom(template, type) }
+    : { 'pom.xml': pom(template, className) }
   const tool = isGradle ? GRADLE : MAVEN
   return {
     ...build,
@@ -53,12 +55,12 @@ export function javaProjectFiles(template: JavaTemplate): Readonly<Record<string
     '.gitignore': `${tool.ignored}.aether/\n`,
     'README.md': readme(name, tool),
     'src/main/java/org/example/Orders.java': ORDERS,
-    [`src/main/java/org/example/${type}.java`]: slice(name, type),
-    [`src/test/java/org/example/${type}Test.java`]: sliceTest(name, type),
+    [`src/main/java/org/example/${className}.java`]: slice(name, className),
+    [`src/test/java/org/example/${className}Test.java`]: sliceTest(name, className),
   }
 }
 
-function pom({ name, version, serverUrl }: JavaTemplate, type: string): string {
+function pom({ name, version, serverUrl }: JavaTemplate, className: string): string {
   const url = serverUrl.replaceAll('&', '&amp;')
   return `<?xml version="1.0" encoding="UTF-8"?>
 <project xmlns="http://maven.apache.org/POM/4.0.0">
@@ -96,7 +98,7 @@ function pom({ name, version, serverUrl }: JavaTemplate, type: string): string {
         <configuration>
           <archive>
             <manifestEntries>
-              <Slice-Class>${GROUP}.${type}</Slice-Class>
+              <Slice-Class>${GROUP}.${className}</Slice-Class>
             </manifestEntries>
           </archive>
         </configuration>
@@ -165,7 +167,7 @@ public interface Orders {
 }
 `
 
-function slice(name: string, type: string): string {
+function slice(name: string, className: string): string {
   return `package ${GROUP};
 
 import dev.aether.slice.DurableMap;
@@ -175,7 +177,7 @@ import dev.aether.slice.SliceContext;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
-public class ${type} implements Slice, Orders {
+public class ${className} implements Slice, Orders {
   private DurableMap<Order> orders;
 
   @Override
@@ -195,7 +197,7 @@ public class ${type} implements Slice, Orders {
 `
 }
 
-function sliceTest(name: string, type: string): string {
+function sliceTest(name: string, className: string): string {
   return `package ${GROUP};
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -208,12 +210,12 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-class ${type}Test {
+class ${className}Test {
   private final TestPlatform platform = new TestPlatform();
 
   @BeforeEach
   void start() {
-    platform.start("${name}", new ${type}());
+    platform.start("${name}", new ${className}());
   }
 
   @AfterEach

@@ -1,7 +1,7 @@
 import { readFromJar } from '../../../build-tools/jar.ts'
 import { MANIFEST_PATH, parseManifest, type SliceManifest } from '../../../slice/index.ts'
 
-/** The manifest of a JavaScript module; undefined for any other file. */
+/** Reads the slice manifest from a JavaScript slice's jar. Returns undefined for any other file. */
 export async function readSliceManifest(path: string): Promise<SliceManifest | undefined> {
   const text = await readFromJar(path, new RegExp(`^${MANIFEST_PATH}$`))
   const manifest = text && parseManifest(text.toString())

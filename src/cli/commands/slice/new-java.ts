@@ -9,7 +9,7 @@ import type { Outcome, Session } from '../../session/session.ts'
 import { GRADLE, javaProjectFiles, MAVEN } from './java-template.ts'
 import { newProject } from './new.ts'
 
-/** `aether slice new place-order --java`: a project that deploys to the session's server. */
+/** Runs `aether slice new --java`: creates a project that deploys to the session's server. */
 export function newJavaSlice(
   path: string,
   isGradle: boolean,
@@ -30,7 +30,7 @@ export function newJavaSlice(
 
 /**
  * Copies the library to Maven's local repository, so that the first build needs no running node.
- * Gives what the user should know about it.
+ * Returns a note for the user.
  */
 async function installLibrary(env: Variables): Promise<string> {
   const { version, read } = BUNDLED_JAVA_LIBRARY
@@ -51,19 +51,19 @@ async function installLibrary(env: Variables): Promise<string> {
   }
 }
 
-/** Far more than anybody writes by hand. */
+/** Size limit for `settings.xml`, far larger than any handwritten file. */
 const SETTINGS_BYTES_MAX = 1_024 * 1_024
 
 async function localRepository(env: Variables): Promise<string> {
   const options = `${env['MAVEN_ARGS'] ?? ''} ${env['MAVEN_OPTS'] ?? ''}`
-  const [, given] = /-Dmaven\.repo\.local=(\S+)/.exec(options) ?? []
-  if (given !== undefined) return resolve(given)
+  const [, fromOptions] = /-Dmaven\.repo\.local=(\S+)/.exec(options) ?? []
+  if (fromOptions !== undefined) return resolve(fromOptions)
   const home = homeOf(env)
   const bytes = await readFile(join(home, '.m2/settings.xml')).catch(() => new Uint8Array())
   const children = ['localRepository']
   const settings = parseXml(bytes, { root: 'settings', bytesMax: SETTINGS_BYTES_MAX, children })
-  const named = settings.ok ? textOf(settings.value, 'localRepository') : undefined
-  const path = named
+  const configured = settings.ok ? textOf(settings.value, 'localRepository') : undefined
+  const path = configured
     ?.replace(/\$\{user\.home\}/g, () => home)
     .replace(/\$\{env\.(\w+)\}/g, (_, name) => env[name] ?? '')
   return path || join(home, '.m2/repository')

@@ -10,11 +10,11 @@ import { SLICE_NAME } from './project.ts'
 import { projectFiles } from './template.ts'
 
 /**
- * `aether slice new place-order`: a project with a slice and its test, in a new or empty folder.
+ * Runs `aether slice new`: creates a project with a slice and its test in a new or empty folder.
  */
 export function newSlice(path: string, { cwd }: CliEnvironment): Outcome {
   return newProject(path, cwd, async (name, folder) => ({
-    files: projectFiles(name, await placeProgram(folder)),
+    files: projectFiles(name, await vendorAether(folder)),
     testCommand: 'npm install && npm test',
   }))
 }
@@ -26,7 +26,7 @@ export type NewProject = {
   readonly note?: string
 }
 
-/** Checks the name and the folder, then writes the project that `prepare` gives. */
+/** Validates the name and the folder, then writes the project that `prepare` returns. */
 export async function newProject(
   path: string,
   cwd: string,
@@ -51,7 +51,7 @@ export async function newProject(
       writeFileSync(join(folder, file), text, { flag: 'wx' })
     }
   } catch (error) {
-    // So that the next try finds an empty folder.
+    // Clean up, so that a retry finds an empty folder.
     rmSync(join(folder, VENDOR), { recursive: true, force: true })
     return err(fileFailure(path, error))
   }
@@ -66,36 +66,36 @@ export async function newProject(
 }
 
 /**
- * `aether slice update`: has a project depend on the program that runs this, instead of the one
- * that made it.
+ * Runs `aether slice update`: replaces a project's vendored Aether package with the running
+ * version.
  */
 export async function updateSlice(path: string, { cwd }: CliEnvironment): Outcome {
   const folder = resolve(cwd, path)
   const file = join(folder, 'package.json')
   try {
     const before = readFileSync(file, 'utf8')
-    const [former] = PROGRAM.exec(before) ?? []
-    if (former === undefined) {
+    const [previous] = VENDORED_PACKAGE.exec(before) ?? []
+    if (previous === undefined) {
       return err(refused(`${join(path, 'package.json')} has no "aether": "file:vendor/aether-…"`))
     }
-    const program = await placeProgram(folder)
-    if (program === former) return ok({ data: { program }, text: `${program} is up to date.` })
-    writeFileSync(file, before.replace(PROGRAM, program))
-    rmSync(join(folder, former), { force: true })
-    return ok({ data: { program }, text: `${program} replaces ${former}. Next: npm install` })
+    const program = await vendorAether(folder)
+    if (program === previous) return ok({ data: { program }, text: `${program} is up to date.` })
+    writeFileSync(file, before.replace(VENDORED_PACKAGE, program))
+    rmSync(join(folder, previous), { force: true })
+    return ok({ data: { program }, text: `${program} replaces ${previous}. Next: npm install` })
   } catch (error) {
     return err(fileFailure(path, error))
   }
 }
 
 const VENDOR = 'vendor'
-const PROGRAM = /vendor\/aether-[^"]+\.tgz/
+const VENDORED_PACKAGE = /vendor\/aether-[^"]+\.tgz/
 
 /**
- * Gives the path of the package in the project. The name distinguishes two builds of one version,
- * which npm does not.
+ * Packs Aether into the project's `vendor` folder and returns the relative path. The file name
+ * includes a digest, because npm does not distinguish two builds of the same version.
  */
-async function placeProgram(folder: string): Promise<string> {
+async function vendorAether(folder: string): Promise<string> {
   const vendor = join(folder, VENDOR)
   mkdirSync(vendor, { recursive: true })
   const packed = join(vendor, await packProgram(vendor))

@@ -1,6 +1,9 @@
 import { shellWord } from '../../../base/shell-word.ts'
 
-/** The files of a new project, by their paths. `program` is the package of this program in it. */
+/**
+ * Returns the files of a new project, keyed by path. `program` is the path of the vendored Aether
+ * package.
+ */
 export function projectFiles(name: string, program: string): Readonly<Record<string, string>> {
   const method = name
     .replace(/^(?=\d)/, 'run-')
@@ -20,7 +23,7 @@ export function projectFiles(name: string, program: string): Readonly<Record<str
     aether: { group: 'org.example' },
     dependencies: { aether: `file:${program}`, zod: '^4.0.0' },
     devDependencies: { '@types/node': '^26.0.0', typescript: '^7.0.0' },
-    // They bring what these would build or fetch.
+    // These packages ship prebuilt binaries, so their install scripts are not needed.
     allowScripts: { 'classic-level': false, esbuild: false, 'msgpackr-extract': false },
   }
   return {
@@ -33,7 +36,7 @@ export function projectFiles(name: string, program: string): Readonly<Record<str
   }
 }
 
-/** What Node can run: it only removes the types. */
+/** Allows only the syntax that Node can run by stripping types. */
 const TSCONFIG = `{
   "compilerOptions": {
     "target": "es2024",

@@ -2,28 +2,28 @@ import { type BuildContext, context, type Message, type OutputFile } from 'esbui
 import { bundleOptions } from './bundle.ts'
 import type { SliceProject } from './project.ts'
 
-/** A module as it was built last: its files, or why there are none. */
+/** The result of bundling a slice: output files or errors. */
 export type Build = { readonly files: readonly OutputFile[]; readonly errors: readonly Message[] }
 
 /**
- * Bundles a slice now and after each change of a file that it consists of; `built` gets the
- * results.
+ * Bundles a slice immediately, and again whenever one of its source files changes. Passes each
+ * result to `onBuild`.
  */
 export async function watchSlice(
   project: SliceProject,
-  built: (build: Build) => void,
+  onBuild: (build: Build) => void,
 ): Promise<BuildContext> {
   const options = bundleOptions(project)
-  const told = {
-    name: 'told',
+  const reporter = {
+    name: 'report-build',
     setup({ onEnd }: { onEnd(done: (result: BuildEnd) => void): void }) {
-      onEnd(({ outputFiles = [], errors }) => built({ files: outputFiles, errors }))
+      onEnd(({ outputFiles = [], errors }) => onBuild({ files: outputFiles, errors }))
     },
   }
-  const plugins = [...(options.plugins ?? []), told]
-  const watched = await context({ ...options, sourcemap: 'linked', plugins })
-  await watched.watch()
-  return watched
+  const plugins = [...(options.plugins ?? []), reporter]
+  const buildContext = await context({ ...options, sourcemap: 'linked', plugins })
+  await buildContext.watch()
+  return buildContext
 }
 
 type BuildEnd = {

@@ -1,4 +1,7 @@
-/** Makes a build deploy to a stage, without a change to its project. It resolves as it always does. */
+/**
+ * Redirects a build's deploys to a stage, without changing the project or its dependency
+ * resolution.
+ */
 import { randomBytes } from 'node:crypto'
 import { join } from 'node:path'
 import {
@@ -21,13 +24,16 @@ import { stagedMavenBuild } from './maven-build.ts'
 
 export type RunTarget = StageTarget & {
   readonly id: string
-  /** False for a server before 0.6.0, which would reject a token with a marker. */
+  /** False for servers before 0.6.0, which reject a token that has a stage marker. */
   readonly readsMarkers: boolean
 }
 
 const AES_KEY_BYTES = 16
 
-/** `directory` is for the files that this takes, which contain the token. */
+/**
+ * Returns the build command, adapted to deploy to the stage. Writes temporary files, which contain
+ * the token, to `directory`.
+ */
 export async function deployingTo(
   target: RunTarget,
   words: readonly string[],
@@ -42,21 +48,26 @@ export async function deployingTo(
     await writeSecret(file, script)
     return ok({ words: [program, '--init-script', file, ...args], env })
   }
-  const forMaven = await stagedMavenBuild(target, { words, env }, session, directory)
-  if (!forMaven.ok || isMavenProgram(program)) return forMaven
-  // A script may start either tool. A daemon of Gradle must not outlive its home.
+  const mavenBuild = await stagedMavenBuild(target, { words, env }, session, directory)
+  if (!mavenBuild.ok || isMavenProgram(program)) return mavenBuild
+  // A script may start Maven or Gradle. A Gradle daemon must not outlive its temporary home.
   const home = await gradleHomeIn(directory, env, script, (name) => name !== 'daemon')
-  // Gradle refuses to keep the key of its configuration cache behind a link, as `caches` is there.
+  // Gradle does not store its configuration cache key behind a symbolic link, and `caches` is a
+  // link in the temporary home.
   const key = env['GRADLE_ENCRYPTION_KEY'] || randomBytes(AES_KEY_BYTES).toString('base64')
   return ok({
     words,
-    env: { ...forMaven.value.env, GRADLE_USER_HOME: home, GRADLE_ENCRYPTION_KEY: key },
+    env: { ...mavenBuild.value.env, GRADLE_USER_HOME: home, GRADLE_ENCRYPTION_KEY: key },
   })
 }
 
-/** Marks `AETHER_TOKEN` if it is this server's token. A build without that variable gets none. */
-function variablesFor({ id, url, token, readsMarkers }: RunTarget, usual: Variables): Variables {
-  const env = { ...usual, AETHER_STAGE_URL: url }
-  const isMarked = readsMarkers && token !== undefined && usual['AETHER_TOKEN']?.trim() === token
-  return isMarked ? { ...env, AETHER_TOKEN: withStageMarker(token, id) } : env
+/**
+ * Returns the build's environment. Adds the stage marker to `AETHER_TOKEN` if it holds this
+ * server's token. If the variable is unset, it stays unset.
+ */
+function variablesFor({ id, url, token, readsMarkers }: RunTarget, baseEnv: Variables): Variables {
+  const env = { ...baseEnv, AETHER_STAGE_URL: url }
+  const hasServerToken = token !== undefined && baseEnv['AETHER_TOKEN']?.trim() === token
+  if (!readsMarkers || !hasServerToken) return env
+  return { ...env, AETHER_TOKEN: withStageMarker(token, id) }
 }

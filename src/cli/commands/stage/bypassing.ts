@@ -1,4 +1,6 @@
-/** Finds modules that a build has deployed straight to the destination of its stage. */
+/**
+ * Finds modules that a build deployed directly to the destination repository, bypassing its stage.
+ */
 import { type BrowseEntry, browse, getPom } from '../../../api-types/catalog.ts'
 import { ARTIFACT_REPO } from '../../../api-types/repositories.ts'
 import type { ShownStage } from '../../../api-types/stages.ts'
@@ -8,8 +10,8 @@ import { callAdmin } from '../../session/call-admin.ts'
 import type { Session } from '../../session/session.ts'
 
 /**
- * The versions, as `g:a:v`, that have appeared since the stage was opened and whose parent is in
- * it. Their version alone would not tell them from those of another build that runs meanwhile.
+ * Returns the modules, as `g:a:v`, that were deployed after the stage was opened and whose parent
+ * POM is in the stage. The parent is checked because a concurrent build may use the same version.
  */
 export async function findBypassing(
   stage: ShownStage,
@@ -21,9 +23,9 @@ export async function findBypassing(
   const groups = [...staged].flatMap((name) => /^[^:]+(?=:)/.exec(name) ?? [])
   const paths = new Set(groups.map((group) => group.replaceAll('.', '/')))
   const found: string[] = []
-  // The loop also visits what it adds.
+  // Paths that are added to the set during the loop are visited too.
   for (const path of paths) {
-    const entries = await entriesOf(repository, path, session)
+    const entries = await listEntries(repository, path, session)
     if (!entries.ok) return entries
     for (const entry of entries.value.filter(({ updatedMs }) => updatedMs >= openedMs)) {
       const { kind, artifact = '', name: version } = entry
@@ -38,8 +40,8 @@ export async function findBypassing(
   return ok(found)
 }
 
-/** None if the directory does not exist, or the token may not read it. */
-async function entriesOf(
+/** Lists a directory. Returns no entries if it does not exist or the token may not read it. */
+async function listEntries(
   repository: string,
   path: string,
   session: Session,

@@ -66,7 +66,7 @@ function withOpenOptions(command: Command, destination: string): Command {
     .option(
       '--with <name>',
       'share the stage with a token, user:<name> or trust:<rule>, which can then deploy, publish and drop; repeatable',
-      (name: string, before: readonly string[] = []) => [...before, name],
+      (name: string, previous: readonly string[] = []) => [...previous, name],
     )
 }
 

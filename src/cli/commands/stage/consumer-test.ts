@@ -27,16 +27,16 @@ import type { Outcome, Session } from '../../session/session.ts'
 import { SERVER_ID } from './maven-build.ts'
 import { idIn, read } from './stage.ts'
 
-/** The stage, and the repository on top of which it is served. */
-type View = StageAccess & { readonly repository: string }
+/** A stage, and the repository that it overlays. */
+type StageView = StageAccess & { readonly repository: string }
 
-/** Every repository has this file. */
+/** A file that exists in every repository. */
 const PROBE_PATH = '.meta/prefixes.txt'
 
-const NOTHING_USED =
+const NOTHING_USED_WARNING =
   'Neither Maven nor Gradle downloaded a module of the stage. Check that the project depends on the staged version. If you use Maven older than 3.9, run mvn directly: those versions cannot use the stage when a script starts them.'
 
-/** `aether stage test 3fa9c1d07b52 -- mvn verify`: builds a consumer with temporary caches. */
+/** Runs `aether stage test`: builds a consumer project against the stage, with temporary caches. */
 export async function testStage(
   stage: string,
   words: readonly string[],
@@ -61,11 +61,11 @@ export async function testStage(
   return inPrivateDirectory('aether-stage-', async (directory) => {
     const view = { url, token: server.token, repository }
     const build = await consumerBuild(view, words, session, directory)
-    const ran = build.ok ? await runBuild(build.value, session) : build
-    if (!ran.ok) return ran
-    const exitCode = ran.value
+    const buildResult = build.ok ? await runBuild(build.value, session) : build
+    if (!buildResult.ok) return buildResult
+    const exitCode = buildResult.value
     const used = await usedModules(id, directory, session)
-    if (used?.length === 0) warn(session, NOTHING_USED)
+    if (used?.length === 0) warn(session, NOTHING_USED_WARNING)
     const result = exitCode === 0 ? 'succeeded' : `failed (exit code ${exitCode})`
     const lines = used?.length
       ? [
@@ -78,31 +78,31 @@ export async function testStage(
 }
 
 async function consumerBuild(
-  view: View,
+  view: StageView,
   words: readonly string[],
-  { environment: { env: usual, cwd } }: Session,
+  { environment: { env: baseEnv, cwd } }: Session,
   directory: string,
 ): Promise<Result<BuildCommand, Failure>> {
   const url = stageView(view.url, view.repository)
   const script = gradleStageTestScript(view, view.repository)
-  const home = await gradleHomeIn(directory, usual, script, isGradleSetting)
+  const home = await gradleHomeIn(directory, baseEnv, script, isGradleSetting)
   const localRepository = `-Dmaven.repo.local=${join(directory, 'repository')}`
   const mavenFlags = [localRepository, '-Dmaven.build.cache.enabled=false']
   const env = {
-    ...withMavenProperties(usual, mavenFlags),
+    ...withMavenProperties(baseEnv, mavenFlags),
     AETHER_STAGE_TEST_URL: url,
     GRADLE_USER_HOME: home,
-    // A daemon must not outlive its home.
-    GRADLE_OPTS: `${usual['GRADLE_OPTS'] ?? ''} -Dorg.gradle.daemon=false`,
+    // A Gradle daemon must not outlive its temporary home.
+    GRADLE_OPTS: `${baseEnv['GRADLE_OPTS'] ?? ''} -Dorg.gradle.daemon=false`,
   }
   if (isGradleProgram(words[0] ?? '')) {
-    const namesHome = /^(?:-g|--gradle-user-home|-Dgradle\.user\.home)/
-    if (!words.some((word) => namesHome.test(word))) return ok({ words, env })
+    const homeOption = /^(?:-g|--gradle-user-home|-Dgradle\.user\.home)/
+    if (!words.some((word) => homeOption.test(word))) return ok({ words, env })
     const message =
       'the Gradle user home cannot be set on the command line. The test uses a temporary one, so that staged files stay out of your cache'
     return err(badUsage(message, 'Set the environment variable GRADLE_USER_HOME instead.'))
   }
-  const command = await readMavenCommand({ words, env: usual }, cwd)
+  const command = await readMavenCommand({ words, env: baseEnv }, cwd)
   if (!command.ok) return command
   const build = command.value.isMaven
     ? { words: [...withoutProperty(words, 'maven.repo.local'), ...mavenFlags], env }
@@ -111,7 +111,10 @@ async function consumerBuild(
   return withChangedSettings(build, command.value, change, { directory, cwd })
 }
 
-/** Adds the last profile, which Maven uses first. A mirror of its exact id beats a mirror of `*`. */
+/**
+ * Adds the stage to Maven settings as the last profile, which Maven consults first. Also adds a
+ * mirror for its exact id, which takes precedence over a mirror of `*`.
+ */
 function withStageRepository(settings: string, url: string, token: string | undefined): string {
   const id = `<id>${SERVER_ID}</id>`
   const source = [id, `<url>${escapeXml(url)}</url>`]
@@ -127,15 +130,17 @@ function withStageRepository(settings: string, url: string, token: string | unde
   return withEntry(changed, 'activeProfiles', `<activeProfile>${SERVER_ID}</activeProfile>`)
 }
 
-/** Finds the staged modules in the temporary caches. Undefined if the caller may not list them. */
+/**
+ * Returns the staged modules found in the temporary caches, or undefined if they cannot be listed.
+ */
 async function usedModules(id: string, directory: string, session: Session) {
   const shown = await read(id, {}, session)
   if (!shown.ok || shown.value.state !== 'open') return undefined
   const isCached = (name: string) => {
     const [group = '', artifact = '', version = ''] = name.split(':')
-    const ofMaven = ['repository', ...group.split('.'), artifact, version, '_remote.repositories']
-    const ofGradle = ['gradle/caches/modules-2/files-2.1', group, artifact, version]
-    return [ofMaven, ofGradle].some((path) => existsSync(join(directory, ...path)))
+    const mavenPath = ['repository', ...group.split('.'), artifact, version, '_remote.repositories']
+    const gradlePath = ['gradle/caches/modules-2/files-2.1', group, artifact, version]
+    return [mavenPath, gradlePath].some((path) => existsSync(join(directory, ...path)))
   }
   return shown.value.artifacts.map(({ artifact }) => artifact).filter(isCached)
 }

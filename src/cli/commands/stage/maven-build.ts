@@ -1,4 +1,7 @@
-/** Marks the requests of a Maven build, and redirects its deploy plugin as `planMaven` decides. */
+/**
+ * Adds the stage marker to a Maven build's requests, and redirects its deploy plugin according to
+ * `planMaven`.
+ */
 import { existsSync, globSync, realpathSync } from 'node:fs'
 import { dirname, join, relative, resolve } from 'node:path'
 import type { StageTarget } from '../../../base/build-settings/gradle-stage-scripts.ts'
@@ -37,18 +40,21 @@ import { warn } from '../../output/warn.ts'
 import type { Session } from '../../session/session.ts'
 import { planMaven } from './maven-plan.ts'
 
-/** The id of the stage in Maven's settings. No other server gets the token. */
+/** The stage's server id in Maven's settings. The token is sent only to this server. */
 export const SERVER_ID = 'aether-stage'
 
 /**
- * Maven reads the first property up to 3.9, and the second in 3.10. Maven 4 takes a user agent only
- * from a server's headers. (Maven's resolver was once called Aether too.)
+ * Properties that set Maven's user agent: the first up to Maven 3.9, the second in 3.10. Maven 4
+ * reads the user agent only from a server's headers. ("aether" is the former name of Maven
+ * Resolver, and unrelated to this project.)
  */
 const USER_AGENT_PROPERTIES = ['aether.connector.userAgent', 'aether.transport.http.userAgent']
 
-const RUN_MAVEN_ITSELF = `Run mvn directly instead of from a script. To keep using a script, replace the token in settings.xml with \${env.AETHER_TOKEN}. Maven then sends a token that identifies the stage.`
+const RUN_MAVEN_DIRECTLY = `Run mvn directly instead of from a script. To keep using a script, replace the token in settings.xml with \${env.AETHER_TOKEN}. Maven then sends a token that identifies the stage.`
 
-/** The redirect's properties for each directory in which the project's own Maven may run. */
+/**
+ * The redirect property names to set, keyed by each directory in which Maven may build the project.
+ */
 type Redirects = ReadonlyMap<string, readonly string[]>
 
 export async function stagedMavenBuild(
@@ -59,8 +65,8 @@ export async function stagedMavenBuild(
 ): Promise<Result<BuildCommand, Failure>> {
   const cwd = realpathSync(session.environment.cwd)
   const userAgent = `Apache-Maven/${stageMarker(target.id)}`
-  const marker = USER_AGENT_PROPERTIES.map((name) => `-D${name}=${userAgent}`)
-  const marked = { words: build.words, env: withMavenProperties(build.env, marker) }
+  const markerFlags = USER_AGENT_PROPERTIES.map((name) => `-D${name}=${userAgent}`)
+  const marked = { words: build.words, env: withMavenProperties(build.env, markerFlags) }
   const isScript = !isMavenProgram(build.words[0] ?? '')
   const nearby = isScript ? pomFilesNear(cwd) : []
   if (isScript && nearby.length === 0) return ok(marked)
@@ -78,10 +84,10 @@ export async function stagedMavenBuild(
   if (isScript && dropsMarker(command, modules)) {
     const message =
       'the server cannot stage the uploads: your command starts Maven through a script, and this version of Maven then does not tell the server which stage to use'
-    if (url === undefined || !isModern) return err(refused(message, RUN_MAVEN_ITSELF))
+    if (url === undefined || !isModern) return err(refused(message, RUN_MAVEN_DIRECTLY))
     warn(
       session,
-      `${message}. This affects only plugins that configure their own deploy URL. ${RUN_MAVEN_ITSELF}`,
+      `${message}. This affects only plugins that configure their own deploy URL. ${RUN_MAVEN_DIRECTLY}`,
     )
   }
   if (isScript && url === undefined && !isMaven4) return ok(marked)
@@ -93,16 +99,20 @@ export async function stagedMavenBuild(
     return withUserAgent(changed, userAgent)
   }
   const names = redirects.get(cwd) ?? []
-  const redirect = url ? names.map((name) => deployFlag({ id: SERVER_ID, url }, name)) : []
-  // Flags also beat the command's own properties, and reach a daemon.
-  const words = isScript ? build.words : [...build.words, ...marker, ...redirect]
-  // A script's Maven 3.8 gets no settings, and so no token. A 401 is better than a release elsewhere.
+  const redirectFlags = url ? names.map((name) => deployFlag({ id: SERVER_ID, url }, name)) : []
+  // Flags override the command's own properties, and also reach a Maven daemon.
+  const words = isScript ? build.words : [...build.words, ...markerFlags, ...redirectFlags]
+  // Maven 3.8 started by a script gets neither our settings nor the token. Redirect it anyway: a
+  // 401 is better than a release to the wrong repository.
   const needsVariables = isScript && !isModern && changesDestination
-  const env = needsVariables ? withMavenProperties(marked.env, redirect) : marked.env
+  const env = needsVariables ? withMavenProperties(marked.env, redirectFlags) : marked.env
   return withChangedSettings({ words, env }, command, change, { directory, cwd })
 }
 
-/** Checks for a server whose requests get the marker only from a copy of the user's settings. */
+/**
+ * Reports whether the build uploads to a server whose requests carry the marker only if Maven uses
+ * our copy of the user's settings.
+ */
 function dropsMarker(
   { launcher, userSettings, properties }: MavenCommand,
   modules: readonly DeployTargets[],
@@ -119,10 +129,11 @@ function dropsMarker(
   })
 }
 
-/** Finds the projects that a script probably builds. */
+/** Finds the POMs that a script probably builds. */
 function pomFilesNear(cwd: string): readonly string[] {
-  const own = join(cwd, 'pom.xml')
-  return existsSync(own) ? [own] : globSync('*/pom.xml', { cwd }).map((file) => join(cwd, file))
+  const rootPom = join(cwd, 'pom.xml')
+  if (existsSync(rootPom)) return [rootPom]
+  return globSync('*/pom.xml', { cwd }).map((file) => join(cwd, file))
 }
 
 function pomFetcher({ destinations }: StageTarget, { server }: Session): FetchPom {
@@ -135,14 +146,17 @@ function pomFetcher({ destinations }: StageTarget, { server }: Session): FetchPo
   }
 }
 
-/** Returns the ids under which the build may upload without credentials, as on loopback. */
+/**
+ * Returns the server ids that the build may upload to but that have no entry in the settings. Such
+ * uploads need no credentials, for example on loopback.
+ */
 function missingServerIds(
   { userSettings, globalSettings, properties }: MavenCommand,
   modules: readonly DeployTargets[],
 ): readonly string[] {
   const present = textsAt([userSettings.root, globalSettings.root], 'servers/server/id')
-  const ofDeployFile = properties.get('repositoryId') ?? 'remote-repository'
-  const used = new Set([ofDeployFile, ...modules.flatMap((module) => module.serverIds())])
+  const deployFileId = properties.get('repositoryId') ?? 'remote-repository'
+  const used = new Set([deployFileId, ...modules.flatMap((module) => module.serverIds())])
   return [...used].filter((id) => id !== SERVER_ID && !present.includes(id))
 }
 
@@ -152,21 +166,28 @@ function redirectsOf(
   pomFiles: readonly string[],
   cwd: string,
 ): Redirects {
-  // Without the stronger property, a script's own `-DaltDeploymentRepository` still holds.
+  // Set the release property, which takes precedence, only if needed. Without it, a script's own
+  // `-DaltDeploymentRepository` still applies.
   const needsBoth = modules.some((module) => module.hasReleaseRedirect)
   const forRelease = needsBoth ? [RELEASE_REDIRECT, ANY_REDIRECT] : [ANY_REDIRECT]
-  const own = modules.some((module) => module.mayBeSnapshot) ? [RELEASE_REDIRECT] : forRelease
-  const redirects = new Map([[cwd, own]])
+  const mayBeSnapshot = modules.some((module) => module.mayBeSnapshot)
+  const forProject = mayBeSnapshot ? [RELEASE_REDIRECT] : forRelease
+  const redirects = new Map([[cwd, forProject]])
   for (const project of pomFiles.map(dirname)) {
     // `release:perform` builds the release in a checkout of the whole Git repository.
     const checkout = resolve(project, properties.get('workingDirectory') ?? 'target/checkout')
-    const below = relative(directoryWith('.git', project) ?? project, project)
-    redirects.set(project, own).set(checkout, forRelease).set(join(checkout, below), forRelease)
+    const pathInCheckout = relative(directoryWith('.git', project) ?? project, project)
+    redirects.set(project, forProject)
+    redirects.set(checkout, forRelease)
+    redirects.set(join(checkout, pathInCheckout), forRelease)
   }
   return redirects
 }
 
-/** Adds a profile for each directory, so that a nested test build elsewhere is not redirected. */
+/**
+ * Adds a profile for each directory, so that a nested test build in another directory is not
+ * redirected.
+ */
 function withRedirects(settings: string, redirects: Redirects, url: string): string {
   const value = escapeXml(`${SERVER_ID}::default::${url}`)
   const profiles = [...redirects].flatMap(([directory, names], index) => {
@@ -181,7 +202,10 @@ function withRedirects(settings: string, redirects: Redirects, url: string): str
   return withEntry(settings, 'profiles', profiles.join('\n'))
 }
 
-/** Version 3.0.0-M1 of the deploy plugin takes the layout for a part of the server's id. */
+/**
+ * Adds the token under two ids, because deploy plugin 3.0.0-M1 treats the layout as part of the
+ * server id.
+ */
 function withToken(settings: string, token: string | undefined): string {
   if (token === undefined) return settings
   return withServer(withServer(settings, SERVER_ID, token), `${SERVER_ID}::default`, token)

@@ -1,7 +1,8 @@
 /**
- * Decides whether Maven's deploy plugin is redirected to the stage. A redirect gives the build the
- * command's token, but hides its destination from the server. So it applies only where the POMs
- * leave no doubt; any other build keeps its URLs, and the server routes it by its marker.
+ * Decides whether to redirect Maven's deploy plugin to the stage. A redirect gives the build the
+ * command's token, but hides the original destination from the server. It is therefore used only if
+ * the destination is certain. Other builds keep their URLs, and the server routes their uploads by
+ * the stage marker.
  */
 import { DEFAULT_DESTINATION } from '../../../api-types/stages.ts'
 import {
@@ -14,14 +15,14 @@ import type { DeployTargets } from '../../../build-tools/maven-deploy-targets.ts
 import { repositoryNameFor } from '../../../maven/index.ts'
 
 export type MavenPlan = {
-  /** Undefined leaves the deploy plugin alone. */
+  /** The URL to deploy to, or undefined if the deploy plugin is not redirected. */
   readonly redirectUrl: string | undefined
-  /** Without the redirect the build would deploy elsewhere. */
+  /** True if the build would deploy to a different destination without the redirect. */
   readonly changesDestination: boolean
   readonly warnings: readonly string[]
 }
 
-const NOT_HELD = 'which bypasses the stage'
+const BYPASSES_STAGE = 'which bypasses the stage'
 
 const UNKNOWN_DESTINATION =
   'The POMs do not show where this build deploys. If it deploys to another server, its uploads are not staged. To redirect the build to the stage, add --repository.'
@@ -35,34 +36,43 @@ export function planMaven(
   const urls = [...new Set(declared.flatMap((each) => each ?? []))]
   const names = [...new Set(urls.flatMap((url) => repositoryAt(url, target) ?? []))]
   const isKnown = modules.length > 0 && !declared.includes(undefined)
-  const isCertain = isKnown && !(isScript && modules.some((module) => module.hasVariableUrl))
+  const scriptMaySetUrl = isScript && modules.some((module) => module.hasVariableUrl)
+  const isCertain = isKnown && !scriptMaySetUrl
   const isRedirected = names.length <= 1 && (isCertain || target.isExplicit)
-  const hosts = urls.flatMap((url) => otherHostAt(url, target) ?? [])
+  const otherHosts = urls.flatMap((url) => otherHostAt(url, target) ?? [])
   const warnings = new Set(modules.flatMap((module) => pluginWarnings(module, target)))
   if (!isRedirected) {
     if (!isKnown) warnings.add(UNKNOWN_DESTINATION)
-    for (const host of hosts) warnings.add(`This build may deploy to ${host}, ${NOT_HELD}.`)
+    for (const host of otherHosts)
+      warnings.add(`This build may deploy to ${host}, ${BYPASSES_STAGE}.`)
     return { redirectUrl: undefined, changesDestination: false, warnings: [...warnings] }
   }
-  const other = names.find((name) => name !== target.repository)
-  if (other !== undefined && target.isExplicit) {
+  const otherRepository = names.find((name) => name !== target.repository)
+  if (otherRepository !== undefined && target.isExplicit) {
     warnings.add(
-      `The project deploys to '${other}', but --repository overrides that: the stage will be published to '${target.repository}'.`,
+      `The project deploys to '${otherRepository}', but --repository overrides that: the stage will be published to '${target.repository}'.`,
     )
   }
-  if (names.length === 0 && hosts.length > 0 && !target.isExplicit) {
+  if (names.length === 0 && otherHosts.length > 0 && !target.isExplicit) {
     warnings.add(
-      `The project deploys to a repository on ${hosts[0]}, but the stage will be published to '${DEFAULT_DESTINATION}' on this server. To choose another repository, add --repository.`,
+      `The project deploys to a repository on ${otherHosts[0]}, but the stage will be published to '${DEFAULT_DESTINATION}' on this server. To choose another repository, add --repository.`,
     )
   }
   const redirectUrl =
-    other === undefined || target.isExplicit ? target.url : stageView(target.url, other)
+    otherRepository === undefined || target.isExplicit
+      ? target.url
+      : stageView(target.url, otherRepository)
   const changesDestination =
-    names.length === 0 || hosts.length > 0 || (target.isExplicit && other !== undefined)
+    names.length === 0 ||
+    otherHosts.length > 0 ||
+    (target.isExplicit && otherRepository !== undefined)
   return { redirectUrl, changesDestination, warnings: [...warnings] }
 }
 
-/** Returns the repository of this server that a URL names. The server may have other host names. */
+/**
+ * Returns the name of the repository on this server that a URL points to, if any. The URL may use
+ * another host name for the server.
+ */
 function repositoryAt(url: string, target: StageTarget): string | undefined {
   const parsed = URL.parse(url.replace(/^dav:/, ''))
   const [, found] = REPOSITORY_PATH.exec(parsed?.pathname ?? '') ?? []
@@ -72,15 +82,19 @@ function repositoryAt(url: string, target: StageTarget): string | undefined {
   return isOurs ? name : undefined
 }
 
-/** Returns only the host, since a URL may contain a password. */
+/**
+ * Returns the host if the URL points to another server. Omits the rest, which may contain a
+ * password.
+ */
 function otherHostAt(url: string, target: StageTarget): string | undefined {
   const isRemote = !url.startsWith('file:') && !isSameServer(url, target.url)
-  return (isRemote && URL.parse(url)?.host) || undefined
+  if (!isRemote) return undefined
+  return URL.parse(url)?.host || undefined
 }
 
 function pluginWarnings(module: DeployTargets, target: StageTarget): readonly string[] {
   return module.publishingPlugins().flatMap(({ name, url }) => {
     const host = url === undefined ? 'another server' : otherHostAt(url, target)
-    return host === undefined ? [] : `${name} may publish to ${host}, ${NOT_HELD}.`
+    return host === undefined ? [] : `${name} may publish to ${host}, ${BYPASSES_STAGE}.`
   })
 }

@@ -21,7 +21,7 @@ import { drop, type OpenFlags, open, openInput, publish, read, reportOf } from '
 
 export type RunFlags = OpenFlags & StageChecks & { readonly hold?: true }
 
-/** `aether stage run -- mvn deploy`. A build that fails gives the command its exit code. */
+/** Runs `aether stage run`. If the build fails, the command exits with the build's exit code. */
 export async function runStaged(
   words: readonly string[],
   flags: RunFlags,
@@ -34,25 +34,25 @@ export async function runStaged(
   session.environment.stderr.write(
     `aether: ${plain(`deploying to stage ${stage.id}${destination}`)}\n`,
   )
-  const ran = await inPrivateDirectory('aether-stage-', async (directory) => {
+  const buildResult = await inPrivateDirectory('aether-stage-', async (directory) => {
     const build = await deployingTo(target, words, session, directory)
     return build.ok ? runBuild(build.value, session) : build
   })
-  const isListable = ran.ok && target.readsMarkers
-  const releasedOutside = isListable ? await reportOutsideReleases(stage, session) : undefined
+  const canListReleases = buildResult.ok && target.readsMarkers
+  const releasedOutside = canListReleases ? await reportOutsideReleases(stage, session) : undefined
   const outcome =
-    ran.ok && ran.value === 0
+    buildResult.ok && buildResult.value === 0
       ? await finish(stage, flags, session)
-      : await abandon(stage, ran, session)
+      : await abandon(stage, buildResult, session)
   return outcome.ok
     ? ok({ ...outcome.value, data: { ...outcome.value.data, releasedOutside } })
     : err({ ...outcome.error, data: { ...outcome.error.data, releasedOutside } })
 }
 
-const OLD_SERVER =
+const OLD_SERVER_WARNING =
   'A node is older than 0.6.0, so a plugin that configures its own deploy URL bypasses the stage, possibly without a warning.'
 
-/** Opens the stage. A server that does not read markers yet gets a plain stage. */
+/** Opens the stage. Falls back to a plain stage if the server does not support stage markers. */
 async function openRun(
   flags: RunFlags,
   session: Session,
@@ -61,12 +61,12 @@ async function openRun(
   if (!run.ok && ![404, 501].includes(run.error.statusCode ?? 0)) return run
   const opened = run.ok ? ok({ data: run.value }) : await open(flags, session)
   if (!opened.ok) return opened
-  if (!run.ok) warn(session, OLD_SERVER)
+  if (!run.ok) warn(session, OLD_SERVER_WARNING)
   const stage = opened.value.data
   const isExplicit = session.repository !== undefined
   const target = {
     id: stage.id,
-    // The build runs on this machine, which may not reach `public_url`.
+    // The build runs on this machine, which may be unable to reach `public_url`.
     url: session.server.url + stage.path,
     token: session.server.token,
     repository: isExplicit || !run.ok ? stage.repository : undefined,
@@ -77,7 +77,10 @@ async function openRun(
   return ok({ stage, target })
 }
 
-/** Only warns, since another job may release with the same token meanwhile. */
+/**
+ * Warns about releases that bypassed the stage. They are not an error, because a concurrent job may
+ * use the same token.
+ */
 async function reportOutsideReleases({ id }: Stage, session: Session) {
   const found = await callAdmin(session, ARTIFACT_REPO, listOutsideReleases, { id })
   if (!found.ok) {
@@ -96,29 +99,36 @@ async function reportOutsideReleases({ id }: Stage, session: Session) {
   return releases
 }
 
-/** Drops the stage of a build that has failed or could not start. */
-async function abandon(stage: Stage, ran: Result<number, Failure>, session: Session): Outcome {
+/** Drops the stage after a build that failed or could not start. */
+async function abandon(
+  stage: Stage,
+  buildResult: Result<number, Failure>,
+  session: Session,
+): Outcome {
   const { id } = stage
   const dropped = await dropOrWarn(stage, session)
-  if (!ran.ok) return ran
-  const exitCode = ran.value
+  if (!buildResult.ok) return buildResult
+  const exitCode = buildResult.value
   const text = plain(`The build failed (exit code ${exitCode}), so stage ${id} was not published.`)
   return ok({ data: { ...dropped, exitCode }, text, exitCode })
 }
 
-/** After a build that has succeeded. A stage with faults stays open, since some can be mended. */
+/**
+ * Publishes or holds the stage after a successful build. A stage with problems stays open, because
+ * some problems can be fixed.
+ */
 async function finish(stage: Stage, flags: RunFlags, session: Session): Outcome {
   const shown = await read(stage.id, flags.hold ? flags : {}, session)
-  if (!shown.ok) return err(withStage(shown.error, stage, flags))
+  if (!shown.ok) return err(withStageId(shown.error, stage, flags))
   if (shown.value.state === 'open' && shown.value.files === 0) {
     return err({ ...NOTHING_DEPLOYED, data: await dropOrWarn(stage, session) })
   }
   const bypassing = await findBypassing(shown.value, session)
-  if (!bypassing.ok) return err(withStage(bypassing.error, stage, flags))
-  if (bypassing.value.length > 0) return err(bypassed(shown.value, bypassing.value, flags))
+  if (!bypassing.ok) return err(withStageId(bypassing.error, stage, flags))
+  if (bypassing.value.length > 0) return err(bypassFailure(shown.value, bypassing.value, flags))
   if (flags.hold) return ok(await reportOf(shown.value, flags, session))
   const published = await publish(stage.id, flags, session)
-  return published.ok ? published : err(withStage(published.error, stage, flags))
+  return published.ok ? published : err(withStageId(published.error, stage, flags))
 }
 
 const NOTHING_DEPLOYED = refused(
@@ -126,7 +136,11 @@ const NOTHING_DEPLOYED = refused(
   'Use a goal such as deploy or publish, and a version that is not a SNAPSHOT. Tools other than Maven and Gradle can reach the stage in two ways: send $AETHER_TOKEN as their token, or upload to $AETHER_STAGE_URL.',
 )
 
-function bypassed(stage: ShownStage, artifacts: readonly string[], checks: StageChecks): Failure {
+function bypassFailure(
+  stage: ShownStage,
+  artifacts: readonly string[],
+  checks: StageChecks,
+): Failure {
   const { id, repository } = stage
   return {
     kind: 'refused',
@@ -137,8 +151,8 @@ function bypassed(stage: ShownStage, artifacts: readonly string[], checks: Stage
   }
 }
 
-/** Scripts and people need the id to go on without another build. */
-function withStage(failure: Failure, { id }: Stage, checks: StageChecks): Failure {
+/** Adds the stage id to a failure, so that users and scripts can continue without rebuilding. */
+function withStageId(failure: Failure, { id }: Stage, checks: StageChecks): Failure {
   const next =
     failure.next ?? `You do not need to rebuild. See: ${stageCommand('show', id, checks)}`
   return { ...failure, next, data: { id } }

@@ -35,9 +35,9 @@ import { showTime } from '../lifecycle/format.ts'
 export type OpenFlags = { readonly with?: readonly string[] }
 export type ListFlags = { readonly all?: true }
 
-/** Together longer than a failover or the restart of a node. */
-const REPEATS_MAX = 15
-const REPEAT_AFTER_MS = 2_000
+/** Retry limit. Together, the retries outlast a failover or a node restart. */
+const RETRIES_MAX = 15
+const RETRY_DELAY_MS = 2_000
 
 async function stageUrl({ server }: Session, { path }: Stage): Promise<string> {
   return (await publicUrlOf(server)) + path
@@ -48,7 +48,10 @@ export async function openInput(flags: OpenFlags, session: Session) {
   return { repository: session.repository, with: [...(flags.with ?? []), ...builds] }
 }
 
-/** On loopback, commands use the token that the node has kept, while builds deploy without one. */
+/**
+ * Reports whether builds deploy anonymously. On loopback, commands use the token that the node
+ * saved, while builds deploy without a token.
+ */
 async function areBuildsAnonymous({ server, environment }: Session): Promise<boolean> {
   const { url, token } = server
   if (token === undefined || token !== keptToken(url, environment.env)) return false
@@ -57,7 +60,7 @@ async function areBuildsAnonymous({ server, environment }: Session): Promise<boo
   return permissions.find('deploy', {}) !== undefined
 }
 
-/** `aether stage open --with user:alice` */
+/** Runs `aether stage open`. */
 export async function open(flags: OpenFlags, session: Session) {
   const input = await openInput(flags, session)
   const opened = await callAdmin(session, ARTIFACT_REPO, openStage, input)
@@ -73,7 +76,7 @@ export async function open(flags: OpenFlags, session: Session) {
   return ok({ data: { ...opened.value, url }, text: textOf(lines) })
 }
 
-/** `aether stage list` */
+/** Runs `aether stage list`. */
 export async function list({ all }: ListFlags, session: Session) {
   const input = { repository: session.repository, all }
   const listed = await callAdmin(session, ARTIFACT_REPO, listStages, input)
@@ -89,11 +92,11 @@ export async function list({ all }: ListFlags, session: Session) {
     showTime(openedMs),
   ])
   const headings = ['stage', 'state', 'repository', 'has', 'opened by', 'opened (UTC)']
-  const none = 'You have no open stages. To open one: aether stage open'
-  return ok({ data: { stages }, text: rows.length > 0 ? plainTable(headings, rows) : none })
+  const emptyMessage = 'You have no open stages. To open one: aether stage open'
+  return ok({ data: { stages }, text: rows.length > 0 ? plainTable(headings, rows) : emptyMessage })
 }
 
-/** `aether stage show 3fa9c1d07b52`. Exits with 1 if the stage has faults. */
+/** Runs `aether stage show`. Exits with 1 if the stage has problems. */
 export async function show(stage: string, checks: StageChecks, session: Session) {
   const shown = await read(stage, checks, session)
   return shown.ok ? ok(await reportOf(shown.value, checks, session)) : shown
@@ -103,7 +106,7 @@ export function read(stage: string, checks: StageChecks, session: Session) {
   return callAdmin(session, ARTIFACT_REPO, showStage, inputOf(stage, checks))
 }
 
-/** Also prints the warnings. */
+/** Builds the report for a stage, and prints the stage's warnings. */
 export async function reportOf(
   shown: ShownStage,
   checks: StageChecks,
@@ -128,18 +131,20 @@ export async function reportOf(
   return { data: { ...shown, url }, text, exitCode: faults.length > 0 ? 1 : 0 }
 }
 
-/** `aether stage publish 3fa9c1d07b52`. The request may be repeated, so it outlasts a failover. */
+/**
+ * Runs `aether stage publish`. The request is idempotent, so it is retried to survive a failover.
+ */
 export async function publish(stage: string, checks: StageChecks, session: Session) {
   const input = inputOf(stage, checks)
   const call = () => callAdmin(session, ARTIFACT_REPO, publishStage, input)
   let published = await call()
-  for (let repeats = 0; !published.ok && isPassing(published.error); repeats++) {
-    if (repeats === REPEATS_MAX) {
+  for (let retries = 0; !published.ok && isTransient(published.error); retries++) {
+    if (retries === RETRIES_MAX) {
       const next = `The release is published either completely or not at all. To find out whether it was published, run this again: ${stageCommand('publish', input.id, checks)}`
       return err<Failure>({ ...published.error, next })
     }
-    if (repeats === 0) warn(session, `${published.error.message}; trying again`)
-    await sleep(REPEAT_AFTER_MS)
+    if (retries === 0) warn(session, `${published.error.message}; trying again`)
+    await sleep(RETRY_DELAY_MS)
     published = await call()
   }
   if (!published.ok) return published
@@ -150,7 +155,7 @@ export async function publish(stage: string, checks: StageChecks, session: Sessi
   return ok({ data: published.value, text: textOf(lines) })
 }
 
-/** `aether stage drop 3fa9c1d07b52` */
+/** Runs `aether stage drop`. */
 export async function drop(stage: string, session: Session) {
   const dropped = await callAdmin(session, ARTIFACT_REPO, dropStage, { id: idIn(stage) })
   if (!dropped.ok) return dropped
@@ -161,12 +166,12 @@ function inputOf(stage: string, { allowSnapshots, failOn, allowUnchecked }: Stag
   return { id: idIn(stage), allowSnapshots, failOn, allowUnchecked }
 }
 
-/** A stage is named by its id or its URL. */
+/** Returns the stage id from an argument that is either an id or a stage URL. */
 export function idIn(stage: string): string {
   return /stage-(\w+)\/?$/.exec(stage)?.[1] ?? stage
 }
 
-function isPassing({ kind, statusCode = 0 }: Failure): boolean {
+function isTransient({ kind, statusCode = 0 }: Failure): boolean {
   return kind === 'no-connection' || [502, 503, 504].includes(statusCode)
 }
 

@@ -14,7 +14,7 @@ import { showBytes } from '../../../base/quantity.ts'
 import { plain } from '../../../client/plain.ts'
 import { plainTable } from '../../output/table.ts'
 
-/** Returns the paragraphs on the disks, on what takes their space, and on how that was measured. */
+/** Returns paragraphs that describe the disks, their usage, and how the usage was measured. */
 export function describeSpace(report: SpaceReport): string[] {
   const { disks, total, isIndexing } = report
   const notes = [growthNote([...disks, total]), SIZES_NOTE, ...(isIndexing ? [INDEXING_NOTE] : [])]

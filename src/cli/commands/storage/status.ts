@@ -11,7 +11,8 @@ import { callAdmin } from '../../session/call-admin.ts'
 import type { Outcome, Session } from '../../session/session.ts'
 import { describeSpace } from './space.ts'
 
-const NONE = 'No node has an object store. To use one, set s3 = "s3://bucket/prefix" in [storage].'
+const NO_OBJECT_STORE =
+  'No node has an object store. To use one, set s3 = "s3://bucket/prefix" in [storage].'
 
 const UNCHECKED =
   'Either the store is slow or unresponsive, or those nodes run an older Aether version.'
@@ -20,28 +21,32 @@ const OLDER_SERVER = 'the server runs an older version of artifact-repo. See aet
 
 const COUNTING = 'The nodes are still calculating sizes.'
 
-/** `aether storage`: the disks, what takes their space, and the object store. */
+/** Runs `aether storage`: shows the disks, their usage, and the object store. */
 export async function status(session: Session): Outcome {
-  const answer = await callApi(session.server, getStorageStatus)
-  if (!answer.ok) return answer
+  const response = await callApi(session.server, getStorageStatus)
+  if (!response.ok) return response
   const space = await callAdmin(session, ARTIFACT_REPO, getSpace, {})
-  const failures = answer.value.nodes.flatMap(failuresOf).map(plain)
-  const objectStore = describeObjectStore(answer.value, failures)
+  const failures = response.value.nodes.flatMap(failuresOf).map(plain)
+  const objectStore = describeObjectStore(response.value, failures)
   const exitCode = failures.length > 0 ? 1 : 0
   if (space.ok) {
     const text = [...describeSpace(space.value), objectStore].join('\n\n')
-    return ok({ data: { ...answer.value, space: space.value }, text, exitCode })
+    return ok({ data: { ...response.value, space: space.value }, text, exitCode })
   }
-  const isOlder = space.error.statusCode === 404
-  const spaceFailure = isOlder ? OLDER_SERVER : space.error.message
+  const isOlderServer = space.error.statusCode === 404
+  const spaceFailure = isOlderServer ? OLDER_SERVER : space.error.message
   const text = `${plain(`The used space was not measured: ${spaceFailure}`)}\n\n${objectStore}`
-  return ok({ data: { ...answer.value, spaceFailure }, text, exitCode: isOlder ? exitCode : 1 })
+  return ok({
+    data: { ...response.value, spaceFailure },
+    text,
+    exitCode: isOlderServer ? exitCode : 1,
+  })
 }
 
-/** Returns a row for each node, and what remains to be done. */
+/** Returns a table with a row for each node, followed by the failures and a summary. */
 function describeObjectStore(data: StorageStatus, failures: readonly string[]): string {
   if (data.silent.length === 0 && data.nodes.every(({ storage }) => storage === undefined)) {
-    const summary = data.nodes.some(({ isCounting }) => isCounting) ? COUNTING : NONE
+    const summary = data.nodes.some(({ isCounting }) => isCounting) ? COUNTING : NO_OBJECT_STORE
     return failures.length > 0 ? failures.join('\n') : summary
   }
   const rows = data.nodes.map(({ node, storage }) => {
@@ -54,23 +59,29 @@ function describeObjectStore(data: StorageStatus, failures: readonly string[]): 
   return [table, '', ...failures, summaryOf(data)].join('\n')
 }
 
-/** Claims that a move is complete only when every node has said so, and can read the store. */
+/**
+ * Summarises the object store's state. A move counts as complete only if every node confirms it and
+ * can read the store.
+ */
 function summaryOf({ nodes, silent }: StorageStatus): string {
   if (silent.length > 0)
     return plain(`The sizes do not include ${silent.join(', ')}, which did not respond.`)
-  const all = nodes.flatMap(({ storage }) => storage ?? [])
-  const settings = new Set(all.map(({ url, isMovingBack }) => `${url} ${isMovingBack}`))
-  if (all.length < nodes.length || settings.size > 1)
+  const storages = nodes.flatMap(({ storage }) => storage ?? [])
+  const settings = new Set(storages.map(({ url, isMovingBack }) => `${url} ${isMovingBack}`))
+  if (storages.length < nodes.length || settings.size > 1)
     return 'Give all nodes the same [storage] settings.'
-  if (!all.every(({ isCounted }) => isCounted)) return COUNTING
-  const isMovingBack = all.some((it) => it.isMovingBack)
-  const left = all.reduce((sum, it) => sum + (isMovingBack ? it.offloadedBytes : it.localBytes), 0)
-  if (left > 0)
-    return `${showBytes(left)} left to move ${isMovingBack ? 'back to disk' : 'to the store'}.`
+  if (!storages.every(({ isCounted }) => isCounted)) return COUNTING
+  const isMovingBack = storages.some((it) => it.isMovingBack)
+  const remainingBytes = storages.reduce(
+    (sum, it) => sum + (isMovingBack ? it.offloadedBytes : it.localBytes),
+    0,
+  )
+  if (remainingBytes > 0)
+    return `${showBytes(remainingBytes)} left to move ${isMovingBack ? 'back to disk' : 'to the store'}.`
   if (isMovingBack) {
     return 'All content has been moved back to disk. When aether verify finds no errors, remove [storage] from all nodes.'
   }
-  if (all.some(({ failure }) => failure !== undefined)) {
+  if (storages.some(({ failure }) => failure !== undefined)) {
     return 'Requests for uncached large files return 503 while the store cannot be read.'
   }
   const unchecked = nodes.flatMap(({ node, storage }) => (storage?.isChecked ? [] : node))

@@ -1,7 +1,10 @@
 import type { Unreadable } from '../../../api-types/verify.ts'
 import { plain } from '../../../client/plain.ts'
 
-/** The unreadable files, in at most `linesMax` lines, and the remedy. Empty if there are none. */
+/**
+ * Lists up to `linesMax` unreadable files, followed by advice. Returns no lines if all files are
+ * readable.
+ */
 export function describeUnreadable(
   { files, others, isComplete }: Unreadable,
   linesMax = Number.POSITIVE_INFINITY,

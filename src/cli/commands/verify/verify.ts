@@ -21,21 +21,25 @@ type Nodes = Verification['nodes']
 
 const POLL_MS = 250
 
-/** A busy node may miss some answers; one that misses this many in a row is given up. */
+/**
+ * Consecutive missed polls after which the command stops waiting for a node. A busy node may miss a
+ * few.
+ */
 const SILENT_POLLS_MAX = 8
 
 /**
- * `aether verify`: has all nodes read their data, and exits with 1 unless all of it was checked and
- * is intact now. The nodes go on if the command is stopped; running it again joins them.
+ * Runs `aether verify`: makes all nodes verify their data. Exits with 1 unless all data was checked
+ * and is intact or repaired. The checks continue if the command is stopped, and running it again
+ * attaches to them.
  */
 export async function verify(session: Session): Outcome {
   const nodes = await runChecks(session)
   if (!nodes.ok) return nodes
   const unreadable = await callApi(session.server, getUnreadable, { query: { recount: true } })
   if (!unreadable.ok) return unreadable
-  const faults = faultsOf(nodes.value, unreadable.value)
-  const isIntact = faults.length === 0
-  const lines = [...tableOf(nodes.value), '', ...(isIntact ? [verdictOf(nodes.value)] : faults)]
+  const errors = errorLines(nodes.value, unreadable.value)
+  const isIntact = errors.length === 0
+  const lines = [...tableOf(nodes.value), '', ...(isIntact ? [verdictOf(nodes.value)] : errors)]
   return ok({
     data: { isIntact, nodes: nodes.value, unreadable: unreadable.value },
     text: lines.join('\n'),
@@ -45,22 +49,25 @@ export async function verify(session: Session): Outcome {
 
 async function runChecks(session: Session): Promise<Result<Nodes, Failure>> {
   using progress = new TaskProgress(session)
-  let answer = await callApi(session.server, startVerification)
-  if (!answer.ok) return answer
-  // What another node reports later is of an earlier check.
-  const started = new Set(answer.value.nodes.filter(({ check }) => check).map(({ node }) => node))
-  for (let silentPolls = 0; answer.ok; answer = await callApi(session.server, getVerification)) {
-    const nodes: Nodes = answer.value.nodes.map((it) =>
+  let response = await callApi(session.server, startVerification)
+  if (!response.ok) return response
+  // Ignore nodes that did not start this check: their results would be from an earlier check.
+  const started = new Set(response.value.nodes.filter(({ check }) => check).map(({ node }) => node))
+  let silentPolls = 0
+  while (response.ok) {
+    const nodes: Nodes = response.value.nodes.map((it) =>
       started.has(it.node) ? it : { node: it.node },
     )
     const running = nodes.filter(({ check }) => check && !['none', 'done'].includes(check.state))
-    silentPolls = nodes.some(({ node, check }) => started.has(node) && !check) ? silentPolls + 1 : 0
+    const hasSilentNode = nodes.some(({ node, check }) => started.has(node) && !check)
+    silentPolls = hasSilentNode ? silentPolls + 1 : 0
     const isWaiting = silentPolls > 0 && silentPolls < SILENT_POLLS_MAX
     if (running.length === 0 && !isWaiting) return ok(nodes)
     progress.show({ message: progressOf(nodes, running) })
     await sleep(POLL_MS)
+    response = await callApi(session.server, getVerification)
   }
-  return answer
+  return response
 }
 
 function progressOf(nodes: Nodes, running: Nodes): string {
@@ -81,8 +88,8 @@ function tableOf(nodes: Nodes): string[] {
   return [...table([headings, ...rows.map((row) => row.map((cell) => plain(`${cell}`)))])]
 }
 
-function faultsOf(nodes: Nodes, unreadable: Unreadable): string[] {
-  const faults = nodes.flatMap(({ node, check }) => {
+function errorLines(nodes: Nodes, unreadable: Unreadable): string[] {
+  const errors = nodes.flatMap(({ node, check }) => {
     if (check === undefined) return [`${node} was not checked: it is not responding.`]
     if (check.state !== 'done') return [`${node} was not checked: it restarted during the check.`]
     const { damagedRecords, missingChunks, problems } = check
@@ -96,7 +103,7 @@ function faultsOf(nodes: Nodes, unreadable: Unreadable): string[] {
       ...problems.map((problem) => `${node} was not checked completely: ${problem}.`),
     ]
   })
-  return [...faults.map(plain), ...describeUnreadable(unreadable)]
+  return [...errors.map(plain), ...describeUnreadable(unreadable)]
 }
 
 function verdictOf(nodes: Nodes): string {

@@ -3,7 +3,7 @@ import { repositoryOption } from '../../input/global-options.ts'
 import type { Outcome, Session } from '../../session/session.ts'
 import type { WebhookFlags } from './webhook.ts'
 
-/** Adds `aether webhook …`. `run` runs commands that ask a server. */
+/** Adds `aether webhook …`. `run` executes a command and prints its result. */
 export function defineWebhook(
   program: Command,
   run: (work: (session: Session) => Outcome) => Promise<void>,

@@ -20,7 +20,7 @@ export type WebhookFlags = {
   readonly group?: string
 }
 
-/** `aether webhook add`: the secret alone goes to stdout, so that a script can take it. */
+/** Runs `aether webhook add`. Prints only the secret to stdout, so that scripts can capture it. */
 export async function add(
   name: string,
   url: string,
@@ -48,8 +48,11 @@ export async function list({ server }: Session): Outcome {
     lastAttemptOf(webhook),
   ])
   const headings = ['name', 'receiver', 'events', 'artifacts', 'pending', 'last attempt (UTC)']
-  const none = 'There are no webhooks. Add one: aether webhook add <name> <url>'
-  return ok({ data: listed.value, text: rows.length === 0 ? none : plainTable(headings, rows) })
+  const emptyMessage = 'There are no webhooks. Add one: aether webhook add <name> <url>'
+  return ok({
+    data: listed.value,
+    text: rows.length === 0 ? emptyMessage : plainTable(headings, rows),
+  })
 }
 
 export async function test(name: string, { server }: Session): Outcome {
@@ -70,5 +73,6 @@ export async function remove(name: string, { server }: Session): Outcome {
 function lastAttemptOf({ lastAttempt }: WebhookStatus): string {
   if (lastAttempt === undefined) return 'none'
   const time = new Date(lastAttempt.timeMs).toISOString().slice(0, 19).replace('T', ' ')
-  return `${time} ${lastAttempt.error === undefined ? 'delivered' : `failed: ${lastAttempt.error}`}`
+  const result = lastAttempt.error === undefined ? 'delivered' : `failed: ${lastAttempt.error}`
+  return `${time} ${result}`
 }
