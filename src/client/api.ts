@@ -1,4 +1,4 @@
-/** Typed calls of the management API, from the declarations that the server uses too. */
+/** Typed calls to the management API, based on the same endpoint declarations as the server. */
 
 import * as z from 'zod/mini'
 import { adminMethodPath } from '../api-types/admin.ts'
@@ -28,20 +28,20 @@ export type Arguments<E extends Endpoint> = {
   readonly body?: E extends { body: Payload } ? Uint8Array : Sent<E, 'body'>
 }
 
-/** Calls a route of the node. A POST is not retried. */
+/** Calls an API endpoint. POST requests are not retried. */
 export async function callApi<E extends Endpoint>(
   server: Server,
   endpoint: E,
   args: Arguments<E> = {},
 ): Promise<Result<Immutable<Parsed<E, 'response'>>, Failure>> {
   const body = args.body as object | undefined
-  const answer = await server.ask(endpoint.method, targetOf(endpoint, args), body)
-  return answer.ok ? checked(server, endpoint.response, answer.value) : answer
+  const response = await server.ask(endpoint.method, targetOf(endpoint, args), body)
+  return response.ok ? validateResponse(server, endpoint.response, response.value) : response
 }
 
-/** The path and query of a request to an endpoint. */
+/** Returns the path and query string of a request to an endpoint. */
 export function targetOf<E extends Endpoint>(endpoint: E, args: Arguments<E> = {}): string {
-  return target(endpoint.path, args.params ?? {}, args.query ?? {})
+  return formatTarget(endpoint.path, args.params ?? {}, args.query ?? {})
 }
 
 export function urlOf<E extends Endpoint>(server: Server, endpoint: E, args: Arguments<E>): string {
@@ -53,7 +53,7 @@ export type Callable<Input extends z.ZodMiniType, Output extends z.ZodMiniType> 
   'name' | 'aliases' | 'input' | 'output'
 >
 
-/** Calls an admin method of a service that may take long. */
+/** Calls a service's long-running admin method, and reports its progress to `onProgress`. */
 export async function callWithProgress<Input extends z.ZodMiniType, Output extends z.ZodMiniType>(
   server: Server,
   service: string,
@@ -62,11 +62,14 @@ export async function callWithProgress<Input extends z.ZodMiniType, Output exten
   onProgress: (event: AdminProgress) => void,
 ): Promise<Result<Immutable<z.output<Output>>, Failure>> {
   const { method, path, body } = requestOf(service, spec, input as Fields)
-  const answer = await server.askWithProgress(method, path, body, onProgress)
-  return answer.ok ? checked(server, spec.output, answer.value) : answer
+  const response = await server.askWithProgress(method, path, body, onProgress)
+  return response.ok ? validateResponse(server, spec.output, response.value) : response
 }
 
-/** Calls a short admin method of the artifact repository. `bytes` is a streamed request. */
+/**
+ * Calls a fast admin method of the artifact repository. `bytes` is the body for methods that take a
+ * streamed request.
+ */
 export async function callRepository<Input extends z.ZodMiniType, Output extends z.ZodMiniType>(
   server: Server,
   spec: Callable<Input, Output>,
@@ -74,27 +77,33 @@ export async function callRepository<Input extends z.ZodMiniType, Output extends
   bytes?: Uint8Array,
 ): Promise<Result<Immutable<z.output<Output>>, Failure>> {
   const { method, path, body } = requestOf(ARTIFACT_REPO, spec, input as Fields)
-  const answer = await server.ask(method, path, bytes ?? body)
-  return answer.ok ? checked(server, spec.output, answer.value) : answer
+  const response = await server.ask(method, path, bytes ?? body)
+  return response.ok ? validateResponse(server, spec.output, response.value) : response
 }
 
-/** For the methods of the artifact repository that stream large bodies. */
+/** Returns the URL of an artifact repository admin method, for callers that stream large bodies. */
 export function repositoryUrl(server: Server, spec: AdminSpec, input: Fields = {}): string {
   return server.url + requestOf(ARTIFACT_REPO, spec, input).path
 }
 
-/** A method with an alias is called by that, since older servers have only the alias. */
+/**
+ * Builds the request for an admin method. Uses its alias if it has one, because older servers
+ * support only the alias.
+ */
 function requestOf(service: string, spec: Pick<AdminSpec, 'name' | 'aliases'>, input: Fields) {
-  const own: AdminAlias = { method: 'POST', path: adminMethodPath(service, spec.name) }
-  const { method, path, bodyField } = spec.aliases?.[0] ?? own
-  const inPath = parameterNamesOf(path)
-  const rest = Object.fromEntries(Object.entries(input).filter(([name]) => !inPath.includes(name)))
-  if (method === 'GET' || method === 'DELETE') return { method, path: target(path, input, rest) }
+  const defaultRoute: AdminAlias = { method: 'POST', path: adminMethodPath(service, spec.name) }
+  const { method, path, bodyField } = spec.aliases?.[0] ?? defaultRoute
+  const pathParameters = parameterNamesOf(path)
+  const rest = Object.fromEntries(
+    Object.entries(input).filter(([name]) => !pathParameters.includes(name)),
+  )
+  if (method === 'GET' || method === 'DELETE')
+    return { method, path: formatTarget(path, input, rest) }
   const body = bodyField === undefined ? rest : (input[bodyField] as object)
-  return { method, path: target(path, input, {}), body }
+  return { method, path: formatTarget(path, input, {}), body }
 }
 
-function target(path: string, params: Fields, query: Fields): string {
+function formatTarget(path: string, params: Fields, query: Fields): string {
   const filled = path.replace(PATH_PARAMETER, (_, name, isRest) => {
     const encoded = encodeURIComponent(String(params[name])).replaceAll('%3A', ':')
     return isRest ? encoded.replaceAll('%2F', '/') : encoded
@@ -102,26 +111,33 @@ function target(path: string, params: Fields, query: Fields): string {
   const pairs = Object.entries(query).flatMap(([name, value]) =>
     [value ?? []].flat().map((each): [string, string] => [name, String(each)]),
   )
-  return `${API_ROOT}${filled}${pairs.length === 0 ? '' : `?${new URLSearchParams(pairs)}`}`
+  const search = pairs.length === 0 ? '' : `?${new URLSearchParams(pairs)}`
+  return `${API_ROOT}${filled}${search}`
 }
 
-/** Returns the answer as it came, since `--json` shows the fields of newer servers too. */
-function checked<T>(
+/**
+ * Validates a response. Returns it unmodified, so that `--json` also shows fields added by newer
+ * servers.
+ */
+function validateResponse<T>(
   server: Server,
   schema: Schema | Payload | undefined,
-  answer: unknown,
+  response: unknown,
 ): Result<T, Failure> {
   const issues =
-    schema && !isPayload(schema) ? z.safeParse(schema, answer).error?.issues : undefined
-  if ((issues ?? []).every((issue) => isOtherVersion(issue, answer))) return ok(answer as T)
+    schema && !isPayload(schema) ? z.safeParse(schema, response).error?.issues : undefined
+  if ((issues ?? []).every((issue) => isVersionSkew(issue, response))) return ok(response as T)
   return err(
     refused(`${server.url} is not an Aether server`, 'Specify the server with --server <url>.'),
   )
 }
 
-/** An older server may lack details, and a newer one have further states or roles. */
-function isOtherVersion({ code, path }: z.core.$ZodIssue, answer: unknown): boolean {
-  const value = path.reduce((parent, key) => Object(parent)[key], answer)
+/**
+ * Reports whether a validation issue can be explained by a version difference. An older server may
+ * omit nested fields, and a newer server may have additional states or roles.
+ */
+function isVersionSkew({ code, path }: z.core.$ZodIssue, response: unknown): boolean {
+  const value = path.reduce((parent, key) => Object(parent)[key], response)
   if (value === undefined) return path.length > 1
   return code === 'invalid_value' && typeof value === 'string' && /^[\w-]+$/.test(value)
 }

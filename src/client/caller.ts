@@ -1,10 +1,10 @@
 import type { Server } from './server.ts'
 
-/** The working directory and the variables of whoever gave the command. */
+/** The working directory and environment variables of a command. */
 export type Environment = {
   readonly env: Readonly<Record<string, string | undefined>>
   readonly cwd: string
 }
 
-/** What a command's session offers to code that neither prints nor asks. */
+/** The subset of a command's session for code that neither prints nor prompts. */
 export type Caller = { readonly server: Server; readonly environment: Environment }

@@ -1,22 +1,22 @@
 import { errorMessage } from '../base/text.ts'
 
 /**
- * Why a command has failed. `message` says what was wrong and what exists, `next` what to do; both
- * are shown to the user and never contain a token.
+ * A command failure. `message` describes the problem, and `next` says what to do about it. Both are
+ * shown to the user and never contain a token.
  */
 export type Failure = {
   readonly kind: 'refused' | 'bad-usage' | 'no-connection'
   readonly message: string
   readonly next?: string | undefined
-  /** Further details, a line each. */
+  /** Additional details, one per line. */
   readonly lines?: readonly string[] | undefined
-  /** What was done nevertheless, for the JSON document. */
+  /** Partial results to include in the JSON output. */
   readonly data?: object
-  /** The HTTP status with which a server refused. */
+  /** The HTTP status, if a server rejected the request. */
   readonly statusCode?: number
 }
 
-/** The process's exit code for a failure; 0 is success. */
+/** Returns the process exit code for a failure. */
 export function exitCodeOf(failure: Failure): number {
   switch (failure.kind) {
     case 'refused':
@@ -28,20 +28,20 @@ export function exitCodeOf(failure: Failure): number {
   }
 }
 
-/** The command line was valid, but the server, a file or a rule prevents it. */
+/** Creates a failure for a valid command that the server, a file or a rule prevents. */
 export function refused(message: string, next?: string): Failure {
   return { kind: 'refused', message, next }
 }
 
-/** The command line itself is wrong or incomplete. */
+/** Creates a failure for a wrong or incomplete command line. */
 export function badUsage(message: string, next?: string): Failure {
   return { kind: 'bad-usage', message, next }
 }
 
-/** A failed access to a user's file, in words instead of a system call. */
+/** Converts a file system error into a readable failure. */
 export function fileFailure(path: string, error: unknown): Failure {
   const code = error instanceof Error && 'code' in error ? String(error.code) : ''
-  const known: Record<string, string> = {
+  const descriptions: Record<string, string> = {
     ENOENT: 'there is no such file or directory',
     EACCES: 'permission denied',
     EPERM: 'permission denied',
@@ -51,5 +51,5 @@ export function fileFailure(path: string, error: unknown): Failure {
     EROFS: 'the file system is read-only',
   }
   const reason = errorMessage(error)
-  return refused(`${path}: ${known[code] ?? reason}`)
+  return refused(`${path}: ${descriptions[code] ?? reason}`)
 }

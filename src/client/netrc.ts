@@ -3,8 +3,8 @@ import { homedir } from 'node:os'
 import { join } from 'node:path'
 
 /**
- * The `Authorization` for a host, with the login in `~/.netrc` or in the file that NETRC names:
- * where curl and Git look too. Undefined when there is none.
+ * Returns the `Authorization` header for a host, or undefined if there is no login. Like curl and
+ * Git, reads `~/.netrc`, or the file named by NETRC.
  */
 export async function loginFor(
   host: string,
@@ -12,25 +12,30 @@ export async function loginFor(
 ): Promise<string | undefined> {
   const path = env['NETRC'] || join(env['HOME'] || homedir(), '.netrc')
   const text = await readFile(path, 'utf8').catch(() => '')
-  const login = loginIn(text, host)
+  const login = findLogin(text, host)
   return login && `Basic ${Buffer.from(login).toString('base64')}`
 }
 
-/** `name:password`. A machine's entry wins over `default`. */
-function loginIn(text: string, host: string): string | undefined {
+/**
+ * Returns the host's login as `name:password`. A `machine` entry takes precedence over `default`.
+ */
+function findLogin(text: string, host: string): string | undefined {
   const words = text
     .replace(/^\s*#.*$/gm, '')
     .split(/\s+/)
     .filter(Boolean)
   const logins = new Map<string, Record<string, string>>()
   let entry: Record<string, string> = {}
-  for (let at = 0; at < words.length; at += 2) {
-    const [word = '', value = ''] = words.slice(at)
+  for (let index = 0; index < words.length; index += 2) {
+    const [word = '', value = ''] = words.slice(index)
     if (word === 'default' || word === 'machine') {
       entry = {}
       logins.set(word === 'default' ? '' : value, entry)
-      if (word === 'default') at -= 1
-    } else entry[word] = value
+      // `default` is the only keyword without a value.
+      if (word === 'default') index -= 1
+    } else {
+      entry[word] = value
+    }
   }
   const { login, password } = logins.get(host) ?? logins.get('') ?? {}
   return login === undefined || password === undefined ? undefined : `${login}:${password}`

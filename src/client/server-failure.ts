@@ -2,31 +2,33 @@ import type { RequestError, Response } from 'got'
 import { describeRoute } from '../outbound/transport.ts'
 import type { Failure } from './failure.ts'
 
-type Refused = Pick<Response, 'statusCode' | 'statusMessage' | 'body' | 'url'> & {
+type ErrorResponse = Pick<Response, 'statusCode' | 'statusMessage' | 'body' | 'url'> & {
   readonly request: { readonly options: { readonly method: string } }
 }
 
-/** Turns a server's refusal into a message: its own words, if any, and what to do. */
-export function refusal(response: Refused, token: string | undefined): Failure {
+/**
+ * Converts an error response into a failure, with the server's message and advice if it sent any.
+ */
+export function refusal(response: ErrorResponse, token: string | undefined): Failure {
   const { statusCode, statusMessage = '' } = response
   const problem = readProblem(response.body)
-  const said = problem.detail ?? problem.title ?? (statusMessage || 'no reason given')
+  const serverMessage = problem.detail ?? problem.title ?? (statusMessage || 'no reason given')
   const clean = (text: string) => printable(withoutToken(text, token))
-  // Only Aether's own interface sends more than a sentence.
-  const isOurs = response.url.includes('/api/v1/')
-  const [first = '', ...more] = isOurs ? said.split('\n') : [said]
+  // Only Aether's own API sends multi-line messages.
+  const isAetherApi = response.url.includes('/api/v1/')
+  const [first = '', ...more] = isAetherApi ? serverMessage.split('\n') : [serverMessage]
   const lines = [...more, ...problem.faults].map(clean)
   const request = `${statusCode} for ${response.request.options.method} ${response.url}`
   return {
     kind: 'refused',
     message: lines.length > 0 ? clean(first) : `${clean(first)} (${request})`,
     ...(lines.length > 0 && { lines }),
-    next: problem.next === undefined ? advice(response, said, token) : clean(problem.next),
+    next: problem.next === undefined ? advice(response, serverMessage, token) : clean(problem.next),
     statusCode,
   }
 }
 
-/** Why there was no answer, or only a part of one. */
+/** Converts a connection error into a failure with advice. */
 export function connectionFailure(
   serverUrl: string,
   { code, message }: Pick<RequestError, 'code' | 'message'>,
@@ -35,9 +37,9 @@ export function connectionFailure(
   const failure = (text: string, next: string): Failure => {
     return { kind: 'no-connection', message: text, next: route ? `${route}. ${next}` : next }
   }
-  if (CUT.has(code)) {
-    const orTls = serverUrl.startsWith('http:') ? ' If the server uses TLS, use https://.' : ''
-    return failure(`the connection to ${serverUrl} was interrupted`, `Try again.${orTls}`)
+  if (INTERRUPTED_CODES.has(code)) {
+    const tlsHint = serverUrl.startsWith('http:') ? ' If the server uses TLS, use https://.' : ''
+    return failure(`the connection to ${serverUrl} was interrupted`, `Try again.${tlsHint}`)
   }
   if (code === 'EPROTO') {
     return failure(
@@ -53,25 +55,25 @@ export function connectionFailure(
     )
   }
   return failure(
-    `no response from ${serverUrl}: ${UNREACHABLE[code] ?? printable(message)}`,
+    `no response from ${serverUrl}: ${UNREACHABLE_REASONS[code] ?? printable(message)}`,
     'Start a server with aether start, or specify another server with --server <url> or AETHER_SERVER.',
   )
 }
 
-/** Advice for faults that another authority would not fix. */
+/** Advice for certificate errors that adding a CA would not fix. */
 const CERTIFICATE_ADVICE: Readonly<Record<string, string>> = {
   ERR_TLS_CERT_ALTNAME_INVALID: "Use the host name in the server's certificate.",
   CERT_HAS_EXPIRED: 'The server certificate must be renewed.',
 }
 
-const CUT: ReadonlySet<string> = new Set([
+const INTERRUPTED_CODES: ReadonlySet<string> = new Set([
   'ECONNRESET',
   'EPIPE',
   'ERR_HTTP_CONTENT_LENGTH_MISMATCH',
   'ERR_STREAM_PREMATURE_CLOSE',
 ])
 
-const UNREACHABLE: Readonly<Record<string, string>> = {
+const UNREACHABLE_REASONS: Readonly<Record<string, string>> = {
   ECONNREFUSED: 'connection refused',
   ENOTFOUND: 'host not found',
   EAI_AGAIN: 'temporary DNS lookup failure',
@@ -80,18 +82,18 @@ const UNREACHABLE: Readonly<Record<string, string>> = {
   ETIMEDOUT: 'timed out',
 }
 
-/** Longer texts of a server are not meant for a terminal. */
-const SAID_MAX = 2_000
+/** Maximum length of a server message to print to the terminal. */
+const MESSAGE_LENGTH_MAX = 2_000
 
-type Said = {
+type ProblemDetails = {
   readonly detail?: string
   readonly title?: string
   readonly next?: string
-  /** All faults of a file, each with its line. */
+  /** The errors in a submitted file, each with its line number. */
   readonly faults: readonly string[]
 }
 
-function readProblem(body: unknown): Said {
+function readProblem(body: unknown): ProblemDetails {
   try {
     const problem: unknown = JSON.parse(String(body))
     if (typeof problem !== 'object' || problem === null) return { faults: [] }
@@ -104,13 +106,13 @@ function readProblem(body: unknown): Said {
 }
 
 function faultText(fault: { readonly line?: unknown; readonly detail?: unknown }): string {
-  const place = typeof fault?.line === 'number' ? `line ${fault.line}: ` : ''
-  return `  ${place}${fault?.detail}`
+  const location = typeof fault?.line === 'number' ? `line ${fault.line}: ` : ''
+  return `  ${location}${fault?.detail}`
 }
 
 function advice(
-  { statusCode, url, body }: Refused,
-  said: string,
+  { statusCode, url, body }: ErrorResponse,
+  serverMessage: string,
   token: string | undefined,
 ): string | undefined {
   if (statusCode === 401) {
@@ -119,17 +121,18 @@ function advice(
       : 'Check AETHER_TOKEN (or --token) and --server.'
   }
   if (statusCode === 403) {
-    // A repository also answers so for what it cannot have from another server, whoever asks.
+    // A repository also returns 403 if an upstream denies it a file. Another token would not help.
     const { title = 'Forbidden' } = readProblem(body)
-    if (!title.startsWith('Forbidden') || !/\btoken\b/.test(said)) return undefined
-    return `Use a token with the required permission${url.includes('/repository/') ? ', or another --repository' : ''}.`
+    if (!title.startsWith('Forbidden') || !/\btoken\b/.test(serverMessage)) return undefined
+    const alternative = url.includes('/repository/') ? ', or another --repository' : ''
+    return `Use a token with the required permission${alternative}.`
   }
   if (statusCode === 413)
     return 'The file exceeds the size limit of the server or its reverse proxy.'
   if (statusCode === 421) return "Add the host name to the server's `hosts` setting."
   if (statusCode === 507) {
-    // The refusal of a quota names its own remedy.
-    return /\bquota\b/.test(said) ? undefined : 'Free up disk space on the server.'
+    // A quota error already includes its own advice.
+    return /\bquota\b/.test(serverMessage) ? undefined : 'Free up disk space on the server.'
   }
   if (statusCode >= 500) return 'See the server log for details.'
   return undefined
@@ -139,7 +142,7 @@ function withoutToken(text: string, token: string | undefined): string {
   return token === undefined ? text : text.replaceAll(token, '***')
 }
 
-/** Without control characters, which could move the cursor or recolour the terminal. */
+/** Truncates text and removes control characters, which could move the cursor or change colours. */
 function printable(text: string): string {
-  return text.slice(0, SAID_MAX).replace(/\p{Cc}+/gu, ' ')
+  return text.slice(0, MESSAGE_LENGTH_MAX).replace(/\p{Cc}+/gu, ' ')
 }

@@ -1,4 +1,4 @@
-/** How commands reach the node of this machine's systemd unit, if their user may administer it. */
+/** Lets commands reach the local systemd unit's node, if the user may administer it. */
 import { readLocalAccess } from '../node/access/local-access.ts'
 import { Transport, type TransportOptions } from '../outbound/transport.ts'
 

@@ -14,25 +14,25 @@ import { connectionFailure, refusal } from './server-failure.ts'
 import { serverTransport } from './server-transport.ts'
 import { SmallUploads } from './small-uploads.ts'
 
-/** A body that is opened for each attempt to send it. `file` names its source to the user. */
+/** A request body that is reopened for each attempt. `file` identifies it in error messages. */
 export type Upload = {
   readonly file: string
   readonly sizeBytes: number
   open(): AsyncIterable<Uint8Array>
   onProgress(sentBytes: number): void
   readonly headers?: Readonly<Record<string, string>>
-  /** How long the server may be silent, if it works long on the body. */
+  /** Idle timeout override, for bodies that take the server a long time to process. */
   readonly idleMs?: number
 }
 
-/** A download under way, and the SHA-256 (lowercase hex) that the server has announced for it. */
+/** A download in progress. `sha256` is the checksum that the server sent, in lowercase hex. */
 export type Download = {
   readonly stream: Readable
   readonly sizeBytes: number | undefined
   readonly sha256: string | undefined
 }
 
-/** The checksums that the server has sent, in lowercase hex. */
+/** A file's size and checksums as reported by the server. Checksums are in lowercase hex. */
 type Stat = {
   readonly sizeBytes: number
   readonly sha1: string | undefined
@@ -40,49 +40,52 @@ type Stat = {
 }
 
 /**
- * Attempts after the first. With the delays below a server may be away for two seconds, as during a
+ * Retries after the first attempt. With `BACK_OFF` they cover a two-second outage, such as a
  * restart.
  */
 const RETRIES_MAX = 3
 
-/** The delay before a retry, unless the server names one. */
+/** Retry delay, unless the server sends `Retry-After`. */
 const BACK_OFF = { firstMs: 250, maxMs: 60_000 }
 
-/** A longer `Retry-After` is reported as a failure. */
+/** The longest `Retry-After` to wait for. A longer delay is reported as a failure. */
 const RETRY_AFTER_MAX_MS = 60_000
 
-/** Like curl: a server that ignores `Expect` gets the body after this time. */
+/** Time to wait for `100 Continue` before sending the body anyway, as curl does. */
 const EXPECT_TIMEOUT_MS = 1_000
 
-/** For metadata, listings and checksums; a listing of 20,000 versions has 1 MB. */
+/** Size limit for metadata, listings and checksums. A listing of 20,000 versions is 1 MB. */
 const TEXT_BYTES_MAX = 16 * 1_024 * 1_024
 
 /**
- * Without a byte in either direction for this long a connection is given up; the server may be
+ * Time without traffic after which a connection is closed. It is long because the server may be
  * hashing a large file.
  */
 const IDLE_TIMEOUT_MS = 120_000
 
 const CONNECT_TIMEOUT_MS = 10_000
 
-/** As in Node's global agent: servers and proxies keep an idle connection at least this long. */
+/**
+ * Keep-alive time, as in Node's global agent. Servers and proxies keep idle connections at least
+ * this long.
+ */
 const KEEP_ALIVE_MS = 5_000
 
 /**
- * The HTTP client for one server. Every method retries failed connections and answers of 429, 502,
- * 503 and 504 a few times, and honours `Retry-After`. Repeating these requests changes nothing.
+ * The HTTP client for one server. Retries GET, HEAD and PUT requests, which are idempotent, a few
+ * times after connection errors and 429, 502, 503 and 504 responses. Honours `Retry-After`.
  */
 export class Server {
   readonly url: string
-  /** The headers of every request, the token among them. */
+  /** Headers sent with every request, including the token. */
   readonly headers: Readonly<Record<string, string>>
   readonly transport = serverTransport({ timeout: KEEP_ALIVE_MS })
   readonly #client: Got
   readonly token: string | undefined
 
   /**
-   * `url` is the server's root without a trailing slash; `notice` tells the user why it takes
-   * longer.
+   * Creates a client. `url` is the server root without a trailing slash. `notice` prints a message
+   * about a retry.
    */
   constructor(url: string, token: string | undefined, notice: (text: string) => void) {
     this.url = url
@@ -95,7 +98,7 @@ export class Server {
       headers: this.headers,
       hooks: { beforeRequest: [this.transport.assignAgents] },
       decompress: false,
-      // A redirected request would lack the token, which would then seem to be wrong.
+      // A redirect would drop the token, and the resulting error would wrongly blame the token.
       followRedirect: false,
       timeout: {
         connect: CONNECT_TIMEOUT_MS,
@@ -122,27 +125,32 @@ export class Server {
     })
   }
 
-  /** The URL of a file of a repository. */
+  /** Returns the URL of a file in a repository. */
   urlOf(repository: string, path: string): string {
     return `${this.url}/repository/${repository}/${encodePath(path)}`
   }
 
-  /** For very many small files. Close it when done. */
+  /** Creates an uploader optimised for many small files. The caller must close it. */
   smallUploads(connectionsMax: number): SmallUploads {
     return new SmallUploads(this.url, this.token, connectionsMax)
   }
 
-  /** The server's data about a file, without its content; undefined when there is none. */
+  /**
+   * Returns a file's size and checksums without downloading it, or undefined if it does not exist.
+   */
   async stat(url: string): Promise<Result<Stat | undefined, Failure>> {
     try {
-      const answer = await this.#client.head(url)
-      if (isRedirect(answer)) return err(moved(answer))
-      const { headers } = answer
-      const [sha1, sha256] = ['sha1', 'sha256'].map((name) => text(headers[`x-checksum-${name}`]))
-      return ok({ sizeBytes: Number(text(headers['content-length']) ?? 0), sha1, sha256 })
+      const response = await this.#client.head(url)
+      if (isRedirect(response)) return err(redirectFailure(response))
+      const { headers } = response
+      const [sha1, sha256] = ['sha1', 'sha256'].map((name) =>
+        firstValue(headers[`x-checksum-${name}`]),
+      )
+      const sizeBytes = Number(firstValue(headers['content-length']) ?? 0)
+      return ok({ sizeBytes, sha1, sha256 })
     } catch (error) {
       if (error instanceof HTTPError && error.response.statusCode === 403) {
-        // Only the answer to a GET has the body that names the missing right.
+        // A HEAD response has no body, so send a GET to learn which permission is missing.
         const download = await this.open(url)
         if (!download.ok) return download
         download.value?.stream.destroy()
@@ -151,7 +159,7 @@ export class Server {
     }
   }
 
-  /** A small file, whole; undefined when there is none. */
+  /** Reads a small file into memory. Returns undefined if it does not exist. */
   async read(url: string): Promise<Result<Uint8Array | undefined, Failure>> {
     const download = await this.open(url)
     if (!download.ok || download.value === undefined) return download as Result<undefined, Failure>
@@ -172,44 +180,44 @@ export class Server {
   }
 
   /**
-   * Begins a download; undefined when there is no such file. The stream fails when the connection
-   * is cut.
+   * Starts a download. Returns undefined if the file does not exist. The stream fails if the
+   * connection is interrupted.
    */
   async open(url: string): Promise<Result<Download | undefined, Failure>> {
     try {
-      const stream = await answered(this.#client.stream(url))
-      const answer = stream.response as Response
-      if (isRedirect(answer)) {
+      const stream = await waitForResponse(this.#client.stream(url))
+      const response = stream.response as Response
+      if (isRedirect(response)) {
         stream.destroy()
-        return err(moved(answer))
+        return err(redirectFailure(response))
       }
-      const { headers } = answer
-      const length = text(headers['content-length'])
+      const { headers } = response
+      const length = firstValue(headers['content-length'])
       return ok({
         stream,
         sizeBytes: length === undefined ? undefined : Number(length),
-        sha256: text(headers['x-checksum-sha256'])?.toLowerCase(),
+        sha256: firstValue(headers['x-checksum-sha256'])?.toLowerCase(),
       })
     } catch (error) {
       return isNotFound(error) ? ok(undefined) : err(this.#failure(error))
     }
   }
 
-  /** Stores a small file. */
+  /** Uploads a small file. */
   async put(url: string, body: string | Uint8Array): Promise<Result<void, Failure>> {
-    const answer = await this.#settle(this.#client.put(url, { body }))
-    return answer.ok ? ok(undefined) : answer
+    const response = await this.#settle(this.#client.put(url, { body }))
+    return response.ok ? ok(undefined) : response
   }
 
-  /** Stores a file of any size. The body is sent only when the server has agreed to take it. */
+  /** Uploads a file of any size. Uses `Expect: 100-continue`, so a rejected body is not sent. */
   async upload(url: string, upload: Upload): Promise<Result<void, Failure>> {
-    const answer = await this.uploadForAnswer(url, upload)
-    return answer.ok ? ok(undefined) : answer
+    const response = await this.uploadForAnswer(url, upload)
+    return response.ok ? ok(undefined) : response
   }
 
-  /** The same, and resolves with the text of the server's answer. */
+  /** Uploads a file like `upload`, and returns the response body. */
   async uploadForAnswer(url: string, upload: Upload): Promise<Result<string, Failure>> {
-    let body = new AgreedBody(upload)
+    let body = new ExpectContinueBody(upload)
     const request = this.#client.put(url, {
       body: body.stream,
       timeout: { socket: upload.idleMs ?? IDLE_TIMEOUT_MS },
@@ -221,7 +229,7 @@ export class Server {
       hooks: {
         beforeRetry: [
           (error) => {
-            body = new AgreedBody(upload)
+            body = new ExpectContinueBody(upload)
             error.options.body = body.stream
           },
         ],
@@ -234,8 +242,8 @@ export class Server {
   }
 
   /**
-   * Calls the server's own interface at `path` and returns its JSON; undefined for any other
-   * answer. `content` is sent as JSON unless it is bytes. A POST is not retried.
+   * Sends an API request and returns the parsed JSON, or undefined if the response is not JSON.
+   * `content` is sent as JSON unless it is a byte array. POST requests are not retried.
    */
   async ask(
     method: HttpMethod,
@@ -244,16 +252,19 @@ export class Server {
   ): Promise<Result<unknown, Failure>> {
     const url = `${this.url}${path}`
     try {
-      const body = content instanceof Uint8Array ? { body: content } : content && { json: content }
-      const answer = await this.#client(url, { method, ...body })
-      return isRedirect(answer) ? err(moved(answer)) : ok(JSON.parse(answer.body))
+      const isBytes = content instanceof Uint8Array
+      const body = isBytes ? { body: content } : content && { json: content }
+      const response = await this.#client(url, { method, ...body })
+      return isRedirect(response) ? err(redirectFailure(response)) : ok(JSON.parse(response.body))
     } catch (error) {
       if (error instanceof SyntaxError) return ok(undefined)
       return err(this.#failure(error))
     }
   }
 
-  /** As `ask`, for a call that may last: the server then sends JSON lines with its progress. */
+  /**
+   * Like `request`, for long-running calls. The server may stream progress events as JSON lines.
+   */
   async askWithProgress(
     method: HttpMethod,
     path: string,
@@ -261,16 +272,17 @@ export class Server {
     onProgress: (event: AdminProgress) => void,
   ): Promise<Result<unknown, Failure>> {
     const headers = { accept: `application/json, ${JSON_LINES}` }
-    // Without a body got would wait for one to be written to the stream.
-    const body = method === 'GET' ? {} : content ? { json: content } : { body: '' }
+    // Without a body, got would wait for one to be written to the stream.
+    const payload = content ? { json: content } : { body: '' }
+    const body = method === 'GET' ? {} : payload
     try {
-      const stream = await answered(
+      const stream = await waitForResponse(
         this.#client.stream(this.url + path, { method, headers, ...body }),
       )
       const response = stream.response as Response
       if (response.headers['content-type'] !== JSON_LINES) {
-        const answer = await readText(stream)
-        return isRedirect(response) ? err(moved(response)) : ok(JSON.parse(answer))
+        const json = await readText(stream)
+        return isRedirect(response) ? err(redirectFailure(response)) : ok(JSON.parse(json))
       }
       for await (const line of createInterface({ input: stream })) {
         const event = line === '' ? undefined : AdminEvent.safeParse(JSON.parse(line)).data
@@ -278,7 +290,8 @@ export class Server {
         if ('result' in event) return ok(event.result)
         if ('problem' in event) {
           const { url, request } = response
-          const [statusCode, body] = [event.problem.status, JSON.stringify(event.problem)]
+          const statusCode = event.problem.status
+          const body = JSON.stringify(event.problem)
           return err(refusal({ url, request, statusCode, body }, this.token))
         }
         onProgress(event.progress)
@@ -292,14 +305,14 @@ export class Server {
 
   async #settle(request: Promise<Response<string>>): Promise<Result<string, Failure>> {
     try {
-      const answer = await request
-      return isRedirect(answer) ? err(moved(answer)) : ok(answer.body)
+      const response = await request
+      return isRedirect(response) ? err(redirectFailure(response)) : ok(response.body)
     } catch (error) {
       return err(this.#failure(error))
     }
   }
 
-  /** Removes the token from the server's answer. */
+  /** Converts a request error into a failure, with the token redacted. Rethrows other errors. */
   #failure(error: unknown): Failure {
     if (error instanceof HTTPError) return refusal(error.response, this.token)
     if (error instanceof RequestError) return connectionFailure(this.url, error)
@@ -307,25 +320,27 @@ export class Server {
   }
 }
 
-/** The body of one attempt. It is read only when the server agrees or does not react. */
-class AgreedBody {
+/** The body of one upload attempt. Reading starts after `100 Continue` or `EXPECT_TIMEOUT_MS`. */
+class ExpectContinueBody {
   readonly stream: Readable
-  /** Why the source could not be read to its end; the connection is not to blame. */
+  /**
+   * The error from reading the source, if any. It distinguishes file errors from connection errors.
+   */
   readError: unknown
-  readonly #agreement = Promise.withResolvers<void>()
+  readonly #canSend = Promise.withResolvers<void>()
 
   constructor(upload: Upload) {
     this.stream = Readable.from(this.#chunks(upload), { objectMode: false })
   }
 
   awaitAgreement(attempt: ClientRequest): void {
-    const timer = setTimeout(this.#agreement.resolve, EXPECT_TIMEOUT_MS)
-    attempt.once('continue', this.#agreement.resolve)
+    const timer = setTimeout(this.#canSend.resolve, EXPECT_TIMEOUT_MS)
+    attempt.once('continue', this.#canSend.resolve)
     attempt.once('close', () => clearTimeout(timer))
   }
 
   async *#chunks(upload: Upload): AsyncGenerator<Uint8Array> {
-    await this.#agreement.promise
+    await this.#canSend.promise
     const source = upload.open()[Symbol.asyncIterator]()
     try {
       for (;;) {
@@ -342,13 +357,15 @@ class AgreedBody {
   }
 }
 
-/** Resolves with the stream when its answer has begun, after any retries. */
-function answered(stream: Request): Promise<Request> {
+/** Resolves with the stream once the response headers have arrived, after any retries. */
+function waitForResponse(stream: Request): Promise<Request> {
   return new Promise((resolve, reject) => {
     stream.once('error', reject)
-    stream.once('retry', (_count, _error, again) => resolve(answered(again())))
+    stream.once('retry', (_count, _error, createRetryStream) =>
+      resolve(waitForResponse(createRetryStream())),
+    )
     stream.once('response', () => {
-      // From here on a failure belongs to the reader, who has seen a part of the bytes.
+      // Do not retry later failures, because the reader may already have consumed part of the body.
       stream.removeAllListeners('retry')
       resolve(stream)
     })
@@ -359,8 +376,8 @@ function isRedirect({ statusCode }: Response): boolean {
   return statusCode >= 300
 }
 
-function moved({ statusCode, headers, url }: Response): Failure {
-  const location = text(headers.location) ?? 'elsewhere'
+function redirectFailure({ statusCode, headers, url }: Response): Failure {
+  const location = firstValue(headers.location) ?? 'elsewhere'
   return {
     kind: 'refused',
     message: `${url} has moved to ${location} (${statusCode})`,
@@ -372,6 +389,6 @@ function isNotFound(error: unknown): boolean {
   return error instanceof HTTPError && error.response.statusCode === 404
 }
 
-function text(header: string | string[] | undefined): string | undefined {
+function firstValue(header: string | string[] | undefined): string | undefined {
   return Array.isArray(header) ? header[0] : header
 }

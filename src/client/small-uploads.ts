@@ -7,20 +7,20 @@ import type { Failure } from './failure.ts'
 import { connectionFailure, refusal } from './server-failure.ts'
 import { serverTransport } from './server-transport.ts'
 
-/** Attempts in all. With these pauses a cluster has time to replace a node that is lost. */
+/** Total attempts. With `BACK_OFF` they give a cluster time to fail over from a lost node. */
 const ATTEMPTS_MAX = 6
 const BACK_OFF = { firstMs: 250, maxMs: 60_000 }
 
-/** A longer `Retry-After` is reported as a failure. */
-const RETRY_AFTER_S_MAX = 60
+/** The longest `Retry-After` to wait for, in seconds. A longer delay is reported as a failure. */
+const RETRY_AFTER_MAX_S = 60
 
 /**
- * The server answers a small upload when it is on disk, which takes long only when the disk is very
- * busy.
+ * Socket timeout. The server responds once the upload is on disk, which is slow only if the disk is
+ * very busy.
  */
 const TIMEOUT_MS = 120_000
 
-const BUSY: ReadonlySet<number> = new Set([429, 502, 503, 504])
+const RETRYABLE_STATUSES: ReadonlySet<number> = new Set([429, 502, 503, 504])
 
 type UploadResponse = {
   readonly statusCode: number
@@ -30,32 +30,35 @@ type UploadResponse = {
 }
 
 /**
- * Uploads of many files that fit into memory, over connections that stay open. It does so little
- * that a file costs less than half the processor time that a general HTTP client needs for it.
+ * Uploads many in-memory files over keep-alive connections. Uses less than half the CPU time per
+ * file of a general-purpose HTTP client.
  */
 export class SmallUploads {
   readonly #url: string
   readonly #token: string | undefined
   readonly #transport: Transport
 
-  /** At most `connectionsMax` at once; further uploads wait. */
+  /**
+   * Creates an uploader with at most `connectionsMax` concurrent uploads. Further uploads are
+   * queued.
+   */
   constructor(url: string, token: string | undefined, connectionsMax: number) {
     this.#url = url
     this.#token = token
     this.#transport = serverTransport({ maxSockets: connectionsMax })
   }
 
-  /** True when the file is new, false when the server had it already. */
+  /** Uploads a file. Returns true if it is new, and false if the server already had it. */
   async put(
     url: string,
     bytes: Uint8Array,
     headers: Readonly<Record<string, string>>,
   ): Promise<Result<boolean, Failure>> {
     for (let attempt = 1; ; attempt++) {
-      const answer = await this.#send(url, bytes, headers).catch(
+      const response = await this.#send(url, bytes, headers).catch(
         (error: NodeJS.ErrnoException) => error,
       )
-      const { pauseMs, result } = this.#judge(url, answer)
+      const { pauseMs, result } = this.#classify(url, response)
       if (pauseMs === undefined || attempt === ATTEMPTS_MAX) return result
       await setTimeout(Math.max(pauseMs, backOffMs(BACK_OFF, attempt)))
     }
@@ -65,21 +68,21 @@ export class SmallUploads {
     this.#transport.close()
   }
 
-  /** The message for the user, and the back-off if another attempt may help. */
-  #judge(
+  /** Converts an attempt's outcome into a result. `pauseMs` is set if a retry may succeed. */
+  #classify(
     url: string,
-    answer: UploadResponse | NodeJS.ErrnoException,
+    response: UploadResponse | NodeJS.ErrnoException,
   ): { readonly result: Result<boolean, Failure>; readonly pauseMs?: number } {
-    if (answer instanceof Error) {
-      const { code = '', message } = answer
+    if (response instanceof Error) {
+      const { code = '', message } = response
       return { result: err(connectionFailure(this.#url, { code, message })), pauseMs: 0 }
     }
-    const { statusCode, retryAfterS = 0 } = answer
+    const { statusCode, retryAfterS = 0 } = response
     if (statusCode === 200 || statusCode === 201) return { result: ok(statusCode === 201) }
     const request = { options: { method: 'PUT' } }
-    const result = err(refusal({ ...answer, url, request }, this.#token))
-    const mayHelp = BUSY.has(statusCode) && retryAfterS <= RETRY_AFTER_S_MAX
-    return mayHelp ? { result, pauseMs: retryAfterS * 1_000 } : { result }
+    const result = err(refusal({ ...response, url, request }, this.#token))
+    const isRetryable = RETRYABLE_STATUSES.has(statusCode) && retryAfterS <= RETRY_AFTER_MAX_S
+    return isRetryable ? { result, pauseMs: retryAfterS * 1_000 } : { result }
   }
 
   #send(
@@ -88,7 +91,7 @@ export class SmallUploads {
     headers: Readonly<Record<string, string>>,
   ): Promise<UploadResponse> {
     return new Promise((resolve, reject) => {
-      const sent = this.#transport.request(url, {
+      const outgoing = this.#transport.request(url, {
         method: 'PUT',
         timeout: TIMEOUT_MS,
         headers: {
@@ -98,21 +101,21 @@ export class SmallUploads {
           ...(this.#token === undefined ? {} : { authorization: `Bearer ${this.#token}` }),
         },
       })
-      sent.on('response', (answer) => resolve(answerIn(answer)))
-      sent.on('timeout', () => sent.destroy(new Error('timed out')))
-      sent.on('error', reject)
-      sent.end(bytes)
+      outgoing.on('response', (response) => resolve(readResponse(response)))
+      outgoing.on('timeout', () => outgoing.destroy(new Error('timed out')))
+      outgoing.on('error', reject)
+      outgoing.end(bytes)
     })
   }
 }
 
-/** Refusals are short. */
+/** Limit on the buffered response body. Error responses are short. */
 const BODY_LENGTH_MAX = 64 * 1_024
 
-async function answerIn(answer: IncomingMessage): Promise<UploadResponse> {
-  const { statusCode = 0, statusMessage = '', headers } = answer
+async function readResponse(response: IncomingMessage): Promise<UploadResponse> {
+  const { statusCode = 0, statusMessage = '', headers } = response
   let body = ''
-  for await (const piece of answer.setEncoding('utf8')) {
+  for await (const piece of response.setEncoding('utf8')) {
     if (body.length < BODY_LENGTH_MAX) body += piece
   }
   const retryAfter = headers['retry-after']

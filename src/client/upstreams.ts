@@ -4,7 +4,7 @@ import { callRepository } from './api.ts'
 import type { Failure } from './failure.ts'
 import type { Server } from './server.ts'
 
-/** The `proxy` repositories, which every reader may list. */
+/** Lists the proxy repositories. Any user with read permission may list them. */
 export async function upstreamsOf(
   server: Server,
 ): Promise<Result<readonly UpstreamSummary[], Failure>> {
