@@ -12,13 +12,13 @@ import { resolveSecret } from './configuration.ts'
 import type { Call, Change, SettingChanges } from './plan.ts'
 
 export type Applied = {
-  /** What the server thinks is probably not meant. */
+  /** Server warnings about settings that are probably unintended. */
   readonly warnings: readonly string[]
-  /** Of the webhooks that were added. The server tells each only once. */
+  /** Signing secrets of the added webhooks, by name. The server returns each secret only once. */
   readonly signingSecrets: Readonly<Record<string, string>>
 }
 
-type Answer = {
+type CallResponse = {
   readonly name?: unknown
   readonly target?: unknown
   readonly grant?: unknown
@@ -26,7 +26,7 @@ type Answer = {
   readonly warnings?: readonly string[] | undefined
 }
 
-/** Makes the changes in their order, and stops at the first that the server refuses. */
+/** Applies the changes in order, and stops at the first failure. */
 export async function applyChanges(
   changes: readonly Change[],
   caller: Caller,
@@ -37,15 +37,16 @@ export async function applyChanges(
   for (const change of changes) {
     const { name } = change
     for (const call of change.calls) {
-      const answer = await send(name, call, caller)
-      if (!answer.ok) {
-        // The next run skips the changes that were made, and so would not repeat their warnings.
+      const response = await send(name, call, caller)
+      if (!response.ok) {
+        // Print the warnings here, because the next run skips applied changes and would not repeat
+        // them.
         for (const warning of warnings) warn(warning)
-        return err(interrupted(change, answer.error, signingSecrets))
+        return err(interruptionFailure(change, response.error, signingSecrets))
       }
-      if ('secret' in answer.value) signingSecrets[name] = String(answer.value.secret)
-      if (answer.value.warning !== undefined) warnings.add(answer.value.warning)
-      for (const warning of answer.value.warnings ?? []) warnings.add(`${name}: ${warning}`)
+      if ('secret' in response.value) signingSecrets[name] = String(response.value.secret)
+      if (response.value.warning !== undefined) warnings.add(response.value.warning)
+      for (const warning of response.value.warnings ?? []) warnings.add(`${name}: ${warning}`)
     }
   }
   return ok({ warnings: [...warnings], signingSecrets })
@@ -57,17 +58,21 @@ export function signingSecretLines(secrets: Applied['signingSecrets']): readonly
   )
 }
 
-function interrupted(change: Change, cause: Failure, secrets: Applied['signingSecrets']): Failure {
-  const again = 'The earlier changes were applied. Run the command again to continue.'
+function interruptionFailure(
+  change: Change,
+  cause: Failure,
+  secrets: Applied['signingSecrets'],
+): Failure {
+  const retryAdvice = 'The earlier changes were applied. Run the command again to continue.'
   return {
     ...cause,
     message: `cannot ${headingOf(change)}: ${cause.message}`,
     lines: signingSecretLines(secrets),
-    next: cause.next === undefined ? again : `${cause.next}\n  ${again}`,
+    next: cause.next === undefined ? retryAdvice : `${cause.next}\n  ${retryAdvice}`,
   }
 }
 
-function send(name: string, call: Call, caller: Caller): Promise<Result<Answer, Failure>> {
+function send(name: string, call: Call, caller: Caller): Promise<Result<CallResponse, Failure>> {
   const { server, environment } = caller
   const withPassword = (settings: SettingChanges) => {
     const { password } = settings

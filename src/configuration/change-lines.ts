@@ -2,7 +2,7 @@ import { plain } from '../client/plain.ts'
 import type { Section } from './configuration.ts'
 import type { Change } from './plan.ts'
 
-/** What `--json` has of a change. */
+/** A change as printed by `--json`. */
 export type ShownChange = Omit<Change, 'calls'>
 
 export const NOUNS: Readonly<Record<Section, string>> = {
@@ -13,7 +13,7 @@ export const NOUNS: Readonly<Record<Section, string>> = {
   webhooks: 'webhook',
 }
 
-/** `add repository central` */
+/** Returns a change's heading, such as `add repository central`. */
 export function headingOf({ action, section, name }: ShownChange): string {
   return plain(`${action} ${NOUNS[section]} ${name}`)
 }

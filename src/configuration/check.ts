@@ -1,4 +1,6 @@
-/** Finds what a server would refuse of a plan, before any of it is applied. Pure. */
+/**
+ * Finds the changes in a plan that the server would reject, before any is applied. Performs no I/O.
+ */
 
 import * as z from 'zod/mini'
 import { addWebhook } from '../api-types/webhooks.ts'
@@ -17,7 +19,9 @@ import { type Call, type Change, type PlanOptions, unnamedIn } from './plan.ts'
 import { type ConfigurationFile, type FileFault, nameOf } from './read-file.ts'
 
 export type CheckOptions = PlanOptions & {
-  /** Whether the secrets that the changes need have to be there. A plan can do without. */
+  /**
+   * True if the secrets that the changes reference must be set. A plan alone does not need them.
+   */
   readonly needsSecrets: boolean
 }
 
@@ -25,8 +29,11 @@ export class PlanCheck {
   readonly #file: ConfigurationFile
   readonly #state: ServerState
   readonly #options: CheckOptions
-  /** All repositories that there will be. One whose entry has a fault counts as hosted. */
-  readonly #after: Map<string, RepositoryEntry>
+  /**
+   * The repositories after the plan is applied. A repository with an invalid entry is treated as
+   * hosted.
+   */
+  readonly #plannedRepositories: Map<string, RepositoryEntry>
 
   constructor(file: ConfigurationFile, state: ServerState, options: CheckOptions) {
     this.#file = file
@@ -34,38 +41,40 @@ export class PlanCheck {
     this.#options = options
     const removed = options.prune ? unnamedIn('repositories', file, state) : []
     const kept = [...state.repositories].filter(([name]) => !removed.includes(name))
-    const faulty = file.namesIn('repositories').map((name) => [name, ANY_HOSTED] as const)
-    this.#after = new Map([...kept, ...faulty, ...file.repositories])
+    const placeholders = file.namesIn('repositories').map((name) => [name, ANY_HOSTED] as const)
+    this.#plannedRepositories = new Map([...kept, ...placeholders, ...file.repositories])
   }
 
   faultsOf(changes: readonly Change[]): readonly FileFault[] {
     const faults: FileFault[] = []
     const add = (section: Section, name: string, messages: readonly (string | undefined)[]) => {
       const path = this.#file.pathOf(section, name)
-      const place = path === undefined ? '--prune' : nameOf(path)
+      const location = path === undefined ? '--prune' : nameOf(path)
       for (const message of messages) {
-        if (message) faults.push({ path: path ?? [], message: `${place}: ${message}` })
+        if (message) faults.push({ path: path ?? [], message: `${location}: ${message}` })
       }
     }
     for (const { section, name, calls } of changes) {
       for (const call of calls) add(section, name, this.#faultsOfCall(name, call))
     }
-    // Entries that stay as they are may name something that goes.
+    // Unchanged entries are checked too, because they may reference something that is removed.
     const { repositories, grants, trust } = this.#file
     for (const name of repositories.keys()) {
-      add('repositories', name, [faultOfRepository(name, this.#after)])
+      add('repositories', name, [faultOfRepository(name, this.#plannedRepositories)])
     }
     for (const [key, { subject, repository }] of grants) {
       const isKnown = this.#state.grants.has(key)
-      add('grants', key, [this.#unknownSubject(subject), this.#noStore(repository, isKnown)])
+      add('grants', key, [
+        this.#checkSubject(subject),
+        this.#checkRepositoryReference(repository, isKnown),
+      ])
     }
     for (const [name, rule] of trust) {
       const isKnown = !changes.some((it) => it.section === 'trust' && it.name === name)
-      add(
-        'trust',
-        name,
-        (rule.repositories ?? []).map((each) => this.#noStore(each, isKnown)),
+      const messages = (rule.repositories ?? []).map((each) =>
+        this.#checkRepositoryReference(each, isKnown),
       )
+      add('trust', name, messages)
     }
     return faults
   }
@@ -75,39 +84,44 @@ export class PlanCheck {
       case 'add-repository':
       case 'set-repository':
       case 'set-cleanup':
-        return [this.#unchangeable(name), this.#missingSecret(call.settings['password'])]
+        return [this.#checkChangeable(name), this.#checkSecret(call.settings['password'])]
       case 'remove-repository':
-        return [this.#unremovable(name)]
+        return [this.#checkRemovable(name)]
       case 'grant':
         return [faultOfGrant(call.grant)]
       case 'trust':
         return [faultOfTrustRule(call.rule)]
       case 'add-webhook': {
         const { url, repository } = call.webhook
-        return [this.#missingSecret(url) ?? this.#noUrl(url), this.#noStore(repository, false)]
+        return [
+          this.#checkSecret(url) ?? this.#checkWebhookUrl(url),
+          this.#checkRepositoryReference(repository, false),
+        ]
       }
       default:
         return []
     }
   }
 
-  #unchangeable(name: string): string | undefined {
+  #checkChangeable(name: string): string | undefined {
     if (this.#state.declared.has(name)) {
       return "the repository is defined in the nodes' aether.toml with settings that differ from this file. It can only be changed in aether.toml"
     }
-    const [before, after] = [this.#state.repositories.get(name), this.#after.get(name)]
+    const before = this.#state.repositories.get(name)
+    const after = this.#plannedRepositories.get(name)
     if (before === undefined || before.type === after?.type) return undefined
     return `it is a ${before.type} repository, and its type cannot be changed: choose another name`
   }
 
-  #unremovable(name: string): string | undefined {
+  #checkRemovable(name: string): string | undefined {
     if (this.#file.pathOf('repositories', name) !== undefined) return undefined
     if (this.#state.filled.has(name)) {
       return `the repository ${name} is not in the configuration file, but cannot be removed because it has artifacts. Add the repository to the file, or delete its artifacts first`
     }
-    // The groups of the file are checked for their members, and `public` forgets a member.
+    // Skip the groups in the file, whose members are checked separately, and `public`, which drops
+    // removed members automatically.
     const [group] =
-      [...this.#after].find(
+      [...this.#plannedRepositories].find(
         ([each, { members }]) =>
           each !== 'public' && !this.#file.repositories.has(each) && members?.includes(name),
       ) ?? []
@@ -117,18 +131,23 @@ export class PlanCheck {
     )
   }
 
-  /** `isKnown`: the server has the entry already, perhaps for a repository that is long gone. */
-  #noStore(name: string | undefined, isKnown: boolean): string | undefined {
-    if (name === undefined || (isKnown && !this.#state.repositories.has(name))) return undefined
-    const { type, members = [] } = this.#after.get(name) ?? {}
+  /**
+   * Checks that an entry references an existing repository that is not a group. `isKnown` means
+   * that the server already has the entry, in which case the repository may have been deleted
+   * earlier.
+   */
+  #checkRepositoryReference(name: string | undefined, isKnown: boolean): string | undefined {
+    if (name === undefined) return undefined
+    if (isKnown && !this.#state.repositories.has(name)) return undefined
+    const { type, members = [] } = this.#plannedRepositories.get(name) ?? {}
     if (type === 'group')
       return `${name} is a group: use its members instead: ${members.join(', ')}`
     if (type !== undefined) return undefined
     if (this.#state.repositories.has(name)) return `--prune would remove the repository ${name}`
-    return `there is no repository ${name}${suggestNear(name, [...this.#after.keys()])}`
+    return `there is no repository ${name}${suggestNear(name, [...this.#plannedRepositories.keys()])}`
   }
 
-  #unknownSubject(subject: string): string | undefined {
+  #checkSubject(subject: string): string | undefined {
     const [, kind, name = ''] = /^(token|trust):(.*)/.exec(subject) ?? []
     if (kind === 'token' && !this.#state.tokens.has(name)) {
       return `there is no token ${name}; create it first: aether token create ${shellWord(name)}`
@@ -138,14 +157,14 @@ export class PlanCheck {
     return this.#options.prune ? `--prune would remove the trust rule ${name}` : undefined
   }
 
-  #missingSecret(reference: unknown): string | undefined {
+  #checkSecret(reference: unknown): string | undefined {
     const { needsSecrets, variables } = this.#options
     if (!needsSecrets || typeof reference !== 'string') return undefined
     const isSet = resolveSecret(reference, variables) !== undefined
     return isSet ? undefined : `the environment variable ${variableOf(reference)} is not set`
   }
 
-  #noUrl(reference: string): string | undefined {
+  #checkWebhookUrl(reference: string): string | undefined {
     const url = resolveSecret(reference, this.#options.variables)
     if (url === undefined || z.safeParse(addWebhook.body.shape.url, url).success) return undefined
     return `the environment variable ${variableOf(reference)} does not contain an http or https URL`

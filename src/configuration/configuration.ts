@@ -1,4 +1,4 @@
-/** What `aether config` manages, as a file describes it and as a server has it. */
+/** The model that `aether config` manages, shared by configuration files and server state. */
 
 import type { Grant } from '../api-types/grants.ts'
 import type { RepositoryType, SettingValues } from '../api-types/repository-settings.ts'
@@ -6,7 +6,7 @@ import type { TrustRule } from '../api-types/trust.ts'
 import type { WebhookEvent } from '../api-types/webhooks.ts'
 import { describePermission } from '../slice/index.ts'
 
-/** Only the settings that differ from their defaults. */
+/** A repository's settings. Contains only values that differ from their defaults. */
 export type RepositoryEntry = SettingValues & {
   readonly type: RepositoryType
   /** A secret reference. */
@@ -14,9 +14,9 @@ export type RepositoryEntry = SettingValues & {
 }
 
 export type WebhookEntry = {
-  /** An address, or a secret reference. */
+  /** A URL or a secret reference. */
   readonly url: string
-  /** Absent for all. */
+  /** The events to send. Undefined means the default events. */
   readonly events?: readonly WebhookEvent[] | undefined
   readonly repository?: string | undefined
   readonly groupId?: string | undefined
@@ -24,9 +24,9 @@ export type WebhookEntry = {
 
 export type Configuration = {
   readonly repositories: ReadonlyMap<string, RepositoryEntry>
-  /** The reasons, by target. */
+  /** Block reasons, keyed by target. */
   readonly blocks: ReadonlyMap<string, string>
-  /** By `grantKey`. */
+  /** Grants, keyed by `grantKey`. */
   readonly grants: ReadonlyMap<string, Grant>
   readonly trust: ReadonlyMap<string, TrustRule>
   readonly webhooks: ReadonlyMap<string, WebhookEntry>
@@ -34,20 +34,20 @@ export type Configuration = {
 
 export type Section = keyof Configuration
 
-/** A server's configuration, with what else decides whether a file can be applied to it. */
+/** A server's configuration, plus the state needed to check whether a file can be applied to it. */
 export type ServerState = Configuration & {
-  /** The repositories of `aether.toml`, which are among `repositories` too. */
+  /** The repositories declared in `aether.toml`. They are also included in `repositories`. */
   readonly declared: ReadonlySet<string>
-  /** The repositories that were added by command. Only those can be removed. */
+  /** The repositories that were added with a command. Only these can be removed. */
   readonly added: ReadonlySet<string>
-  /** The hosted repositories that have files. */
+  /** The hosted repositories that contain files. */
   readonly filled: ReadonlySet<string>
   readonly tokens: ReadonlySet<string>
-  /** The SHA-256 of each webhook's URL. Servers before 0.4.0 do not tell. */
+  /** The SHA-256 of each webhook's URL. Servers before 0.4.0 do not report it. */
   readonly webhookDigests: ReadonlyMap<string, string | undefined>
 }
 
-/** Such as `to group:payments to deploy com.acme in releases`. */
+/** Returns a grant's unique key, such as `to group:payments to deploy com.acme in releases`. */
 export function grantKey(grant: Grant): string {
   return `to ${grant.subject} to ${describePermission(grant)}`
 }
@@ -58,19 +58,24 @@ export function grantsByKey(grants: readonly Grant[]): ReadonlyMap<string, Grant
 
 export type Variables = Readonly<Record<string, string | undefined>>
 
-/** The secret reference that an export writes: `${CENTRAL_PASSWORD}`. */
+/** Returns the secret reference to write in an export, such as `${CENTRAL_PASSWORD}`. */
 export function secretReference(kind: 'PASSWORD' | 'WEBHOOK', name: string): string {
-  return `\${${name.toUpperCase().replaceAll('-', '_').replace(/^\d/, '_$&')}_${kind}}`
+  const prefix = name.toUpperCase().replaceAll('-', '_').replace(/^\d/, '_$&')
+  return `\${${prefix}_${kind}}`
 }
 
-/** The environment variable that a secret reference names; undefined for any other text. */
+/** Returns the variable name in a secret reference, or undefined if `text` is not a reference. */
 export function variableOf(text: string): string | undefined {
   return /^\$\{([a-z_]\w*)\}$/i.exec(text)?.[1]
 }
 
-/** The text, or the value of the variable that it names; undefined when that is not set. */
+/**
+ * Resolves a secret reference, or returns other text unchanged. Returns undefined if the variable
+ * is unset or empty.
+ */
 export function resolveSecret(text: string, variables: Variables): string | undefined {
   const variable = variableOf(text)
-  // A secret that was written with an editor or echo ends with a line break.
-  return variable === undefined ? text : variables[variable]?.replace(/[\r\n]+$/, '') || undefined
+  if (variable === undefined) return text
+  // A secret written with an editor or `echo` ends with a line break.
+  return variables[variable]?.replace(/[\r\n]+$/, '') || undefined
 }

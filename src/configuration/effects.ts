@@ -1,4 +1,4 @@
-/** What follows from the change of a repository, beyond the settings that it names. Pure. */
+/** Describes the side effects of repository changes. Performs no I/O. */
 import type { Grant } from '../api-types/grants.ts'
 import { storesBehind } from '../api-types/group-members.ts'
 import { showBytes } from '../base/quantity.ts'
@@ -8,33 +8,40 @@ import type { Change, Plan } from './plan.ts'
 
 const PUBLIC = 'public'
 
-type Named = RepositoryEntry & { readonly name: string }
+type NamedRepository = RepositoryEntry & { readonly name: string }
 
 export class RepositoryEffects {
   readonly #plan: Plan
-  readonly #before: readonly Named[]
-  readonly #after: readonly Named[]
-  /** Those that there will be. */
+  readonly #before: readonly NamedRepository[]
+  readonly #after: readonly NamedRepository[]
+  /** The grants after the plan is applied. */
   readonly #grants: readonly Grant[]
 
   constructor(plan: Plan) {
     const { file, state, changes } = plan
     this.#plan = plan
     const removed = changes.filter(({ action }) => action === 'remove')
-    const staying = <T>(section: Change['section'], entries: Iterable<readonly [string, T]>) =>
+    const withoutRemoved = <T>(
+      section: Change['section'],
+      entries: Iterable<readonly [string, T]>,
+    ) =>
       [...entries].filter(
         ([key]) => !removed.some((it) => it.section === section && it.name === key),
       )
-    const after = new Map(staying('repositories', [...state.repositories, ...file.repositories]))
+    const after = new Map(
+      withoutRemoved('repositories', [...state.repositories, ...file.repositories]),
+    )
     const joining = changes.filter((it) => this.#joinsPublic(it)).map(({ name }) => name)
     const members = [...(after.get(PUBLIC)?.members ?? []), ...joining]
     after.set(PUBLIC, { type: 'group', members })
     this.#before = [...state.repositories].map(([name, entry]) => ({ name, ...entry }))
     this.#after = [...after].map(([name, entry]) => ({ name, ...entry }))
-    this.#grants = staying('grants', [...state.grants, ...file.grants]).map(([, grant]) => grant)
+    this.#grants = withoutRemoved('grants', [...state.grants, ...file.grants]).map(
+      ([, grant]) => grant,
+    )
   }
 
-  /** Sentences; none for a change of anything but a repository. */
+  /** Returns sentences that describe a change's side effects. Only repository changes have any. */
   of(change: Change): readonly string[] {
     const { action, section, name, calls } = change
     const [call] = calls
@@ -49,12 +56,17 @@ export class RepositoryEffects {
     }
     const entry = this.#plan.file.repositories.get(name)
     if (entry === undefined || call === undefined || !('settings' in call)) return []
-    if (entry.type === 'group') return action === 'add' ? [] : this.#unread(name, this.#after)
-    if (action === 'change') return this.#deletions(name, call.settings)
-    return [...(this.#joinsPublic(change) ? this.#joining(name, entry) : []), ...this.#openness()]
+    if (entry.type === 'group')
+      return action === 'add' ? [] : this.#describeMissingGrants(name, this.#after)
+    if (action === 'change') return this.#describeDeletions(name, call.settings)
+    const joinNotes = this.#joinsPublic(change) ? this.#describeJoin(name, entry) : []
+    return [...joinNotes, ...this.#describeAnonymousAccess()]
   }
 
-  /** A file that names `public` has all its members, and their change is shown there. */
+  /**
+   * Reports whether a new repository joins `public` implicitly. If the file defines `public`, it
+   * lists all members, and the plan shows the change on the group instead.
+   */
   #joinsPublic({ action, section, name }: Change): boolean {
     const { repositories } = this.#plan.file
     const type = repositories.get(name)?.type
@@ -62,45 +74,48 @@ export class RepositoryEffects {
     return isNew && (type === 'hosted' || type === 'proxy') && !repositories.has(PUBLIC)
   }
 
-  #joining(name: string, { type }: RepositoryEntry): readonly string[] {
-    const through = this.#after
+  #describeJoin(name: string, { type }: RepositoryEntry): readonly string[] {
+    const outerGroups = this.#after
       .filter((group) => group.name !== PUBLIC && group.members?.includes(PUBLIC))
       .filter((group) => storesBehind(this.#after, group.name).includes(name))
       .map((group) => ` and ${group.name}`)
-    const place = type === 'hosted' ? 'before the proxies' : 'as the last member'
-    const withIt = this.#before.map((each) =>
+    const position = type === 'hosted' ? 'before the proxies' : 'as the last member'
+    const withNewMember = this.#before.map((each) =>
       each.name === PUBLIC ? { ...each, members: [...(each.members ?? []), name] } : each,
     )
+    const urlNoun = outerGroups.length > 0 ? 'URLs' : 'URL'
     return [
-      `The repository is added to the public group ${place}. Builds can get its files from the URL${through.length > 0 ? 's' : ''} of public${through.join('')}.`,
+      `The repository is added to the public group ${position}. Builds can get its files from the ${urlNoun} of public${outerGroups.join('')}.`,
       'To keep the repository out of the public group, set members in [repositories.public] to a list without this repository.',
-      ...this.#unread(PUBLIC, withIt),
+      ...this.#describeMissingGrants(PUBLIC, withNewMember),
     ]
   }
 
-  #unread(group: string, after: readonly Named[]): readonly string[] {
+  #describeMissingGrants(group: string, after: readonly NamedRepository[]): readonly string[] {
     return unreadMembers(group, { before: this.#before, after }, this.#grants)
   }
 
-  #openness(): readonly string[] {
-    const isOpen = this.#grants.some((it) => it.subject === 'anonymous' && !it.repository)
-    return isOpen
+  #describeAnonymousAccess(): readonly string[] {
+    const hasAnonymousGrant = this.#grants.some(
+      (it) => it.subject === 'anonymous' && !it.repository,
+    )
+    return hasAnonymousGrant
       ? ['Permissions that anonymous users have on all repositories also apply to this repository.']
       : []
   }
 
-  #deletions(name: string, settings: Readonly<Record<string, unknown>>): readonly string[] {
+  #describeDeletions(name: string, settings: Readonly<Record<string, unknown>>): readonly string[] {
     const before = this.#plan.state.repositories.get(name)
-    const lowered = (key: 'snapshotBuildsMax' | 'storageBytesMax') => {
+    const loweredLimit = (key: 'snapshotBuildsMax' | 'storageBytesMax') => {
       const limit = Number(settings[key])
       return limit > 0 && limit < (before?.[key] || Infinity) ? [limit] : []
     }
     return [
-      ...lowered('snapshotBuildsMax').map(
+      ...loweredLimit('snapshotBuildsMax').map(
         (limit) =>
           `The next deploy of a SNAPSHOT permanently deletes all but its newest ${limit} builds.`,
       ),
-      ...lowered('storageBytesMax').map(
+      ...loweredLimit('storageBytesMax').map(
         (limit) =>
           `If the cache exceeds ${showBytes(limit)}, the least recently used files are permanently deleted.`,
       ),

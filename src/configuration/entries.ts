@@ -1,15 +1,18 @@
-/** The one form of an entry, so that a file and a server can be compared field by field. */
+/** Normalises entries, so that a file and a server can be compared field by field. */
 
 import { customSettings } from '../api-types/repository-settings.ts'
 import { DEFAULT_EVENTS, WebhookEvent } from '../api-types/webhooks.ts'
 import { certificatesIn } from '../base/pem.ts'
 import type { RepositoryEntry, WebhookEntry } from './configuration.ts'
 
-/** Leaves out defaults, and all that is no setting. A hosted one always names its versions. */
-export function repositoryEntry(given: RepositoryEntry): RepositoryEntry {
-  const { type, versions, password } = given
-  const custom = customSettings(given).map(({ name }) => [name, given[name]])
-  const certificates = certificatesIn(given.certificateAuthority ?? '')
+/**
+ * Normalises a repository entry by omitting defaults and fields that are not settings. A hosted
+ * repository always keeps `versions`.
+ */
+export function repositoryEntry(entry: RepositoryEntry): RepositoryEntry {
+  const { type, versions, password } = entry
+  const custom = customSettings(entry).map(({ name }) => [name, entry[name]])
+  const certificates = certificatesIn(entry.certificateAuthority ?? '')
   return {
     type,
     ...(type === 'hosted' && { versions }),
@@ -20,7 +23,7 @@ export function repositoryEntry(given: RepositoryEntry): RepositoryEntry {
 }
 
 export function webhookEntry({ url, events, repository, groupId }: WebhookEntry): WebhookEntry {
-  const named = WebhookEvent.options.filter((event) => events?.includes(event))
-  const isDefault = named.length === 0 || named.join() === DEFAULT_EVENTS.join()
-  return { url, events: isDefault ? undefined : named, repository, groupId }
+  const selected = WebhookEvent.options.filter((event) => events?.includes(event))
+  const isDefault = selected.length === 0 || selected.join() === DEFAULT_EVENTS.join()
+  return { url, events: isDefault ? undefined : selected, repository, groupId }
 }

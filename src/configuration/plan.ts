@@ -1,4 +1,7 @@
-/** Compares a configuration with a server's, and lists the calls that make them equal. Pure. */
+/**
+ * Compares a configuration with a server's state, and lists the API calls that bring the server in
+ * line. Performs no I/O.
+ */
 import { hash } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
 import type { Grant } from '../api-types/grants.ts'
@@ -15,7 +18,7 @@ import {
 } from './configuration.ts'
 import { fieldsOf } from './write-file.ts'
 
-/** Null restores a default. A password is still a secret reference. */
+/** Changed settings. Null restores the default. Passwords are unresolved secret references. */
 export type SettingChanges = Readonly<Record<string, unknown>>
 
 export type Call =
@@ -31,7 +34,7 @@ export type Change = {
   readonly action: 'add' | 'change' | 'remove'
   readonly section: Section
   readonly name: string
-  /** A line for each field, without secrets. */
+  /** One line per changed field, without secrets. */
   readonly details: readonly string[]
   readonly calls: readonly Call[]
 }
@@ -40,38 +43,39 @@ export type Plan = {
   readonly file: Configuration
   readonly state: ServerState
   readonly changes: readonly Change[]
-  /** On lines of the file that are probably not meant. */
+  /** Warnings about lines in the file that are probably unintended. */
   readonly warnings?: readonly string[]
 }
 
 export type PlanOptions = { readonly prune: boolean; readonly variables: Variables }
 
 /**
- * The changes in the order in which they are made: what closes comes before what opens, so that at
- * no time more is allowed than before or after. Rules that delete come last.
+ * Returns the changes in the order to apply them. Changes that restrict access come before changes
+ * that widen it, so no intermediate state allows more than the old or new configuration. Cleanup
+ * rules, which delete files, are applied after both.
  */
 export function planChanges(
-  wanted: Configuration,
+  desired: Configuration,
   state: ServerState,
   { prune, variables }: PlanOptions,
 ): readonly Change[] {
-  const unnamed = (section: Section) => (prune ? unnamedIn(section, wanted, state) : [])
+  const prunable = (section: Section) => (prune ? unnamedIn(section, desired, state) : [])
   const removals = (section: Section, kind: 'unblock' | 'distrust' | 'remove-webhook') =>
-    unnamed(section).map((name) => removal(section, name, { kind }))
-  const revocations = (isOfAdmin: boolean) =>
-    unnamed('grants').flatMap((name) => {
+    prunable(section).map((name) => removal(section, name, { kind }))
+  const revocations = ({ ofAdmins }: { readonly ofAdmins: boolean }) =>
+    prunable('grants').flatMap((name) => {
       const grant = state.grants.get(name) as Grant
-      const isNow = isOfAdmin === (grant.action === 'administer')
-      return isNow ? [removal('grants', name, { kind: 'revoke', grant })] : []
+      const isAdminGrant = grant.action === 'administer'
+      return isAdminGrant === ofAdmins ? [removal('grants', name, { kind: 'revoke', grant })] : []
     })
-  const repositories = membersFirst(wanted.repositories).flatMap((name) =>
-    repositoryChanges(name, wanted, state),
+  const repositories = membersFirst(desired.repositories).flatMap((name) =>
+    repositoryChanges(name, desired, state),
   )
-  const trust = trustChanges(wanted, state, prune)
-  const removed = new Set(unnamed('repositories'))
+  const trust = trustChanges(desired, state, prune)
+  const removed = new Set(prunable('repositories'))
   return [
-    ...blockChanges(wanted, state),
-    ...revocations(false),
+    ...blockChanges(desired, state),
+    ...revocations({ ofAdmins: false }),
     ...removals('trust', 'distrust'),
     ...removals('webhooks', 'remove-webhook'),
     ...trust.filter(({ calls }) => calls[0]?.kind === 'distrust'),
@@ -81,19 +85,19 @@ export function planChanges(
       .reverse()
       .map((name) => removal('repositories', name, { kind: 'remove-repository' })),
     ...trust.filter(({ calls }) => calls[0]?.kind === 'trust'),
-    ...grantAdditions(wanted, state),
-    ...webhookChanges(wanted, state, variables),
+    ...grantAdditions(desired, state),
+    ...webhookChanges(desired, state, variables),
     ...removals('blocks', 'unblock'),
     ...repositories.filter(isCleanup),
-    // Whoever applies the file may be an administrator by one of these.
-    ...revocations(true),
+    // Revoke admin grants last, because the user who applies the file may depend on one of them.
+    ...revocations({ ofAdmins: true }),
   ]
 }
 
-/** What the server has, the file does not name, and `--prune` removes. */
-export function unnamedIn(section: Section, wanted: Configuration, state: ServerState): string[] {
+/** Returns the server's entries that are missing from the file, which `--prune` removes. */
+export function unnamedIn(section: Section, desired: Configuration, state: ServerState): string[] {
   const names = section === 'repositories' ? state.added : state[section].keys()
-  return [...names].filter((name) => !wanted[section].has(name))
+  return [...names].filter((name) => !desired[section].has(name))
 }
 
 export function isCleanup({ calls }: Change): boolean {
@@ -104,9 +108,10 @@ function removal(section: Section, name: string, call: Call): Change {
   return { action: 'remove', section, name, details: [], calls: [call] }
 }
 
-/** The names, each group after all that it consists of. */
+/** Returns the repository names, ordered so that each group comes after its members. */
 function membersFirst(repositories: Configuration['repositories']): readonly string[] {
-  const [seen, ordered] = [new Set<string>(), [] as string[]]
+  const seen = new Set<string>()
+  const ordered: string[] = []
   const visit = (name: string) => {
     if (seen.has(name) || !repositories.has(name)) return
     seen.add(name)
@@ -123,35 +128,38 @@ export const CLEANUP_SETTINGS = new Set<string>(
   ALL_SETTINGS.filter(({ field }) => field?.form === 'cleanup').map(({ name }) => name),
 )
 
-function repositoryChanges(name: string, wanted: Configuration, state: ServerState): Change[] {
-  const after = wanted.repositories.get(name) as RepositoryEntry
+function repositoryChanges(name: string, desired: Configuration, state: ServerState): Change[] {
+  const after = desired.repositories.get(name) as RepositoryEntry
   const before = state.repositories.get(name)
-  // A stored password cannot be compared. It is sent again only for another server or user.
-  const isKept =
+  // A stored password cannot be compared, so it is sent again only if the origin or username
+  // changes.
+  const keepsPassword =
     before?.password !== undefined &&
     after.password !== undefined &&
     before.username === after.username &&
     URL.parse(before.url ?? '')?.origin === URL.parse(after.url ?? '')?.origin
-  const old = { ...before, password: isKept ? after.password : before?.password && 'stored' }
+  const storedPassword = before?.password && 'stored'
+  const old = { ...before, password: keepsPassword ? after.password : storedPassword }
   const changes = changedFields(old, after)
-  const part = (isOfCleanup: boolean) =>
-    Object.fromEntries(changes.filter(([key]) => CLEANUP_SETTINGS.has(key) === isOfCleanup))
+  const cleanupSettings = Object.fromEntries(changes.filter(([key]) => CLEANUP_SETTINGS.has(key)))
+  const otherSettings = Object.fromEntries(changes.filter(([key]) => !CLEANUP_SETTINGS.has(key)))
   const change = (kind: 'add-repository' | 'set-repository' | 'set-cleanup', settings: object) => {
     const action = kind === 'add-repository' ? 'add' : 'change'
     const details = detailsOf(old, settings)
-    const isLeftOut = wanted.repositories.get('public')?.members?.includes(name) === false
-    const staysOut = action === 'add' && after.type !== 'group' && isLeftOut
-    const call = { kind, settings: { ...settings, ...(staysOut && { joinsPublic: false }) } }
+    const isOmittedFromPublic =
+      desired.repositories.get('public')?.members?.includes(name) === false
+    const skipsPublic = action === 'add' && after.type !== 'group' && isOmittedFromPublic
+    const call = { kind, settings: { ...settings, ...(skipsPublic && { joinsPublic: false }) } }
     return { action, section: 'repositories', name, details, calls: [call] } as const
   }
   return [
-    change(before === undefined ? 'add-repository' : 'set-repository', part(false)),
-    change('set-cleanup', part(true)),
+    change(before === undefined ? 'add-repository' : 'set-repository', otherSettings),
+    change('set-cleanup', cleanupSettings),
   ].filter(({ details }) => details.length > 0)
 }
 
-function blockChanges(wanted: Configuration, state: ServerState): readonly Change[] {
-  return [...wanted.blocks].flatMap(([name, reason]): Change[] => {
+function blockChanges(desired: Configuration, state: ServerState): readonly Change[] {
+  return [...desired.blocks].flatMap(([name, reason]): Change[] => {
     const before = state.blocks.get(name)
     if (before === reason) return []
     const action = before === undefined ? 'add' : 'change'
@@ -160,19 +168,22 @@ function blockChanges(wanted: Configuration, state: ServerState): readonly Chang
   })
 }
 
-/** A changed rule is removed with its grants, and added again with those that are to stay. */
-function trustChanges(wanted: Configuration, state: ServerState, prune: boolean): Change[] {
-  return [...wanted.trust].flatMap(([name, rule]): Change[] => {
+/**
+ * Plans trust rule changes. A changed rule is removed, which also removes its grants. It is then
+ * added again with the grants that should remain.
+ */
+function trustChanges(desired: Configuration, state: ServerState, prune: boolean): Change[] {
+  return [...desired.trust].flatMap(([name, rule]): Change[] => {
     const before = state.trust.get(name)
     const { name: _, ...fields } = Object.fromEntries(changedFields(before ?? {}, rule))
     const details = detailsOf(before ?? {}, fields)
     if (details.length === 0) return []
-    const kept = [...state.grants]
+    const keptGrants = [...state.grants]
       .filter(
-        ([key, { subject }]) => subject === `trust:${name}` && (!prune || wanted.grants.has(key)),
+        ([key, { subject }]) => subject === `trust:${name}` && (!prune || desired.grants.has(key)),
       )
       .map(([, grant]) => ({ kind: 'grant', grant }) as const)
-    const calls = [{ kind: 'trust', rule } as const, ...kept]
+    const calls = [{ kind: 'trust', rule } as const, ...keptGrants]
     if (before === undefined) return [{ action: 'add', section: 'trust', name, details, calls }]
     return [
       { action: 'change', section: 'trust', name, details: [], calls: [{ kind: 'distrust' }] },
@@ -181,8 +192,8 @@ function trustChanges(wanted: Configuration, state: ServerState, prune: boolean)
   })
 }
 
-function grantAdditions(wanted: Configuration, state: ServerState): readonly Change[] {
-  return [...wanted.grants].flatMap(([name, grant]): Change[] => {
+function grantAdditions(desired: Configuration, state: ServerState): readonly Change[] {
+  return [...desired.grants].flatMap(([name, grant]): Change[] => {
     const calls = [{ kind: 'grant', grant }] as const
     return state.grants.has(name)
       ? []
@@ -190,10 +201,15 @@ function grantAdditions(wanted: Configuration, state: ServerState): readonly Cha
   })
 }
 
-const REPLACED = 'The webhook gets a new signing secret, and its pending deliveries are dropped.'
+const WEBHOOK_REPLACED_NOTE =
+  'The webhook gets a new signing secret, and its pending deliveries are dropped.'
 
-function webhookChanges(wanted: Configuration, state: ServerState, variables: Variables): Change[] {
-  return [...wanted.webhooks].flatMap(([name, webhook]): Change[] => {
+function webhookChanges(
+  desired: Configuration,
+  state: ServerState,
+  variables: Variables,
+): Change[] {
+  return [...desired.webhooks].flatMap(([name, webhook]): Change[] => {
     const before = state.webhooks.get(name)
     const url = resolveSecret(webhook.url, variables)
     const digest = state.webhookDigests.get(name)
@@ -205,31 +221,37 @@ function webhookChanges(wanted: Configuration, state: ServerState, variables: Va
     const section = 'webhooks'
     if (before === undefined) return [{ action: 'add', section, name, details, calls: [add] }]
     const calls = [{ kind: 'remove-webhook' }, add] as const
-    return [{ action: 'change', section, name, details: [...details, REPLACED], calls }]
+    return [
+      { action: 'change', section, name, details: [...details, WEBHOOK_REPLACED_NOTE], calls },
+    ]
   })
 }
 
-/** The fields that differ with their new values, and null for those that go. */
+/** Returns the changed fields with their new values. Removed fields have the value null. */
 function changedFields(before: object, after: object): readonly [string, unknown][] {
-  const [old, next] = [new Map(Object.entries(before)), new Map(Object.entries(after))]
-  // JSON gives the tables of TOML and of a server's answer the same prototype.
-  const plain = (value: unknown) => JSON.parse(JSON.stringify(value ?? null))
+  const old = new Map(Object.entries(before))
+  const next = new Map(Object.entries(after))
+  // A JSON round trip gives TOML tables and response objects the same prototype.
+  const normalise = (value: unknown) => JSON.parse(JSON.stringify(value ?? null))
   return [...new Set([...next.keys(), ...old.keys()])]
-    .filter((key) => !isDeepStrictEqual(plain(old.get(key)), plain(next.get(key))))
+    .filter((key) => !isDeepStrictEqual(normalise(old.get(key)), normalise(next.get(key))))
     .map((key) => [key, next.get(key) ?? null])
 }
 
-/** A line on a screen. Certificates and keys are longer. */
+/**
+ * Maximum length of a displayed value, about one screen line. Certificates and keys are truncated.
+ */
 const VALUE_LENGTH_MAX = 200
 
 function detailsOf(before: object, changes: object): readonly string[] {
-  const shown = (value: unknown) => {
+  const format = (value: unknown) => {
     const text = JSON.stringify(value)
     return text.length > VALUE_LENGTH_MAX ? `${text.slice(0, VALUE_LENGTH_MAX)}…` : text
   }
   const old = fieldsOf(before)
   return Object.entries(fieldsOf(changes)).map(([key, value]) => {
-    if (value === null) return `${key} is removed (was ${shown(old[key])})`
-    return `${key} = ${shown(value)}${old[key] === undefined ? '' : ` (was ${shown(old[key])})`}`
+    if (value === null) return `${key} is removed (was ${format(old[key])})`
+    const previous = old[key] === undefined ? '' : ` (was ${format(old[key])})`
+    return `${key} = ${format(value)}${previous}`
   })
 }

@@ -1,4 +1,7 @@
-/** Reads a configuration file. Each entry is read by itself, so that one fault hides no other. */
+/**
+ * Parses a configuration file. Entries are parsed independently, so that one error does not hide
+ * others.
+ */
 import * as z from 'zod/mini'
 import { Grant } from '../api-types/grants.ts'
 import { addBlock } from '../api-types/lifecycle.ts'
@@ -21,7 +24,9 @@ import { repositoryEntry, webhookEntry } from './entries.ts'
 
 type Path = readonly PropertyKey[]
 
-/** `path` leads to the place in the file's table, and is spelt as there. */
+/**
+ * An error in the file. `path` is its location in the TOML table, with keys spelled as in the file.
+ */
 export type FileFault = { readonly path: Path; readonly message: string }
 
 const SECTIONS: readonly Section[] = ['repositories', 'blocks', 'grants', 'trust', 'webhooks']
@@ -52,7 +57,7 @@ const NO_PASSWORDS = `passwords are not allowed in this file: use an environment
 const NO_PROXY_PASSWORDS =
   'passwords are not allowed in this file: set HTTPS_PROXY on the nodes instead'
 
-/** The entries of a file that are in order, and the faults of the others. */
+/** A parsed configuration file: its valid entries, and the errors in the other entries. */
 export class ConfigurationFile implements Configuration {
   readonly repositories = new Map<string, RepositoryEntry>()
   readonly blocks = new Map<string, string>()
@@ -60,19 +65,20 @@ export class ConfigurationFile implements Configuration {
   readonly trust = new Map<string, TrustRule>()
   readonly webhooks = new Map<string, WebhookEntry>()
   readonly faults: FileFault[] = []
-  /** What is accepted, and probably not meant. */
+  /** Values that are valid but probably unintended. */
   readonly warnings: FileFault[] = []
   readonly #paths = new Map<string, Path>()
 
   constructor(table: Readonly<Record<string, unknown>>) {
     for (const [key, value] of Object.entries(table)) {
       const section = SECTIONS.find((each) => isSameName(each, key))
+      const expectsArray = section === 'grants'
       if (section === undefined) {
-        const known = `valid sections are ${SECTIONS.join(', ')}${suggestion(key, SECTIONS)}`
-        this.#fault([key], `unknown section; ${known}`)
-      } else if (typeof value !== 'object' || Array.isArray(value) !== (section === 'grants')) {
+        const hint = `valid sections are ${SECTIONS.join(', ')}${suggestion(key, SECTIONS)}`
+        this.#addFault([key], `unknown section; ${hint}`)
+      } else if (typeof value !== 'object' || Array.isArray(value) !== expectsArray) {
         const header = { grants: '[[grants]]', blocks: '[blocks]' }[section as string]
-        this.#fault([key], `must be written as ${header ?? `[${section}.<name>]`}`)
+        this.#addFault([key], `must be written as ${header ?? `[${section}.<name>]`}`)
       } else {
         for (const [name, entry] of Object.entries(value ?? {})) {
           this.#readEntry(section, name, entry, [key, name])
@@ -91,7 +97,7 @@ export class ConfigurationFile implements Configuration {
     }
   }
 
-  /** Where the file has an entry, with faults or without. */
+  /** Returns an entry's location in the file, even if the entry is invalid. */
   pathOf(section: Section, name: string): Path | undefined {
     return this.#paths.get(`${section} ${name}`)
   }
@@ -101,7 +107,7 @@ export class ConfigurationFile implements Configuration {
     return keys.map((key) => key.slice(section.length + 1))
   }
 
-  /** Whether the path leads to one of the places that take a variable. */
+  /** Reports whether the value at `path` is resolved as a secret reference. */
   #isSecret([section, name, key]: Path): boolean {
     const webhook = isSameName(String(section), 'webhooks') && this.webhooks.get(String(name))
     if (webhook && isSameName(String(key), 'url')) return variableOf(webhook.url) !== undefined
@@ -109,19 +115,24 @@ export class ConfigurationFile implements Configuration {
   }
 
   #readEntry(section: Section, name: string, entry: unknown, path: Path): void {
-    if (section === 'grants') this.#readGrants(entry, path)
-    else if (section === 'blocks') this.#readBlock(name, entry, path)
-    else {
-      if (!z.safeParse(RepositoryName, name).success) this.#fault(path, NAME_RULE)
-      this.#note(section, name, path)
-      if (section === 'repositories') this.#readRepository(name, entry, path)
-      else if (section === 'trust') {
-        const rule = this.#read(TrustTable, entry, path)
-        if (rule !== undefined) this.trust.set(name, { ...rule, name })
-      } else {
-        const webhook = this.#read(WebhookTable, entry, path)
-        if (webhook !== undefined) this.webhooks.set(name, webhookEntry(webhook))
-      }
+    if (section === 'grants') {
+      this.#readGrants(entry, path)
+      return
+    }
+    if (section === 'blocks') {
+      this.#readBlock(name, entry, path)
+      return
+    }
+    if (!z.safeParse(RepositoryName, name).success) this.#addFault(path, NAME_RULE)
+    this.#recordPath(section, name, path)
+    if (section === 'repositories') {
+      this.#readRepository(name, entry, path)
+    } else if (section === 'trust') {
+      const rule = this.#read(TrustTable, entry, path)
+      if (rule !== undefined) this.trust.set(name, { ...rule, name })
+    } else {
+      const webhook = this.#read(WebhookTable, entry, path)
+      if (webhook !== undefined) this.webhooks.set(name, webhookEntry(webhook))
     }
   }
 
@@ -130,9 +141,9 @@ export class ConfigurationFile implements Configuration {
     if (given !== undefined) this.repositories.set(name, repositoryEntry(given))
     for (const [key, value] of Object.entries(Object(entry))) {
       if (isSameName(key, 'password') && variableOf(String(value)) === undefined) {
-        this.#fault([...path, key], NO_PASSWORDS)
+        this.#addFault([...path, key], NO_PASSWORDS)
       } else if (isSameName(key, 'http_proxy') && String(value).includes('@')) {
-        this.#fault([...path, key], NO_PROXY_PASSWORDS)
+        this.#addFault([...path, key], NO_PROXY_PASSWORDS)
       }
     }
   }
@@ -140,14 +151,14 @@ export class ConfigurationFile implements Configuration {
   #readBlock(given: string, entry: unknown, path: Path): void {
     const target = parseBlockTarget(given)
     const reason = z.safeParse(addBlock.input.shape.reason, entry)
-    if (!target.ok) this.#fault(path, target.error.detail)
+    if (!target.ok) this.#addFault(path, target.error.detail)
     else if (!reason.success) {
-      this.#fault(
+      this.#addFault(
         path,
         'must give the reason for the block in 1 to 300 characters, for example "org.lib:lib:1.0" = "CVE-2024-1"',
       )
     } else {
-      this.#note('blocks', target.value.text, path)
+      this.#recordPath('blocks', target.value.text, path)
       this.blocks.set(target.value.text, blockReason(reason.data))
     }
   }
@@ -168,28 +179,32 @@ export class ConfigurationFile implements Configuration {
     const read = readSettings(schema, entry)
     if (read.issues === undefined) return read.value
     for (const issue of read.issues) {
-      // The messages repeat a wrong value, which may be a secret.
+      // Redact the invalid value that the message quotes, because it may be a secret.
       const message = issue.message
         .replace(/^(password\b.*?), not .*/i, '$1')
         .replace(/(:\/\/)[^/\s]*@/, '$1…@')
         .replace(/^: /, '')
-      const inside = (issue.path ?? []) as Path
-      this.faults.push({ path: [...path, ...inside], message: `${nameOf(path)}: ${message}` })
+      const subPath = (issue.path ?? []) as Path
+      this.faults.push({ path: [...path, ...subPath], message: `${nameOf(path)}: ${message}` })
     }
     return undefined
   }
 
-  #note(section: Section, name: string, path: Path): void {
-    if (this.pathOf(section, name) !== undefined) this.#fault(path, 'it appears twice in the file')
+  #recordPath(section: Section, name: string, path: Path): void {
+    if (this.pathOf(section, name) !== undefined)
+      this.#addFault(path, 'it appears twice in the file')
     this.#paths.set(`${section} ${name}`, path)
   }
 
-  #fault(path: Path, message: string): void {
+  #addFault(path: Path, message: string): void {
     this.faults.push({ path, message: `${nameOf(path)}: ${message}` })
   }
 }
 
-/** As the header of its table has it: `repositories.central`, or `grants`. */
+/**
+ * Returns the name of the TOML table that contains `path`, such as `repositories.central` or
+ * `grants`.
+ */
 export function nameOf([section, name]: Path): string {
   const isNamed = name !== undefined && !isSameName(String(section), 'grants')
   return isNamed ? `${String(section)}.${String(name)}` : String(section)

@@ -16,7 +16,7 @@ import {
 } from './configuration.ts'
 import { repositoryEntry, webhookEntry } from './entries.ts'
 
-/** Reads all that `aether config` manages, through the management API. */
+/** Reads everything that `aether config` manages through the management API. */
 export async function readServerState(server: Server): Promise<Result<ServerState, Failure>> {
   const listed = await callRepository(server, listRepositories, {})
   if (!listed.ok) return listed
@@ -27,7 +27,7 @@ export async function readServerState(server: Server): Promise<Result<ServerStat
     callApi(server, listTrustRules),
     callApi(server, listWebhooks),
     callApi(server, listTokens),
-    filledAmong(repositories, server),
+    findNonEmptyRepositories(repositories, server),
   ])
   if (!blocks.ok) return blocks
   if (!grants.ok) return grants
@@ -65,7 +65,7 @@ function entryOf(repository: Repository): RepositoryEntry {
   })
 }
 
-async function filledAmong(
+async function findNonEmptyRepositories(
   repositories: readonly Repository[],
   server: Server,
 ): Promise<Result<ReadonlySet<string>, Failure>> {
@@ -78,6 +78,6 @@ async function filledAmong(
   return ok(filled)
 }
 
-function namesOf(all: readonly { readonly name: string }[]): ReadonlySet<string> {
-  return new Set(all.map(({ name }) => name))
+function namesOf(items: readonly { readonly name: string }[]): ReadonlySet<string> {
+  return new Set(items.map(({ name }) => name))
 }

@@ -4,12 +4,12 @@ import { ALL_SETTINGS } from '../api-types/repository-settings.ts'
 import { snakeCase } from '../base/text.ts'
 import type { Configuration } from './configuration.ts'
 
-/** The text of a configuration file. Equal configurations give equal texts, in any order. */
+/** Serialises a configuration as TOML. The output does not depend on the order of the entries. */
 export function writeConfiguration(configuration: Configuration): string {
   return stringify(tablesOf(configuration)).trimEnd()
 }
 
-/** The sections that have entries, with the names and values of the file. */
+/** Returns the non-empty sections as TOML tables, with keys and values as written in the file. */
 export function tablesOf(configuration: Configuration): object {
   const { repositories, blocks, grants, trust, webhooks } = configuration
   const sections = {
@@ -26,44 +26,49 @@ export function tablesOf(configuration: Configuration): object {
   return Object.fromEntries(Object.entries(sections).filter(([, it]) => Object.keys(it).length > 0))
 }
 
-const SIZES = ALL_SETTINGS.filter(({ type }) => type === 'size').map(({ name }): string => name)
+const SIZE_SETTINGS = ALL_SETTINGS.filter(({ type }) => type === 'size').map(
+  ({ name }): string => name,
+)
 
-/** The fields that have a value, as the file spells them. */
+/** Returns an entry's defined fields in file format: snake_case keys, and sizes with units. */
 export function fieldsOf(entry: object): Readonly<Record<string, unknown>> {
-  const given = Object.entries(entry).filter(([, value]) => value !== undefined)
+  const defined = Object.entries(entry).filter(([, value]) => value !== undefined)
   return Object.fromEntries(
-    given.map(([name, value]) => [
+    defined.map(([name, value]) => [
       snakeCase(name),
-      SIZES.includes(name) && value ? exactSize(value) : value,
+      SIZE_SETTINGS.includes(name) && value ? exactSize(value) : value,
     ]),
   )
 }
 
-/** `50GB`, or the bytes if no unit fits without rounding. */
+/** Formats a size such as `50GB`. Returns the byte count if no unit represents it exactly. */
 function exactSize(bytes: number): string | number {
-  const units = ['KB', 'MB', 'GB', 'TB'].map((name, at) => ({ name, size: 1_024 ** (at + 1) }))
+  const units = ['KB', 'MB', 'GB', 'TB'].map((name, index) => ({
+    name,
+    size: 1_024 ** (index + 1),
+  }))
   const unit = units.findLast(({ size }) => bytes % size === 0)
   return unit === undefined ? bytes : `${bytes / unit.size}${unit.name}`
 }
 
-/** Grants that differ only in their repository share a table. */
+/** Converts grants to TOML tables. Grants that differ only in their repository share a table. */
 function grantTables(grants: readonly Grant[]): readonly object[] {
-  const alike = Map.groupBy(grants, ({ subject, action, repository, groupId = '' }) =>
+  const groups = Map.groupBy(grants, ({ subject, action, repository, groupId = '' }) =>
     [subject, action, groupId, repository !== undefined].join('\n'),
   )
-  return sorted(alike).map(([, same]) => {
-    const [{ subject, action, repository, groupId }] = same as [Grant]
+  return sorted(groups).map(([, group]) => {
+    const [{ subject, action, repository, groupId }] = group as [Grant]
     return fieldsOf({
       subject,
       action: action === 'administer' ? 'admin' : action,
-      repositories: repository && same.map((each) => each.repository).sort(),
+      repositories: repository && group.map((each) => each.repository).sort(),
       groupId,
     })
   })
 }
 
-function sortedTable<T>(entries: Iterable<[string, T]>, written: (value: T) => unknown): object {
-  return Object.fromEntries(sorted(entries).map(([name, value]) => [name, written(value)]))
+function sortedTable<T>(entries: Iterable<[string, T]>, serialise: (value: T) => unknown): object {
+  return Object.fromEntries(sorted(entries).map(([name, value]) => [name, serialise(value)]))
 }
 
 function sorted<T>(entries: Iterable<[string, T]>): readonly [string, T][] {
