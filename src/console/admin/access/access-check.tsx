@@ -9,18 +9,16 @@ import { type Column, Table } from '../../components/table.tsx'
 import { WarningList } from '../../components/warning-list.tsx'
 import { GrantFields, grantOf } from './rights-fields.tsx'
 
-type Checked = Answer<typeof checkAccess> & { readonly question: Grant }
+type CheckResult = Answer<typeof checkAccess> & { readonly question: Grant }
 
-/** Explains whether somebody may do something. */
+/** Form that checks whether a subject has a permission, and explains the result. */
 export function AccessCheck() {
-  const [checked, setChecked] = useState<Checked>()
+  const [checked, setChecked] = useState<CheckResult>()
   const check = async (values: FormValues) => {
     const question = grantOf(values)
     setChecked(undefined)
-    setChecked({
-      question,
-      ...(await call<typeof checkAccess>('GET', '/access', { query: question })),
-    })
+    const response = await call<typeof checkAccess>('GET', '/access', { query: question })
+    setChecked({ question, ...response })
   }
   return (
     <>
@@ -34,17 +32,17 @@ export function AccessCheck() {
   )
 }
 
-function Explanation({ checked }: { readonly checked: Checked }) {
+function Explanation({ checked }: { readonly checked: CheckResult }) {
   const { question, decisions, permissions, artifactPermissions = [], note, warning } = checked
   return (
     <>
       <WarningList warnings={[warning]} />
       {decisions.map(({ repository, by }) => {
-        const what = describePermission({ ...question, repository })
+        const permission = describePermission({ ...question, repository })
         return (
-          <Notice key={what} tone={by ? 'good' : 'warning'}>
+          <Notice key={permission} tone={by ? 'good' : 'warning'}>
             <strong>
-              {question.subject} {by ? 'may' : 'may not'} {what}
+              {question.subject} {by ? 'may' : 'may not'} {permission}
             </strong>
             {by ? `, allowed by ${by.source}.` : '.'}
           </Notice>

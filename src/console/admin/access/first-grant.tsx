@@ -7,7 +7,10 @@ import { Form, type FormValues } from '../../components/form.tsx'
 import { toast } from '../../components/toast.tsx'
 import { GrantFields, grantOf } from './rights-fields.tsx'
 
-/** Returns the new user's first group that has no grant, or the user if she has no group. */
+/**
+ * Returns the subject to offer a first grant: the new user's first group without a grant, or the
+ * user if they have no groups.
+ */
 export async function subjectWithoutGrant({
   name,
   groups,
@@ -24,7 +27,7 @@ type Props = {
   readonly onClose: () => void
 }
 
-/** The step after adding a user who has no permissions yet. */
+/** Dialog that offers a grant after adding a user who has no permissions yet. */
 export function FirstGrantDialog({ subject, onGranted, onClose }: Props) {
   const add = async (values: FormValues) => {
     const body = grantOf(values)

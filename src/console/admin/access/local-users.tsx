@@ -1,4 +1,4 @@
-/** What administrators do with local users. */
+/** Admin controls for local users. */
 import { useState } from 'preact/hooks'
 import { useLocation } from 'wouter-preact'
 import type { addUser, changeUser, Invitation, resetUser } from '../../../api-types/local-users.ts'
@@ -23,7 +23,7 @@ import { EndAccessButton } from './user-actions.tsx'
 export type Change = {
   readonly invitation?: Invitation
   readonly warning?: string | undefined
-  /** Whom to offer a first grant, after the invitation. */
+  /** The subject to offer a first grant, after the invitation is shown. */
   readonly ungranted?: string | undefined
 }
 
@@ -33,7 +33,7 @@ export function AddUser({ onChange }: Props) {
   const add = async (values: FormValues) => {
     const body = { name: values.text('name'), groups: splitList(values.text('groups')) }
     const invitation = await call<typeof addUser>('POST', '/users', { body })
-    // The link is shown only once, so nothing may fail before it.
+    // Ignore errors: the invitation link is returned only once, and must always be shown.
     const ungranted = await subjectWithoutGrant(invitation.user).catch(() => undefined)
     onChange({ invitation, warning: invitation.warning, ungranted })
   }
@@ -66,7 +66,8 @@ export function LocalUserActions({ user, onChange }: Props & { readonly user: Us
   const reset = async () => {
     const invitation = await call<typeof resetUser>('POST', '/users/{name}/reset', { params })
     if (!isSelf) return onChange({ invitation })
-    // This sign-in has ended, so the user list can no longer show the link.
+    // The reset revoked the current session, so open the link instead of showing it in the user
+    // list.
     const link = new URL(
       passwordLink({ serverUrl: NODE_URL, username: name, code: invitation.code }),
     )
@@ -102,9 +103,12 @@ export function LocalUserActions({ user, onChange }: Props & { readonly user: Us
   )
 }
 
-const USUAL_GROUP = 'developers'
+const DEFAULT_GROUP = 'developers'
 
-/** Without `groups`, the user is new, and starts in the usual group unless the team has others. */
+/**
+ * Input for a user's groups. For a new user (no `groups`), it defaults to `DEFAULT_GROUP` unless
+ * other groups exist.
+ */
 function GroupsField({ groups }: Partial<Pick<User, 'groups'>>) {
   const [entered, setText] = useState(groups?.join(', '))
   const { value: lists } = useLoad(readAccessLists, [])
@@ -112,8 +116,9 @@ function GroupsField({ groups }: Partial<Pick<User, 'groups'>>) {
     ...(lists?.users ?? []).flatMap((user) => user.groups),
     ...(lists?.grants ?? []).flatMap(({ subject }) => /^group:(.*)/.exec(subject)?.[1] ?? []),
   ])
-  const isUsual = lists !== undefined && [...known].every((group) => group === USUAL_GROUP)
-  const text = entered ?? (isUsual ? USUAL_GROUP : '')
+  const usesDefaultGroup =
+    lists !== undefined && [...known].every((group) => group === DEFAULT_GROUP)
+  const text = entered ?? (usesDefaultGroup ? DEFAULT_GROUP : '')
   const others = [...known].filter((group) => !splitList(text).includes(group)).sort()
   return (
     <>

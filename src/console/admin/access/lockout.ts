@@ -5,7 +5,9 @@ import { type AccessChange, type AccessLists, lockoutWarning } from '../../../sa
 import { call } from '../../api/client.ts'
 import { useSession } from '../../api/session.ts'
 
-/** Returns the `review` of a form whose change could end the administrator's own access. */
+/**
+ * Returns a form `review` callback that warns if a change would lock out the current administrator.
+ */
 export function useLockoutReview() {
   const { name } = useSession()
   return async (change: AccessChange) => [await lockoutWarning(change, name, readAccessLists)]

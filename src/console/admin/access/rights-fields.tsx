@@ -1,4 +1,4 @@
-/** The fields that describe a grant or a role, and what was entered into them. */
+/** Form fields for grants and roles, and functions that read their values. */
 import { useState } from 'preact/hooks'
 import type { Grant } from '../../../api-types/grants.ts'
 import type { Role, ScopedRole } from '../../../api-types/tokens.ts'
@@ -9,11 +9,11 @@ import { RepositoryPicker, useRepositoryList } from '../components/repository-pi
 import { SubjectField } from './subject-field.tsx'
 
 type GrantProps = {
-  /** A grant names no group repository, but a check may. */
+  /** Also lists group repositories. An access check accepts them, but a grant does not. */
   readonly withGroups?: boolean
-  /** Replaces the choice of a subject. */
+  /** A fixed subject, which replaces the subject selector. */
   readonly subject?: string
-  /** The action that is chosen at first. */
+  /** The initially selected action. */
   readonly action?: Action
 }
 
@@ -98,10 +98,10 @@ export function RoleSummary({
 }: {
   readonly of: ScopedRole
 }) {
-  const what = [blueprint ?? [], groupIds ?? []].flat().join(', ')
+  const scope = [blueprint ?? [], groupIds ?? []].flat().join(', ')
   return (
     <div class="breakable">
-      <Badge tone={role === 'admin' ? 'warning' : 'neutral'}>{role}</Badge> {what}
+      <Badge tone={role === 'admin' ? 'warning' : 'neutral'}>{role}</Badge> {scope}
       {repositories && <span class="faint"> in {repositories.join(', ')}</span>}
     </div>
   )

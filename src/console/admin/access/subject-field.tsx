@@ -7,10 +7,13 @@ import { call } from '../../api/client.ts'
 import { useLoad } from '../../api/use-load.ts'
 import { Field, Select } from '../../components/form.tsx'
 
-/** People and groups get grants before their first sign-in, so a name can still be typed. */
+/** Option for typing a name, because users and groups can get grants before their first sign-in. */
 const NOT_LISTED = { value: 'not listed', label: 'Someone who is not listed…' }
 
-/** Offers everybody who is known here as the `subject` of a form. */
+/**
+ * Form field that selects a `subject` from all known users, groups, tokens, trust rules and
+ * blueprints.
+ */
 export function SubjectField() {
   const known = useLoad(loadSubjects, [])
   const [chosen, setChosen] = useState('')

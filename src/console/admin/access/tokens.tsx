@@ -24,7 +24,7 @@ const LIFETIMES = [
   })),
 ]
 
-/** The tokens of the cluster. Personal ones belong to their users. */
+/** Lists and manages cluster tokens. Personal tokens are listed with their users. */
 export function Tokens() {
   const review = useLockoutReview()
   const listed = useLoad((signal) => call<typeof listTokens>('GET', '/tokens', { signal }), [])

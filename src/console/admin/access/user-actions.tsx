@@ -1,4 +1,4 @@
-/** What administrators do with any user, local or of an identity provider. */
+/** Admin controls for all users, whether local or from an identity provider. */
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
 import type { revokeToken, Token } from '../../../api-types/tokens.ts'
@@ -30,17 +30,20 @@ import { RoleSummary } from './rights-fields.tsx'
 
 type UserProps = { readonly user: User; readonly onChange: () => void }
 
-type EndAccessProps = {
+type RevokeAccessProps = {
   readonly verb: string
   readonly user: User
   readonly change?: AccessChange
   readonly perform: () => Promise<unknown>
-  /** The consequences. */
+  /** Text that explains the consequences. */
   readonly children: ComponentChildren
 }
 
-/** Ends a user's access, and offers to revoke the cluster tokens that would outlive it. */
-export function EndAccessButton({ verb, user, change, perform, children }: EndAccessProps) {
+/**
+ * Button that revokes a user's access, and offers to also revoke the cluster tokens that would stay
+ * valid.
+ */
+export function EndAccessButton({ verb, user, change, perform, children }: RevokeAccessProps) {
   const reviewLockout = useLockoutReview()
 
   const review = async (values: FormValues) => {
@@ -127,7 +130,7 @@ export function UserActions({ user, onChange }: UserProps) {
   )
 }
 
-/** The number of a user's personal tokens, which opens their list. */
+/** Shows a user's personal token count as a button that opens the token list. */
 export function UserTokens({ user, onChange }: UserProps) {
   const [isOpen, setOpen] = useState(false)
   const count = showCount(user.tokens.length, 'token')

@@ -36,10 +36,10 @@ export function ApplicationPage({ params: { name, tab } }: PageProps<'name' | 't
     [name],
     LIVE,
   )
-  // A blueprint that was deleted meanwhile has no last state worth showing.
+  // If the blueprint has been deleted, do not show its last known status.
   const status = loading.problem?.status === 404 ? undefined : loading.value
   const loadText = async (signal: AbortSignal) => {
-    // The token of a release may not read the history.
+    // A token with the release role may not read the history.
     if (status === undefined || !isAdministrator) return ''
     const versions = await loadHistory(name, signal)
     const canary = versions.find(({ revision }) => revision === status.canary?.revision)
@@ -90,7 +90,7 @@ type SectionsProps = {
   readonly onChange: () => void
 }
 
-/** The tabs of an application: its own, and one for each table in the panels of its services. */
+/** An application's tabs: the built-in tabs, plus one for each service panel that has a table. */
 function Sections({ status, tab, onChange }: SectionsProps) {
   const { name, requires, waitingFor } = status
   const isAdministrator = useSession().may('administer')
@@ -129,7 +129,8 @@ function Sections({ status, tab, onChange }: SectionsProps) {
         }
       }),
   ]
-  const current = sections.find(({ id }) => id === tab) ?? (panels.isPending ? undefined : overview)
+  const fallback = panels.isPending ? undefined : overview
+  const current = sections.find(({ id }) => id === tab) ?? fallback
   const tabs = sections.map(({ id, label }) => {
     return {
       label,

@@ -43,7 +43,7 @@ function AllApplications() {
                 columns={COLUMNS}
                 rows={blueprints}
                 keyOf={({ name }) => name}
-                empty={NONE}
+                empty={NO_APPLICATIONS}
               />
             </Card>
             {blueprints.length > 0 && <RoutesCard />}
@@ -55,7 +55,7 @@ function AllApplications() {
   )
 }
 
-const NONE = (
+const NO_APPLICATIONS = (
   <Empty title="No applications yet">
     Apply a blueprint that references a jar in a repository, or run a jar from your machine:{' '}
     <code>aether run app.jar</code>

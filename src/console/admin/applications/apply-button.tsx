@@ -24,14 +24,14 @@ instances = 2
 
 type ApplyProps = {
   readonly text: string
-  /** The blueprint to begin with; without one, an example. */
+  /** Loads the editor's initial text. Defaults to an example blueprint. */
   readonly loadText?: (signal: AbortSignal) => Promise<string>
-  /** Only beside a version that runs. */
+  /** Shows the canary field. A canary needs a version that is already running. */
   readonly offersCanary?: boolean
   readonly onApplied?: () => void
 }
 
-/** Opens an editor for a blueprint, which is applied after a dry run has shown what changes. */
+/** Button that opens a blueprint editor. A dry run shows the changes before they are applied. */
 export function ApplyButton(props: ApplyProps) {
   const [isOpen, setOpen] = useState(false)
   return (
@@ -50,11 +50,14 @@ function ApplyDialog(props: ApplyProps & { readonly onClose: () => void }) {
   const [checked, setChecked] = useState<{ readonly input: string; readonly plan: Applied }>()
   const [, navigate] = useLocation()
   const submit = async ({ exact, optional }: FormValues) => {
-    const [text, canary] = [exact('blueprint'), optional('canary')]
-    // What was typed while the dry run was under way has not been checked.
+    const text = exact('blueprint')
+    const canary = optional('canary')
+    // Compare with the checked input, because the user may have typed during the dry run.
     const input = `${canary} ${text}`
-    if (checked?.input !== input)
-      return setChecked({ input, plan: await apply(text, canary, true) })
+    if (checked?.input !== input) {
+      const plan = await apply(text, canary, true)
+      return setChecked({ input, plan })
+    }
     const { name, revision } = await apply(text, canary, false)
     toast(`Applied revision ${revision} of ${name}.`)
     onClose()
@@ -105,7 +108,7 @@ async function apply(
 
 function Plan({ plan: { name, changes = [], notes = [] } }: { readonly plan: Applied }) {
   const box = useRef<HTMLDivElement>(null)
-  // The plan pushes the button that applies it out of a small window.
+  // In a small window, the plan pushes the Apply button out of view, so scroll to it.
   useLayoutEffect(() => box.current?.closest('form')?.scrollIntoView({ block: 'end' }), [])
   return (
     <div ref={box} class="stack tight">

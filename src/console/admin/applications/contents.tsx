@@ -5,7 +5,7 @@ import { useLoad } from '../../api/use-load.ts'
 import { ContentsCard } from '../../components/contents-card.tsx'
 import { Empty, Loaded } from '../../components/feedback.tsx'
 
-/** The libraries that each slice runs with. */
+/** Lists the libraries that each slice runs with. */
 export function Contents({
   status: { name, revision, canary, state },
 }: {
@@ -23,7 +23,8 @@ export function Contents({
           <Empty title="No jars were found for this application" />
         ) : (
           slices.map(({ slice, artifact, role, contents }) => {
-            const title = `${slice}: ${artifact}${role === 'desired' ? '' : ` (${role})`}`
+            const roleSuffix = role === 'desired' ? '' : ` (${role})`
+            const title = `${slice}: ${artifact}${roleSuffix}`
             return <ContentsCard key={title} title={title} contents={contents} />
           })
         )

@@ -6,7 +6,10 @@ import { Loaded } from '../../components/feedback.tsx'
 import { FindingsCard, findingCount } from '../../developer/advisories/findings-card.tsx'
 import { NoAdvisories, SetAge } from '../../developer/advisories/set-status.tsx'
 
-/** The number of open findings, undefined while unknown, and the content of their tab. */
+/**
+ * Returns the content of the findings tab, and the number of open findings (undefined while
+ * unknown).
+ */
 export function useFindings({ name: blueprint, revision, state, canary }: BlueprintStatus) {
   const loading = useLoad(
     (signal) => callRepository<typeof checkApplication>('check-application', { blueprint }, signal),
@@ -24,10 +27,11 @@ export function useFindings({ name: blueprint, revision, state, canary }: Bluepr
             {slices.map((checked) => {
               const { slice, role, artifact } = checked
               const parts = artifact.split(':')
+              const roleSuffix = role === 'desired' ? '' : ` (${role})`
               return (
                 <FindingsCard
                   key={`${slice} ${role}`}
-                  title={`${slice}: ${artifact}${role === 'desired' ? '' : ` (${role})`}`}
+                  title={`${slice}: ${artifact}${roleSuffix}`}
                   artifact={[parts[0], parts[1], parts.at(-1)].join(':')}
                   checked={checked}
                   onChange={loading.reload}

@@ -13,7 +13,7 @@ import { RollBackButton } from './rollout-buttons.tsx'
 
 type Version = Answer<typeof getBlueprintHistory>['versions'][number]
 
-/** The revisions that are kept, newest first. */
+/** Loads the retained revisions, newest first. */
 export async function loadHistory(name: string, signal: AbortSignal): Promise<Version[]> {
   const { versions } = await call<typeof getBlueprintHistory>('GET', '/blueprints/{name}/history', {
     params: { name },
@@ -22,7 +22,10 @@ export async function loadHistory(name: string, signal: AbortSignal): Promise<Ve
   return versions.toSorted((a, b) => b.revision - a.revision)
 }
 
-/** A version that was restored after a failure runs under a new revision that has no entry. */
+/**
+ * Finds the history entry of the running version. A version that was restored after a failure has a
+ * new revision number without an entry, so it is matched by its apply time.
+ */
 export function currentOf(versions: readonly Version[], status: BlueprintStatus) {
   const exact = versions.find(({ revision }) => revision === status.revision)
   return exact ?? versions.find(({ appliedMs }) => appliedMs === status.appliedMs)
@@ -39,6 +42,8 @@ export function History({ status, onChange }: HistoryProps) {
   )
   const current = currentOf(history.value ?? [], status)?.revision
   const [shown, setShown] = useState<Version>()
+  const canRollBackTo = ({ revision, hasFailed }: Version) =>
+    revision < status.revision && revision !== current && !hasFailed
   const columns: readonly Column<Version>[] = [
     {
       title: 'Revision',
@@ -67,11 +72,9 @@ export function History({ status, onChange }: HistoryProps) {
       kind: 'actions',
       cell: (version) => (
         <>
-          {version.revision < status.revision &&
-            version.revision !== current &&
-            !version.hasFailed && (
-              <RollBackButton name={name} revision={version.revision} onChange={onChange} />
-            )}
+          {canRollBackTo(version) && (
+            <RollBackButton name={name} revision={version.revision} onChange={onChange} />
+          )}
           <Button
             kind="quiet"
             label={`Show revision ${version.revision}`}

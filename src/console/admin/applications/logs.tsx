@@ -10,16 +10,16 @@ import { showDateTime, showNumber } from '../../format.ts'
 import { useQueryParameter } from '../../location.ts'
 import { LINES_MAX, type NumberedLine, useLog } from './use-log.ts'
 
-/** The output of an application's instances on all nodes, as it is written. */
+/** Shows the live output of an application's instances on all nodes. */
 export function Logs({ status: { name, instances } }: { readonly status: BlueprintStatus }) {
   const [instance, setInstance] = useQueryParameter('instance')
   const [filter, setFilter] = useState('')
   const [isFollowing, setFollowing] = useState(true)
   const { lines, problem } = useLog(name, instance, isFollowing)
-  // An instance that has ended has left its log.
+  // Include the selected instance even if it has stopped, because its log is still available.
   const ids = new Set([...instances.map(({ id }) => id), instance].filter(Boolean))
-  const wanted = filter.toLowerCase()
-  const shown = lines?.filter(({ text }) => text.toLowerCase().includes(wanted))
+  const searchText = filter.toLowerCase()
+  const shown = lines?.filter(({ text }) => text.toLowerCase().includes(searchText))
   const choose = (id: string) => {
     setInstance(id)
     setFollowing(true)
@@ -62,10 +62,10 @@ export function Logs({ status: { name, instances } }: { readonly status: Bluepri
   )
 }
 
-/** Within this distance of the end, the view moves on with new lines. */
-const END_PX = 24
+/** The view scrolls with new lines while it is within this distance of the bottom. */
+const AUTOSCROLL_MARGIN_PX = 24
 
-/** Programs colour their output even without a terminal. */
+/** Matches ANSI colour codes, which some programs print even without a terminal. */
 const COLOR_CODE = /\p{Cc}\[[\d;]*m/gu
 
 function Lines({
@@ -88,7 +88,7 @@ function Lines({
       aria-label="Output"
       aria-live="off"
       onScroll={({ currentTarget: { scrollHeight, scrollTop, clientHeight } }) => {
-        isAtEnd.current = scrollHeight - scrollTop - clientHeight < END_PX
+        isAtEnd.current = scrollHeight - scrollTop - clientHeight < AUTOSCROLL_MARGIN_PX
       }}
     >
       {lines.map(({ number, timeMs, instance, stream, text }) => (

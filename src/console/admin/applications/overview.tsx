@@ -20,7 +20,7 @@ export function Overview({ status, onChange }: OverviewProps) {
   const isAutoscaled = slices.some(({ autoscaling }) => autoscaling !== undefined)
   return (
     <>
-      <Trouble status={status} />
+      <FailureNotices status={status} />
       {canary && (
         <Card
           title={`Canary: revision ${canary.revision} gets ${canary.percent}% of the requests`}
@@ -28,7 +28,7 @@ export function Overview({ status, onChange }: OverviewProps) {
         >
           <Table
             label="Canary slices"
-            columns={SLICES}
+            columns={SLICE_COLUMNS}
             rows={canary.slices}
             keyOf={(it) => it.name}
           />
@@ -40,7 +40,7 @@ export function Overview({ status, onChange }: OverviewProps) {
       <Card title="Instances">
         <Table
           label="Instances"
-          columns={INSTANCES}
+          columns={INSTANCE_COLUMNS}
           rows={instances}
           keyOf={({ id }) => id}
           empty={
@@ -54,7 +54,7 @@ export function Overview({ status, onChange }: OverviewProps) {
         <Card title="Autoscaling">
           <Table
             label="Autoscaler decisions"
-            columns={DECISIONS}
+            columns={DECISION_COLUMNS}
             rows={scalingDecisions.toReversed()}
             keyOf={({ atMs, slice }) => `${atMs} ${slice}`}
             rowsMax={5}
@@ -77,7 +77,13 @@ export function Overview({ status, onChange }: OverviewProps) {
             ))}
           </p>
         )}
-        <Table label="Routes" columns={ROUTES} rows={routes} keyOf={showRoute} empty={NO_ROUTE} />
+        <Table
+          label="Routes"
+          columns={ROUTE_COLUMNS}
+          rows={routes}
+          keyOf={showRoute}
+          empty={NO_ROUTE}
+        />
       </Card>
     </>
   )
@@ -98,11 +104,11 @@ function SliceTable({ status: { name, slices, canary }, onChange }: OverviewProp
       </>
     ),
   }
-  const columns = useSession().may('administer') ? [...SLICES, actions] : SLICES
+  const columns = useSession().may('administer') ? [...SLICE_COLUMNS, actions] : SLICE_COLUMNS
   return <Table label="Slices" columns={columns} rows={slices} keyOf={(it) => it.name} />
 }
 
-function Trouble({ status }: { readonly status: BlueprintStatus }) {
+function FailureNotices({ status }: { readonly status: BlueprintStatus }) {
   const { failure, waitingFor, failedServices = [] } = status
   return (
     <>
@@ -133,7 +139,7 @@ function Trouble({ status }: { readonly status: BlueprintStatus }) {
   )
 }
 
-const SLICES: readonly Column<SliceSummary>[] = [
+const SLICE_COLUMNS: readonly Column<SliceSummary>[] = [
   { title: 'Slice', isOptional: true, cell: ({ name }) => name },
   { title: 'Artifact', cell: ({ artifact }) => <ArtifactLink artifact={artifact} /> },
   {
@@ -164,7 +170,7 @@ function ArtifactLink({ artifact }: { readonly artifact: string }) {
   )
 }
 
-const INSTANCES: readonly Column<Instance>[] = [
+const INSTANCE_COLUMNS: readonly Column<Instance>[] = [
   {
     title: 'Instance',
     sortBy: ({ id }) => id,
@@ -224,7 +230,9 @@ const INSTANCES: readonly Column<Instance>[] = [
   },
 ]
 
-const DECISIONS: readonly Column<NonNullable<BlueprintStatus['scalingDecisions']>[number]>[] = [
+const DECISION_COLUMNS: readonly Column<
+  NonNullable<BlueprintStatus['scalingDecisions']>[number]
+>[] = [
   { title: 'When', cell: ({ atMs }) => <Time ms={atMs} /> },
   { title: 'Slice', isOptional: true, cell: ({ slice }) => slice },
   {
@@ -238,7 +246,7 @@ const DECISIONS: readonly Column<NonNullable<BlueprintStatus['scalingDecisions']
   { title: 'Reason', cell: ({ reason }) => reason },
 ]
 
-const ROUTES: readonly Column<BlueprintStatus['routes'][number]>[] = [
+const ROUTE_COLUMNS: readonly Column<BlueprintStatus['routes'][number]>[] = [
   { title: 'Route', cell: (route) => <code>{showRoute(route)}</code> },
   { title: 'Slice', cell: showTarget },
 ]

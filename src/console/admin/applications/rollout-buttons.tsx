@@ -13,7 +13,7 @@ function rollBack(name: string, revision?: number) {
   })
 }
 
-/** Without a revision, to the last other one that was healthy. */
+/** Button that rolls back to `revision`, or by default to the previous healthy revision. */
 export function RollBackButton({
   name,
   revision,

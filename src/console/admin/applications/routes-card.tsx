@@ -8,7 +8,7 @@ import { type Column, Table } from '../../components/table.tsx'
 import { href } from '../../location.ts'
 import { REGULARLY } from '../refresh.ts'
 
-/** The routes of all applications. */
+/** Lists the routes of all applications. */
 export function RoutesCard() {
   const listed = useLoad(
     (signal) => call<typeof listRoutes>('GET', '/routes', { signal }),
@@ -40,13 +40,14 @@ export const NO_ROUTE = (
   </Empty>
 )
 
-/** As a blueprint has it: `GET:shop.example.com/orders/{id}`. */
+/** Formats a route in blueprint syntax, such as `GET:shop.example.com/orders/{id}`. */
 export function showRoute({
   method,
   host = '',
   path,
 }: Pick<ListedRoute, 'method' | 'host' | 'path'>): string {
-  return `${method === undefined ? '' : `${method}:`}${host}${path}`
+  const prefix = method === undefined ? '' : `${method}:`
+  return `${prefix}${host}${path}`
 }
 
 export function showTarget({ slice, call }: Pick<ListedRoute, 'slice' | 'call'>): string {

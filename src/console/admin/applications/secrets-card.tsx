@@ -12,7 +12,7 @@ import { ConfirmButton } from '../components/confirm-button.tsx'
 
 type Secret = Answer<typeof deleteSecret>
 
-/** The names of the secrets. No route gives out a value. */
+/** Lists and manages secrets by name. The API never returns their values. */
 export function SecretsCard() {
   const listed = useLoad((signal) => call<typeof listSecrets>('GET', '/secrets', { signal }), [])
   const set = ({ text, exact }: FormValues) =>

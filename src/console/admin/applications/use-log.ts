@@ -6,62 +6,65 @@ import { href } from '../../location.ts'
 
 export type NumberedLine = LogLine & { readonly number: number }
 
-/** A browser lays this many out several times a second. `aether logs` has more. */
+/**
+ * Line limit, low enough for a browser to render several times a second. `aether logs` can show
+ * more.
+ */
 export const LINES_MAX = 1_000
 
-/** A busy application writes thousands of lines a second, which are shown in batches. */
-const SHOW_INTERVAL_MS = 250
+/** Render interval. Lines are batched, because a busy application writes thousands per second. */
+const RENDER_INTERVAL_MS = 250
 
-/** After the stream has ended, such as with a restart of the node. */
+/** Delay before reconnecting after the stream closes, for example when the node restarts. */
 const RECONNECT_MS = 2_000
 
 type Log = { readonly lines: readonly NumberedLine[] | undefined; readonly problem?: Problem }
 
-/** The last lines of a blueprint's instances, or of one, and those to come. */
+/** Returns the latest log lines of one or all of a blueprint's instances, and follows new lines. */
 export function useLog(blueprint: string, instanceId: string, isFollowing: boolean): Log {
   const [log, setLog] = useState<Log>({ lines: undefined })
   useEffect(() => {
     if (!isFollowing) return undefined
-    const following = new AbortController()
-    const { signal } = following
+    const controller = new AbortController()
+    const { signal } = controller
     const [slice, instance] = instanceId === '' ? [] : instanceId.split('.').slice(1)
     const query = queryOf({ follow: true, lines: LINES_MAX, slice, instance })
     let received: NumberedLine[] | undefined
-    let number = 0
-    let isShown = true
+    let nextNumber = 0
+    let needsRender = false
     const follow = async () => {
       const response = await request(href`/api/v1/blueprints/${blueprint}/log` + query, { signal })
       received = []
-      isShown = false
+      needsRender = true
       for await (const lines of jsonLines<LogLine>(response)) {
-        received = [...received, ...lines.map((line) => ({ ...line, number: number++ }))].slice(
-          -LINES_MAX,
-        )
-        isShown &&= lines.length === 0
+        const numbered = lines.map((line) => ({ ...line, number: nextNumber++ }))
+        received = [...received, ...numbered].slice(-LINES_MAX)
+        if (lines.length > 0) needsRender = true
       }
     }
-    const fail = (cause: unknown) =>
-      signal.aborted || setLog({ lines: received, problem: problemOf(cause) })
+    const fail = (cause: unknown) => {
+      if (!signal.aborted) setLog({ lines: received, problem: problemOf(cause) })
+    }
     const connect = () => {
-      if (!signal.aborted)
-        void follow()
-          .catch(fail)
-          .then(() => setTimeout(connect, RECONNECT_MS))
+      if (signal.aborted) return
+      void follow()
+        .catch(fail)
+        .then(() => setTimeout(connect, RECONNECT_MS))
     }
     const timer = setInterval(() => {
-      if (!isShown) setLog({ lines: received })
-      isShown = true
-    }, SHOW_INTERVAL_MS)
+      if (needsRender) setLog({ lines: received })
+      needsRender = false
+    }, RENDER_INTERVAL_MS)
     connect()
     return () => {
-      following.abort()
+      controller.abort()
       clearInterval(timer)
     }
   }, [blueprint, instanceId, isFollowing])
   return log
 }
 
-/** The documents of each piece that arrives. Empty lines are the node's heartbeats. */
+/** Yields the JSON documents in each received chunk. Skips empty lines, which are heartbeats. */
 async function* jsonLines<T>({ body }: Response): AsyncIterable<T[]> {
   if (body === null) return
   const reader = body.pipeThrough(new TextDecoderStream()).getReader()
