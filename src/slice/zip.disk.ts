@@ -1,8 +1,9 @@
 import { createReadStream } from 'node:fs'
 import { type FileHandle, open } from 'node:fs/promises'
 import type { Readable } from 'node:stream'
-import { fromRandomAccessReaderPromise, openPromise, RandomAccessReader, type ZipFile } from 'yauzl'
-import { locateDirectory, TAIL_BYTES } from '../base/zip-directory.ts'
+import { setImmediate } from 'node:timers/promises'
+import { fromRandomAccessReaderPromise, RandomAccessReader, type ZipFile } from 'yauzl'
+import { type DirectoryPlace, locateDirectory, TAIL_BYTES } from '../base/zip-directory.ts'
 
 /**
  * Opens a zip file. Like Java, it accepts a prepended shell script, as in Spring Boot's "fully
@@ -12,47 +13,49 @@ export async function openZip(path: string): Promise<ZipFile> {
   const file = await open(path)
   try {
     const { size } = await file.stat()
-    const prefix = await prefixLengthOf(file, size)
-    if (prefix > 0) {
-      const reader = new OffsetReader(path, file, prefix)
-      return await fromRandomAccessReaderPromise(reader, size - prefix, OPTIONS)
-    }
+    const tail = Buffer.alloc(Math.min(size, TAIL_BYTES))
+    await file.read(tail, 0, tail.length, size - tail.length)
+    const directory = locateDirectory(tail, size) ?? NO_DIRECTORY
+    const reader = new ZipReader(path, file, directory)
+    return await fromRandomAccessReaderPromise(reader, size - directory.prefix, OPTIONS)
   } catch (cause) {
     await file.close()
     throw cause
   }
-  await file.close()
-  return openPromise(path, OPTIONS)
 }
 
 const OPTIONS = { autoClose: false, lazyEntries: true }
 
-/**
- * Returns the length of the data before the archive: the difference between the actual and the
- * recorded offset of the central directory.
- */
-async function prefixLengthOf(file: FileHandle, size: number): Promise<number> {
-  const tail = Buffer.alloc(Math.min(size, TAIL_BYTES))
-  await file.read(tail, 0, tail.length, size - tail.length)
-  return locateDirectory(tail, size)?.prefix ?? 0
-}
+/** Stands in for the directory of a damaged file, whose error yauzl then reports. */
+const NO_DIRECTORY: DirectoryPlace = { start: 0, end: 0, prefix: 0 }
 
-/** Reads a file as if it began at `offset`. */
-class OffsetReader extends RandomAccessReader {
+/** The most of a directory that is read in one piece: about 150,000 entries. */
+const PIECE_BYTES_MAX = 16 * 1_024 * 1_024
+
+/** Reads from memory between two turns of the event loop, which take about a millisecond. */
+const READS_PER_TURN = 500
+
+/**
+ * Reads a file as if it began after its prefix. yauzl makes two small reads for each directory
+ * entry, so these are served from memory.
+ */
+class ZipReader extends RandomAccessReader {
   readonly #path: string
   readonly #file: FileHandle
-  readonly #offset: number
+  readonly #directory: DirectoryPlace
+  #piece: { readonly start: number; readonly bytes: Buffer } = { start: 0, bytes: Buffer.alloc(0) }
+  #readCount = 0
 
-  constructor(path: string, file: FileHandle, offset: number) {
+  constructor(path: string, file: FileHandle, directory: DirectoryPlace) {
     super()
     this.#path = path
     this.#file = file
-    this.#offset = offset
+    this.#directory = directory
   }
 
   override _readStreamForRange(start: number, end: number): Readable {
-    const range = { start: start + this.#offset, end: end + this.#offset - 1 }
-    return createReadStream(this.#path, range)
+    const { prefix } = this.#directory
+    return createReadStream(this.#path, { start: start + prefix, end: end + prefix - 1 })
   }
 
   override read(
@@ -62,11 +65,30 @@ class OffsetReader extends RandomAccessReader {
     position: number,
     done: (error: Error | null, bytesRead?: number) => void,
   ): void {
-    const reading = this.#file.read(buffer, at, length, position + this.#offset)
-    reading.then(({ bytesRead }) => done(null, bytesRead), done)
+    const target = buffer.subarray(at, at + length)
+    this.#readInto(target, position + this.#directory.prefix).then(
+      (bytesRead) => done(null, bytesRead),
+      done,
+    )
   }
 
   override close(done: (error: Error | null) => void): void {
     this.#file.close().then(() => done(null), done)
+  }
+
+  async #readInto(target: Buffer, start: number): Promise<number> {
+    const end = start + target.length
+    if (start < this.#directory.start || end > this.#directory.end) {
+      return (await this.#file.read(target, 0, target.length, start)).bytesRead
+    }
+    if (++this.#readCount % READS_PER_TURN === 0) await setImmediate()
+    let piece = this.#piece
+    if (start < piece.start || end > piece.start + piece.bytes.length) {
+      const bytes = Buffer.alloc(Math.min(this.#directory.end - start, PIECE_BYTES_MAX))
+      const { bytesRead } = await this.#file.read(bytes, 0, bytes.length, start)
+      piece = { start, bytes: bytes.subarray(0, bytesRead) }
+      this.#piece = piece
+    }
+    return piece.bytes.copy(target, 0, start - piece.start)
   }
 }
