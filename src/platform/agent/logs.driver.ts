@@ -7,6 +7,7 @@ import type { LogLine } from '../runner/index.ts'
 import { readLog } from '../runner/logs/log-file.disk.ts'
 import { logDirectory } from '../runner/paths.disk.ts'
 import type { PlatformPeers } from '../state/peers.driver.ts'
+import { explainingLines } from './log-excerpt.ts'
 
 export type InstanceLine = LogLine & { readonly instance: string }
 
@@ -68,21 +69,19 @@ export class InstanceLogs {
   }
 
   /**
-   * Returns the last lines that an instance logged before it exited with `reason`, truncated to fit
-   * in the blueprint's record. Lines from a later restart are left out, since they do not explain
-   * the exit.
+   * Returns the exceptions and last lines that an instance logged before it exited with `reason`,
+   * truncated to fit in the blueprint's record. Lines from a later restart are left out, since they
+   * do not explain the exit.
    */
   async excerpt(instance: string, count: number, reason?: string): Promise<readonly string[]> {
-    const lines = await this.last(instance, count + LINES_AFTER_EXIT_MAX)
+    const lines = await this.last(instance, LINES_BEFORE_EXIT_MAX + LINES_AFTER_EXIT_MAX)
     const end = lines.findLastIndex(({ stream, text }) => stream === 'aether' && text === reason)
-    return lines
+    const uncolored = lines
       .slice(0, end < 0 ? lines.length : end + 1)
-      .slice(-count)
-      .map(({ text }) => {
-        return stripVTControlCharacters(text)
-          .replace(/\p{Cc}+/gu, ' ')
-          .slice(0, EXCERPT_LINE_CHARS_MAX)
-      })
+      .map((line) => ({ ...line, text: stripVTControlCharacters(line.text) }))
+    return explainingLines(uncolored, count).map(({ text }) =>
+      text.replace(/\p{Cc}+/gu, ' ').slice(0, EXCERPT_LINE_CHARS_MAX),
+    )
   }
 
   /** Yields the last lines, then all new lines until `signal` aborts. */
@@ -188,6 +187,9 @@ const LINE_OVERHEAD_CHARS = 150
  * failed again.
  */
 const LINES_AFTER_EXIT_MAX = 500
+
+/** Lines to search for an exception. Spring's stack traces can have several hundred. */
+const LINES_BEFORE_EXIT_MAX = 1_000
 
 /** Maximum length of an excerpt line. A record stores twenty such lines. */
 const EXCERPT_LINE_CHARS_MAX = 300
