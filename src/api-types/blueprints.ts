@@ -47,6 +47,8 @@ export const Instance = z.object({
   pid: z.optional(z.number()),
   startedMs: z.number(),
   healthyMs: z.optional(z.number()),
+  /** How long a new worker without a health check must run, if the default applies. */
+  minHealthyMs: z.optional(z.number()),
   restarts: z.number(),
   lastCrash: z.optional(z.object({ atMs: z.number(), reason: z.string() })),
   memoryBytes: z.number(),
@@ -61,6 +63,8 @@ export type Instance = Infer<typeof Instance>
 export const SliceSummary = z.object({
   name: z.string(),
   artifact: z.string(),
+  /** The Java version that the revision runs on. */
+  java: z.optional(z.number()),
   /** The desired (`wanted`) and `healthy` instance counts. */
   wanted: z.number(),
   healthy: z.number(),
@@ -143,6 +147,8 @@ export const BlueprintStatus = z.extend(BlueprintSummary, {
   failedServices: z.optional(Texts),
   /** Why no node can run a missing instance of a degraded blueprint. */
   unplaced: z.optional(z.string()),
+  /** A message for each slice whose Java version is missing on a node. */
+  missingJavas: z.optional(Texts),
   /** Data directories that no instance uses. */
   detachedDirectories: z.optional(z.array(ListedDirectory)),
 })
@@ -170,6 +176,8 @@ export const SliceChange = z.object({
    */
   from: z.optional(z.string()),
   to: z.optional(z.string()),
+  /** The Java version that the slice will run on. */
+  java: z.optional(z.number()),
 })
 export type SliceChange = Infer<typeof SliceChange>
 

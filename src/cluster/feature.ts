@@ -177,6 +177,8 @@ export const FEATURES = {
   'export-deletions': 9,
   /** The field `onDisk` of data directories. Ungated: older nodes keep and ignore it. */
   'missing-directories': 9,
+  /** The field `javaVersion` of a deployed slice, which older nodes would ignore. */
+  'java-versions': 9,
 } as const
 
 export type Feature = keyof typeof FEATURES

@@ -116,6 +116,9 @@ export const slice = defineSlice({
     advisoryWarnings: defineMethod(z.custom<AdvisoryQuery>(), async (query) =>
       ok(await advisories().warnings.ofJars(query)),
     ),
+    classifiers: defineMethod(z.object({ artifact: z.string() }), (input) =>
+      active().service.classifiers(input.artifact),
+    ),
     artifacts: defineMethod(z.object({ repository: z.string(), groupId: z.string() }), (input) =>
       active().service.artifacts(input.repository, input.groupId),
     ),

@@ -13,6 +13,7 @@ import { pieces } from './store/content.ts'
 import type { FoundFile } from './store/found-file.ts'
 import type { ArtifactStore } from './store/store.ts'
 import type { Tree } from './store/tree.ts'
+import { versionsIn } from './store/walk.ts'
 import type { Deployer } from './write/deploy/deployer.ts'
 import type { Stored } from './write/deploy/upload.ts'
 import type { Actor } from './write/entry-points.ts'
@@ -96,6 +97,27 @@ export class ArtifactService {
     const { sizeBytes, sums } = file.value.stored.record
     const bytes = pieces(this.#parts.store.blobs, source.value)
     return ok({ sizeBytes, sha256: sums.sha256, bytes })
+  }
+
+  /** Lists the classifiers of a version's jars in all hosted repositories, in ascending order. */
+  async classifiers(coordinates: string): Promise<Result<readonly string[], Refusal>> {
+    const path = pathOf(coordinates)
+    if (!path.ok) return path
+    const { repositories, store } = this.#parts
+    const { artifactDirectory, baseVersion } = path.value
+    const classifiers = new Set<string>()
+    for (const { name } of repositories.hosted()) {
+      for await (const version of versionsIn(store, name, artifactDirectory, baseVersion)) {
+        if (!version.ok) return version
+        for (const { sortKey } of version.value.files) {
+          const layout = parseLayout(sortKey)
+          if (layout.kind !== 'artifact') continue
+          const { classifier, extension } = layout.coordinates
+          if (classifier && extension === 'jar') classifiers.add(classifier)
+        }
+      }
+    }
+    return ok([...classifiers].sort())
   }
 
   /** Resolves a class path. The dependency resolver is loaded on first use. */

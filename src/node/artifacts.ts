@@ -29,6 +29,10 @@ export function artifactsOf(slice: HostedSlice): Artifacts {
       const warnings = await methods.advisoryWarnings(query)
       return warnings.ok ? warnings.value : []
     },
+    async classifiers(artifact) {
+      const found = await methods.classifiers({ artifact })
+      return found.ok ? found.value : []
+    },
     async store(repository, artifact, content) {
       const stored = await methods.deploy({ repository, artifact, content, publisher: 'aether' })
       return stored.ok ? ok(undefined) : stored

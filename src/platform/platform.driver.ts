@@ -11,6 +11,7 @@ import { releasedHostFields } from '../compat/index.ts'
 import type { ArtifactLocations } from '../slice/index.ts'
 import { Agent } from './agent/agent.driver.ts'
 import { memoryForInstances, reasonForNoUsers } from './agent/host.process.ts'
+import { InstalledJavas } from './agent/installed-javas.driver.ts'
 import { InstanceCredentials } from './agent/instance-credentials.tcp.ts'
 import { JarFiles } from './agent/jars.disk.ts'
 import { InstanceLogs } from './agent/logs.driver.ts'
@@ -27,10 +28,10 @@ import { directoryDisk } from './data/directories.disk.ts'
 import { ClientKeys } from './deployments/client-keys.driver.ts'
 import { Deployments, type DeploymentsOptions } from './deployments/deployments.driver.ts'
 import { PlatformHistory } from './deployments/history.driver.ts'
+import { recordRunningJavas } from './deployments/java-recorder.driver.ts'
 import { Operations } from './deployments/operations.driver.ts'
 import { instancesOf, statusesOf, type View } from './deployments/overview.ts'
 import { Secrets } from './deployments/secrets.driver.ts'
-import { findJavas } from './launch/javas.process.ts'
 import { askAll, type NodeAnswers } from './node-answers.driver.ts'
 import type { PlatformFeature } from './refusal.ts'
 import { AnsweredRequests } from './routes/answered-requests.ts'
@@ -104,7 +105,8 @@ export class Platform {
   readonly #connection: RunnerConnection
   #isKnown = false
   #jarCleanup: Job | undefined
-  #javas: readonly number[] | undefined
+  readonly #javas: InstalledJavas
+  readonly #preparation: Preparation
   readonly #stopping = new AbortController()
   /** Reason why slices cannot run as separate users, if any. See `HostReport.withoutUsers`. */
   readonly #reasonForNoUsers: string | undefined
@@ -124,7 +126,7 @@ export class Platform {
       isKnownByAll,
       report: () => this.#report(),
       isResuming: () => this.#connection.isResuming,
-      findJavas: () => this.#findJavas(),
+      findJavas: () => this.#javas.detect(),
       changed: () => this.changes.notify(),
     })
     this.state = state
@@ -145,7 +147,25 @@ export class Platform {
       hasSliceUsers: () =>
         this.#connection.mayHaveInstances && this.#reasonForNoUsers === undefined,
     })
-    this.#agent = this.#createAgent(this.jars)
+    const hasUsers = this.#reasonForNoUsers === undefined
+    const { host, url, jobs } = options
+    this.#preparation = new Preparation({
+      self,
+      directory,
+      state,
+      jars: this.jars,
+      hasUsers,
+      host,
+      url,
+    })
+    this.#agent = this.#createAgent()
+    this.#javas = new InstalledJavas({
+      state,
+      jobs,
+      hasUsers,
+      instances: () => this.own(),
+      detected: () => statusReports.publish(),
+    })
     this.directories = new DataDirectories({
       ...options,
       state,
@@ -168,7 +188,7 @@ export class Platform {
     this.#reconciler = this.#createReconciler()
     this.changes.listen(() => this.#reconciler.reconcile())
     state.onChange(() => this.changes.notify())
-    state.onChange(() => void this.#publishJavas())
+    state.onChange(() => this.isKnown && this.#javas.watchIfNeeded())
     this.#autoscaler = this.#createAutoscaler()
     this.deployments = this.#createDeployments(this.jars, this.history, services)
     const unknown = (name: string) => this.deployments.unknown(name)
@@ -204,16 +224,14 @@ export class Platform {
     })
   }
 
-  #createAgent(jars: JarFiles): Agent {
-    const { self, directory, isAlone, host, url } = this.#options
+  #createAgent(): Agent {
+    const { self, isAlone } = this.#options
     const { state } = this
-    const hasUsers = this.#reasonForNoUsers === undefined
-    const preparation = new Preparation({ self, directory, state, jars, hasUsers, host, url })
     return new Agent({
       self,
       state,
       prepare: (task) =>
-        preparation
+        this.#preparation
           .prepare(task, this.#connection.runner?.isOutdated ?? false)
           .finally(() => this.directories.notePrepared(task.id)),
       run: (specs) => void this.#connection.run(specs),
@@ -236,9 +254,17 @@ export class Platform {
       statusReports: this.statusReports,
       isActive: (name) => this.services.lifecycleOf(name) === 'ACTIVE',
       isKnownByAll: this.#options.isKnownByAll,
-      tidy: () => this.registered.tidy().then(() => this.secrets.tidy()),
+      tidy: () => this.#tidy(),
       lastLines: (id, reason) => this.logs.excerpt(id, FAILURE_LOG_LINES, reason),
     })
+  }
+
+  async #tidy(): Promise<void> {
+    const { control, isKnownByAll, newRequestId } = this.#options
+    const { state, statusReports, history } = this
+    await this.registered.tidy()
+    await this.secrets.tidy()
+    await recordRunningJavas({ control, state, statusReports, history, isKnownByAll, newRequestId })
   }
 
   #createAutoscaler(): Autoscaler {
@@ -294,11 +320,14 @@ export class Platform {
     this.#isKnown = true
     this.changes.notify()
     this.directories.start()
+    this.#javas.watchIfNeeded()
     this.#jarCleanup = this.#options.jobs.start({
       name: 'unused-jars',
       intervalMs: JAR_CLEANUP_INTERVAL_MS,
-      run: () =>
-        this.jars.keep(digestsIn(this.state.records), classPathListsIn(this.state.records)),
+      run: async () => {
+        await this.jars.keep(digestsIn(this.state.records), classPathListsIn(this.state.records))
+        await this.#preparation.removeUnused(this.own().map(({ id }) => id))
+      },
       failure: 'could not remove unused jars',
     })
   }
@@ -389,7 +418,7 @@ export class Platform {
   /** Closes the platform. Instances keep running in their runner unless `stopsInstances` is set. */
   async close(stopsInstances: boolean): Promise<void> {
     const parts = [this.#jarCleanup, this.#reconciler, this.#autoscaler, this.#serviceParts]
-    const closing = [...parts, this.directories].map((part) => part?.close())
+    const closing = [...parts, this.directories, this.#javas].map((part) => part?.close())
     this.#agent.close()
     this.state.close()
     this.#peers.close()
@@ -404,6 +433,7 @@ export class Platform {
       hasFailed: (name) => this.services.lifecycleOf(name) === 'FAILED',
       isLost: (node) => !this.statusReports.isReached(node),
       reports: this.statusReports.instances(),
+      hosts: this.statusReports.hosts(),
       router: withHost(this.routes.url, this.#options.publicHost),
     }
   }
@@ -417,7 +447,7 @@ export class Platform {
         this.statusReports.noteHeartbeat(from)
         return request.isBack ? this.#reconciler.settled().then(() => null) : Promise.resolve(null)
       case 'tell':
-        return this.#findJavas().then(() => this.#report())
+        return this.#javas.detect().then(() => this.#report())
       case 'load':
         return Promise.resolve(this.load.read(this.#options.loadFigures()))
       case 'remotes':
@@ -441,23 +471,6 @@ export class Platform {
     }
   }
 
-  /**
-   * Publishes this node's Java versions once a blueprint exists. An apply requests them from each
-   * node first, but a restore adds blueprints without that request.
-   */
-  async #publishJavas(): Promise<void> {
-    if (!this.isKnown || this.#javas !== undefined) return
-    if (this.state.records.blueprints.size === 0) return
-    this.#javas = []
-    await this.#findJavas()
-    if (!this.stopping.aborted) this.statusReports.publish()
-  }
-
-  async #findJavas(): Promise<void> {
-    const javas = await findJavas(process.env, this.#reasonForNoUsers === undefined)
-    this.#javas = javas.map(({ version }) => version)
-  }
-
   #report(): NodeReport {
     const { self, zone } = this.#options
     return {
@@ -467,7 +480,7 @@ export class Platform {
       host: {
         zone,
         memoryBytes: memoryForInstances(),
-        javas: this.#javas ?? [],
+        ...this.#javas.report,
         withoutUsers: this.#reasonForNoUsers,
         router: this.routes.url,
         services: this.feed.statuses,

@@ -59,6 +59,11 @@ export type RepositoryMethods = {
     content: Bytes
     publisher: string
   }): MethodResult<unknown>
+  /**
+   * Lists the classifiers of the jars that hosted repositories have for the version of `artifact`.
+   * Absent before version 0.7.0.
+   */
+  classifiers(input: { artifact: string }): MethodResult<readonly string[]>
   artifacts(input: { repository: string; groupId: string }): MethodResult<readonly string[]>
   versions(input: {
     repository: string

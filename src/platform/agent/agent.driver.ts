@@ -230,10 +230,11 @@ export class Agent {
 
 /**
  * Returns the key of a task's preparation. Each instance is prepared separately, since it has its
- * own working directory. A service is prepared again when a descriptor is added to its record.
+ * own working directory. A service is prepared again when a descriptor is added to its record,
+ * and an application when its Java version is recorded.
  */
-function launchKey({ id, slice: { build }, service }: Task): string {
-  return `${id} ${build} ${service?.isDeclared ?? false}`
+function launchKey({ id, slice: { build, javaVersion }, service }: Task): string {
+  return `${id} ${build} ${javaVersion} ${service?.isDeclared ?? false}`
 }
 
 type Preparation = {

@@ -13,13 +13,14 @@ import { prepareLaunch } from '../launch/launch.driver.ts'
 import { descriptorOf } from '../services/descriptors.ts'
 import type { ServiceHost } from '../services/service-host.ts'
 import { clientKeyOf, variablesFor } from '../services/service-view.ts'
-import { versionsIn } from '../state/records.ts'
+import { javaOf, versionsIn } from '../state/records.ts'
 import type { PlatformState } from '../state/state.driver.ts'
 import type { Launch } from './agent.driver.ts'
 import { makeDataDirectory } from './data-directory.disk.ts'
 import { makeInstanceToken, serviceOwner } from './instance-token.ts'
 import type { JarFiles } from './jars.disk.ts'
 import type { Task } from './tasks.ts'
+import { makeTemporaryDirectory, removeTemporaryDirectories } from './temporary-directories.disk.ts'
 import { SliceUsers } from './users.disk.ts'
 
 export type PreparationOptions = {
@@ -113,7 +114,8 @@ export class Preparation {
       user,
       data,
       memoryBytes: slice.memoryBytes,
-      java: slice.java,
+      temporary: service ? undefined : await makeTemporaryDirectory(directory, id, user),
+      java: javaOf(slice),
       name: slice.isNamed && slice.name,
       stopTimeoutMs: slice.stopTimeoutMs,
       args: slice.args,
@@ -133,6 +135,12 @@ export class Preparation {
       // These variables carry the slice's `config`, in which placeholders are not expanded.
       verbatimEnv: [...instanceSettings.value.verbatimEnv, 'AETHER_SLICE', 'AETHER_SERVICE'],
     })
+  }
+
+  /** Removes the temporary directories of instances that are neither assigned nor `running`. */
+  removeUnused(running: readonly string[]): Promise<void> {
+    const isInUse = (id: string) => running.includes(id) || this.#isAssigned(id)
+    return removeTemporaryDirectories(this.#options.directory, isInUse)
   }
 
   /**

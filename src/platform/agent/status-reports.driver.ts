@@ -181,6 +181,7 @@ export class StatusReports {
         isDraining,
         memoryBytes: published?.memoryBytes ?? 0,
         javas: published?.javas ?? [],
+        runningJavas: published?.runningJavas,
       }
     })
   }

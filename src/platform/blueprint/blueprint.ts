@@ -47,6 +47,16 @@ export function minHealthyMsOf({ minHealthyMs }: Pick<Blueprint, 'minHealthyMs'>
   return minHealthyMs ?? DEFAULT_MIN_HEALTHY_MS
 }
 
+/** Returns the `min_healthy_time` for a new worker without a health check. */
+export function workerMinHealthyMsOf({ minHealthyMs }: Pick<Blueprint, 'minHealthyMs'>): number {
+  return minHealthyMs ?? DEFAULT_WORKER_MIN_HEALTHY_MS
+}
+
+/** Reports whether the slice has `port = false` and no health check. */
+export function isUncheckedWorker({ isWorker, health }: SliceSpec): boolean {
+  return isWorker === true && health === undefined
+}
+
 export type Requirement = {
   readonly service: string
   /**
@@ -68,6 +78,12 @@ export const DEFAULT_ENVIRONMENT = 'default'
 /** Most programs that fail after opening their port do so within a second or two. */
 const DEFAULT_MIN_HEALTHY_MS = 5_000
 
+/**
+ * A worker without a health check is healthy from its first moment, so this time has to cover its
+ * whole start, including a database connection that times out after 30 seconds.
+ */
+const DEFAULT_WORKER_MIN_HEALTHY_MS = 60_000
+
 const File = z.strictObject({
   blueprint: z.strictObject({
     /** Required. The blueprint name, made of lowercase letters, digits and dashes. */
@@ -79,8 +95,8 @@ const File = z.strictObject({
     /** Required services. `"caching@^1.2"` also constrains the version. */
     requires: z.array(z.string()).default([]),
     /**
-     * How long new instances must stay healthy before old instances are stopped; 5 seconds by
-     * default.
+     * How long new instances must stay healthy before old instances are stopped. The default is 5
+     * seconds, or 60 seconds for a worker without a health check.
      */
     minHealthyTime: z.optional(DurationOrZero),
   }),

@@ -26,6 +26,8 @@ export type InstanceHealth = {
   readonly restarts: number
   /** How long the instance has been continuously healthy. Older nodes do not report this. */
   readonly healthyMs?: number | undefined
+  /** Whether the instance is a worker without a health check, which is healthy while it runs. */
+  readonly isWorker?: boolean | undefined
   /** Human-readable reason why the instance is not healthy. */
   readonly reason?: string | undefined
 }
@@ -38,7 +40,7 @@ export type Wanted = {
   readonly memoryBytes: number
   /** Minimum Java version. Undefined if the slice does not need Java. */
   readonly java?: number | undefined
-  /** Whether the blueprint pins the Java version, so that a newer version is not acceptable. */
+  /** Whether the revision pins the Java version, so that a newer version is not acceptable. */
   readonly isJavaExact?: boolean
   /** Whether at most one instance may run at a time, even during a network partition. */
   readonly isSingleton: boolean
@@ -46,6 +48,8 @@ export type Wanted = {
   readonly hasData: boolean
   /** How long a new instance must be healthy before it replaces an old instance. Default: 0. */
   readonly minHealthyMs?: number
+  /** Replaces `minHealthyMs` for a worker without a health check, while the build is new. */
+  readonly workerMinHealthyMs?: number
   /** Whether the build has never been part of a healthy version. */
   readonly isNew?: boolean
 }
@@ -71,4 +75,6 @@ export type Host = {
   readonly memoryBytes: number
   /** Installed Java versions. */
   readonly javas: readonly number[]
+  /** See `HostReport.runningJavas`. */
+  readonly runningJavas?: Readonly<Record<string, number>> | undefined
 }

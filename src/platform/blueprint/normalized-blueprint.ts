@@ -1,5 +1,5 @@
 import type { Autoscaling } from './autoscaling.ts'
-import { type Blueprint, minHealthyMsOf } from './blueprint.ts'
+import { type Blueprint, isUncheckedWorker, minHealthyMsOf } from './blueprint.ts'
 import type { CacheConfig, CacheConfigs } from './caches.ts'
 import type { Route } from './route.ts'
 import { routeText } from './route-pattern.ts'
@@ -8,13 +8,15 @@ import { DEFAULT_STOP_TIMEOUT_MS, keyOf, type SliceSpec } from './slice-spec.ts'
 /** Converts a blueprint back to equivalent TOML tables, with all defaults written out. */
 export function normalizeBlueprint(blueprint: Blueprint): Readonly<Record<string, object>> {
   const { name, requires, slices, routes, caches, services } = blueprint
+  // Workers have their own default, so no single value would be equivalent.
+  const hasTwoDefaults = blueprint.minHealthyMs === undefined && slices.some(isUncheckedWorker)
   return {
     blueprint: {
       name,
       environment: blueprint.environment,
       route_host: blueprint.routeHost,
       requires: requires.map(({ service, range }) => (range ? `${service}@${range}` : service)),
-      min_healthy_time: durationText(minHealthyMsOf(blueprint)),
+      min_healthy_time: hasTwoDefaults ? undefined : durationText(minHealthyMsOf(blueprint)),
     },
     slices: Object.fromEntries(slices.map((slice) => [keyOf(slice), settingsOf(slice)])),
     routing: Object.fromEntries(routes.map((route) => [routeText(route), targetOf(route)])),

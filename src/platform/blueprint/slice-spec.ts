@@ -30,7 +30,7 @@ export type SliceSpec = {
    * to a build.
    */
   readonly routeHost?: string | undefined
-  /** Java version to run on. Defaults to the newest installed version. */
+  /** Java version to run on. If undefined, one is chosen when the blueprint is applied. */
   readonly java?: number | undefined
   /** Source of a thin jar's dependencies: `pom`, or the path of a dependency list in the jar. */
   readonly classpath?: string | undefined

@@ -67,7 +67,10 @@ const Settings = z.strictObject({
   startTimeout: z.prefault(Duration, DEFAULT_START_TIMEOUT),
   /** The shutdown grace period, from SIGTERM to SIGKILL; 10 seconds by default. */
   stopTimeout: z.optional(StopTimeout),
-  /** The Java version, such as `21`. The default is the newest installed version. */
+  /**
+   * The Java version, such as `21`. By default, `apply` chooses a version that all nodes have, and
+   * later revisions keep it.
+   */
   java: z.int('must be a Java version number, such as 21').min(8).optional(),
   /**
    * The source of a thin jar's dependencies: `"pom"`, or a list in the jar, such as

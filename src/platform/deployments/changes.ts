@@ -1,5 +1,5 @@
 import type { SliceChange } from '../../api-types/blueprints.ts'
-import type { Deployment } from '../state/records.ts'
+import { type Deployment, javaOf } from '../state/records.ts'
 
 /** Returns how each slice changes from the current deployment to `next`. */
 export function changesOf(
@@ -7,10 +7,17 @@ export function changesOf(
   next: Pick<Deployment, 'slices'>,
 ): readonly SliceChange[] {
   const before = new Map((current?.slices ?? []).map((slice) => [slice.name, slice]))
-  const changes = next.slices.map(({ name, build, instances, artifact }): SliceChange => {
+  const changes = next.slices.map((slice): SliceChange => {
+    const { name, build, instances, artifact } = slice
     const old = before.get(name)
     before.delete(name)
-    const change = { slice: name, instances, from: old?.artifact, to: artifact }
+    const change = {
+      slice: name,
+      instances,
+      from: old?.artifact,
+      to: artifact,
+      java: javaOf(slice),
+    }
     if (old === undefined) return { ...change, kind: 'new' }
     if (old.build !== build) return { ...change, kind: 'replaced' }
     return { ...change, kind: old.instances === instances ? 'unchanged' : 'scaled' }

@@ -25,6 +25,7 @@ import { BlueprintStore } from './blueprint-store.driver.ts'
 import { isSame, withoutCanary, withVersion } from './canary.ts'
 import { type Author, overreachOf, unknownSecrets } from './checks.ts'
 import type { Past, PlatformHistory } from './history.driver.ts'
+import { javaContextOf, withAvailableJava } from './java-versions.ts'
 import { KeptJars } from './kept-jars.driver.ts'
 import { type DeploymentPlan, planDeployment } from './plan.driver.ts'
 import { CANNOT_BE_APPLIED, Preflight, type PreflightOptions } from './preflight.driver.ts'
@@ -180,7 +181,10 @@ export class Deployments {
 
   /** Applies a past revision with the current secrets, since an old value may have been revoked. */
   async #reapply(past: Past, author: Author): Promise<Result<RolledBack, PlatformRefusal>> {
-    const { records } = this.#options.state
+    const { state, statusReports, isKnownByAll } = this.#options
+    await statusReports.ask()
+    const { records } = state
+    const javaContext = javaContextOf(past.name, records, statusReports.hosts())
     const { text, ...deployment } = past
     const notes = new Set(directoryNotes(past, records))
     const slices: DeployedSlice[] = []
@@ -192,7 +196,15 @@ export class Deployments {
         return err(unavailable(jars.error))
       }
       const renewed = withCurrentSecrets(slice, past.appliedMs, records.secrets)
-      slices.push({ ...renewed.slice, ...jars.value })
+      const runnable = isKnownByAll('java-versions')
+        ? withAvailableJava(renewed.slice, javaContext)
+        : renewed.slice
+      slices.push({ ...runnable, ...jars.value })
+      if (slice.javaVersion !== undefined && slice.javaVersion !== runnable.javaVersion) {
+        notes.add(
+          `${slice.name} ran on Java ${slice.javaVersion}, which is missing, so the rollback uses Java ${runnable.javaVersion}`,
+        )
+      }
       for (const secret of renewed.changed) {
         notes.add(
           `the secret "${secret}" has changed since revision ${past.revision}, and the rollback uses its current value`,

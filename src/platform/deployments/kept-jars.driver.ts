@@ -20,6 +20,9 @@ const CONCURRENT_JARS = 8
  */
 const ERRORS_SHOWN_MAX = 5
 
+/** Conventional classifiers of jars that cannot be run. */
+const NOT_EXECUTABLE = /^(plain|tests|(.+-)?(sources|javadoc))$/
+
 /** The blobs that are retained for a slice. */
 type SliceJars = Pick<DeployedSlice, 'jar' | 'dependencies'>
 
@@ -42,11 +45,31 @@ export class KeptJars {
    */
   async keep(artifact: string): Promise<Result<{ jar: Jar; coordinates: string }, string>> {
     const { coordinates, found } = await this.#open(artifact)
-    if (!found.ok) return err(found.error.detail)
+    if (!found.ok) {
+      const hint = found.error.kind === 'not-found' && (await this.suggestClassifier(artifact))
+      return err(hint ? `no repository has ${coordinates}. ${hint}` : found.error.detail)
+    }
     const stored = await this.#blobs.put(found.value.bytes, { digest: found.value.sha256 })
     if (!stored.ok) return err(`cannot store the jar of ${artifact}: ${stored.error.kind}`)
     const { digest, sizeBytes, reference } = stored.value
     return ok({ jar: { artifact, digest, reference, sizeBytes }, coordinates })
+  }
+
+  /**
+   * Suggests the other jars of an artifact's version that may be executable, such as Quarkus's
+   * `runner`. Returns undefined if there are none.
+   */
+  async suggestClassifier(artifact: string): Promise<string | undefined> {
+    const [coordinates = artifact] = parseSliceArtifact(artifact)?.candidates ?? []
+    const parts = coordinates.split(':')
+    const given = parts.length === 5 ? parts[3] : undefined
+    const classifiers = (await this.#artifacts.classifiers(coordinates))
+      .filter((it) => it !== given && !NOT_EXECUTABLE.test(it))
+      .slice(0, ERRORS_SHOWN_MAX)
+    if (classifiers.length === 0) return undefined
+    const version = [parts[0], parts[1], parts.at(-1)].join(':')
+    const choices = classifiers.map((it) => `"${version}:${it}"`).join(' or ')
+    return `This version has a jar with the classifier ${classifiers.join(' or ')}. To run it, write ${choices}`
   }
 
   /**

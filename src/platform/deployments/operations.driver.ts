@@ -6,6 +6,7 @@ import type { BlueprintRecord, Deployment } from '../state/records.ts'
 import { BlueprintStore, type BlueprintStoreOptions } from './blueprint-store.driver.ts'
 import { canarySlices } from './canary.ts'
 import { misfits, oversizeOf } from './checks.ts'
+import { javaContextOf, missingJavaOf } from './java-versions.ts'
 import { withRestart, withScale } from './operations.ts'
 
 type OperationsOptions = BlueprintStoreOptions & {
@@ -28,8 +29,18 @@ export class Operations {
     this.#store = new BlueprintStore(options)
   }
 
-  restart(name: string, slice: string | undefined): Committed {
-    return this.#commit(name, (record) => withRestart(record, slice))
+  async restart(name: string, slice: string | undefined): Committed {
+    const { state, statusReports } = this.#options
+    await statusReports.ask()
+    return this.#commit(name, (record) => {
+      const context = javaContextOf(name, state.records, statusReports.hosts())
+      const current = context.record ?? record
+      const [missingJava] = current.desired.slices
+        .filter((it) => it.name === (slice ?? it.name))
+        .flatMap((it) => missingJavaOf(it, context) ?? [])
+      if (missingJava !== undefined) return err({ kind: 'conflict', detail: missingJava })
+      return withRestart(current, slice)
+    })
   }
 
   async scale(name: string, slice: string, instances: number): Committed {

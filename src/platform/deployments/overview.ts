@@ -2,7 +2,12 @@ import type { BlueprintStatus, Instance, SliceSummary } from '../../api-types/bl
 import type { NodeId } from '../../base/ids.ts'
 import type { SliceState } from '../../slice/index.ts'
 import { scaledSlices } from '../autoscaler/scaled.ts'
-import { DEFAULT_STOP_TIMEOUT_MS, minHealthyMsOf } from '../blueprint/index.ts'
+import {
+  DEFAULT_STOP_TIMEOUT_MS,
+  type Host,
+  minHealthyMsOf,
+  workerMinHealthyMsOf,
+} from '../blueprint/index.ts'
 import { listDirectories } from '../data/directory-list.ts'
 import {
   ownedRoutes,
@@ -15,11 +20,13 @@ import {
   type Assignment,
   type BlueprintRecord,
   type DeployedSlice,
+  javaOf,
   sliceOf,
   versionsIn,
 } from '../state/records.ts'
 import type { InstanceReport } from '../state/report.ts'
 import { canarySlices } from './canary.ts'
+import { missingJavaOf } from './java-versions.ts'
 
 export type View = {
   readonly blueprints: ReadonlyMap<string, Read<BlueprintRecord>>
@@ -30,6 +37,7 @@ export type View = {
     readonly node: NodeId
     readonly isNodeUp: boolean
   })[]
+  readonly hosts: readonly Host[]
   readonly isActive: (service: string) => boolean
   readonly hasFailed: (service: string) => boolean
   /** Reports whether a node is lost, even if it has sent no report since this node started. */
@@ -60,6 +68,7 @@ export function instancesOf(view: View): readonly Instance[] {
         blueprint,
         slice,
         state,
+        minHealthyMs: reported.isWorker ? workerWaitMsOf(view, blueprint, build) : undefined,
         ...versionOf(view, blueprint, build),
       }
     },
@@ -110,6 +119,7 @@ const UNREPORTED = {
   restarts: 0,
   memoryBytes: 0,
   cpuMs: 0,
+  isWorker: undefined,
 } as const
 
 function versionOf({ blueprints }: View, blueprint: string, build: string) {
@@ -117,6 +127,23 @@ function versionOf({ blueprints }: View, blueprint: string, build: string) {
   const artifact = sliceOf(record, build)?.artifact ?? ''
   const isCanary = canarySlices(record).some((slice) => slice.build === build)
   return isCanary ? { artifact, isCanary } : { artifact }
+}
+
+/** Returns how long a worker must run, if its build is new and has the longer default. */
+function workerWaitMsOf(
+  { blueprints }: View,
+  blueprint: string,
+  build: string,
+): number | undefined {
+  const record = blueprints.get(blueprint)?.record
+  if (record === undefined) return undefined
+  const { desired, good, canary, state } = record
+  const latest = canary?.version ?? desired
+  const proven = canary === undefined ? good : desired
+  const isRollingOut = canary === undefined ? state !== 'healthy' : !canary.hasStarted
+  const isIn = (slices: readonly DeployedSlice[] = []) => slices.some((it) => it.build === build)
+  const isNew = isRollingOut && isIn(latest.slices) && !isIn(proven?.slices)
+  return isNew && latest.minHealthyMs === undefined ? workerMinHealthyMsOf(latest) : undefined
 }
 
 /**
@@ -160,6 +187,7 @@ export function statusesOf(view: View): readonly BlueprintStatus[] {
       slices,
       failure,
       scalingDecisions: scaled?.decisions,
+      missingJavas: missingJavasOf(record, view),
       waitingFor,
       failedServices: waitingFor.filter(view.hasFailed),
       instances: ownInstances,
@@ -178,6 +206,17 @@ export function statusesOf(view: View): readonly BlueprintStatus[] {
       state: state === 'healthy' && !isFullyHealthy ? 'degraded' : state,
     }
   })
+}
+
+function missingJavasOf(
+  record: BlueprintRecord,
+  { assignments, hosts }: View,
+): readonly string[] | undefined {
+  const instances = assignments.get(record.desired.name)?.record.instances ?? []
+  const messages = [...record.desired.slices, ...canarySlices(record)].flatMap(
+    (slice) => missingJavaOf(slice, { instances, hosts }) ?? [],
+  )
+  return messages.length > 0 ? [...new Set(messages)] : undefined
 }
 
 function longestStopTimeoutMs(record: BlueprintRecord): number {
@@ -202,13 +241,15 @@ function summariesOf(
   slices: readonly DeployedSlice[],
   instances: readonly Instance[],
 ): readonly SliceSummary[] {
-  return slices.map(({ name, artifact, instances: wanted, autoscaling }) => {
-    const ownInstances = instances.filter(({ slice }) => slice === name)
+  return slices.map((slice) => {
+    const { name, artifact, instances: wanted, autoscaling } = slice
+    const ownInstances = instances.filter((it) => it.slice === name)
     const healthy = ownInstances.filter(({ state }) => state === 'healthy').length
     const requests = ownInstances.reduce((sum, it) => sum + (it.requests ?? 0), 0)
     const failures = ownInstances.reduce((sum, it) => sum + (it.failures ?? 0), 0)
     const range = autoscaling && { min: autoscaling.min, max: autoscaling.max }
-    return { name, artifact, wanted, healthy, requests, failures, autoscaling: range }
+    const java = javaOf(slice)
+    return { name, artifact, java, wanted, healthy, requests, failures, autoscaling: range }
   })
 }
 

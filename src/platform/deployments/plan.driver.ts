@@ -2,7 +2,12 @@ import type { SliceChange } from '../../api-types/blueprints.ts'
 import type { BlobStore } from '../../base/port.ts'
 import type { Principal } from '../../slice/index.ts'
 import type { JarFiles } from '../agent/jars.disk.ts'
-import { type Host, normalizeBlueprint } from '../blueprint/index.ts'
+import {
+  type Host,
+  isUncheckedWorker,
+  normalizeBlueprint,
+  workerMinHealthyMsOf,
+} from '../blueprint/index.ts'
 import { directoryNotes } from '../data/directory-list.ts'
 import { lackedMethods } from '../launch/module-methods.disk.ts'
 import { ownedRoutes, superfluousRoutes } from '../routes/owned-routes.ts'
@@ -12,6 +17,7 @@ import type { Deployment, Records } from '../state/records.ts'
 import { changesOf } from './changes.ts'
 import { misfits, unreplacedSecrets } from './checks.ts'
 import { environmentWarnings } from './environment-warnings.ts'
+import { javaWarnings } from './java-versions.ts'
 import type { ResolvedSlice } from './slice-resolver.driver.ts'
 
 /** The effects of applying a new version of a blueprint. */
@@ -62,6 +68,8 @@ export async function planDeployment(
     notes: [
       ...directoryNotes(next, records),
       ...earlyStopWarnings(current, next, parts),
+      ...workerNotes(current, next),
+      ...javaWarnings(current, next, parts.hosts),
       ...warnings,
       ...environmentWarnings(next, records),
       ...unreplacedSecrets(next),
@@ -89,6 +97,19 @@ function earlyStopWarnings(
   return [
     `the nodes do not have enough memory for both revisions, so instances of ${names} will stop before the new revision is fully running`,
   ]
+}
+
+/** Explains why new workers without a health check take long to roll out. */
+function workerNotes(current: Deployment | undefined, next: Deployment): readonly string[] {
+  if (next.minHealthyMs !== undefined) return []
+  const seconds = workerMinHealthyMsOf(next) / 1_000
+  return next.slices
+    .filter((slice) => isUncheckedWorker(slice) && slice.instances > 0)
+    .filter(({ build }) => !current?.slices.some((it) => it.build === build))
+    .map(
+      ({ name }) =>
+        `${name} is a worker without a health check, so each new instance must run for ${seconds} s to show that it has started. To shorten this, serve a health check on an additional port: ports = ["admin"] and health = "admin:/health". Or set min_healthy_time (aether run --min-healthy-time)`,
+    )
 }
 
 async function advisoryWarnings(

@@ -23,6 +23,7 @@ import {
   unknownSecrets,
   usesProgramSettings,
 } from './checks.ts'
+import { javaContextOf } from './java-versions.ts'
 import type { KeptJars } from './kept-jars.driver.ts'
 import { keepRestartedBuild } from './operations.ts'
 import { type ResolvedSlice, resolveSlice } from './slice-resolver.driver.ts'
@@ -115,6 +116,7 @@ export class Preflight {
       services: descriptors,
       artifacts,
       hosts: statusReports.hosts(),
+      javaContext: javaContextOf(blueprint.name, records, statusReports.hosts()),
       reader,
       isKnownByAll,
     }

@@ -15,6 +15,7 @@ import { clientKeyOf } from '../services/service-view.ts'
 import type { DeployedSlice, Jar, Records } from '../state/records.ts'
 import type { InstanceReport } from '../state/report.ts'
 import { type ClassPathParts, type PinnedClassPath, pinClassPath } from './class-path.driver.ts'
+import { chooseJava, type JavaContext, withJava } from './java-versions.ts'
 import { currentVersions } from './secret-versions.ts'
 
 /** The context in which a blueprint's slices are resolved. */
@@ -24,6 +25,7 @@ export type Resolution = ClassPathParts & {
   readonly secrets: Records['secrets']
   readonly clientKeys: Records['clientKeys']
   readonly running: readonly InstanceReport[]
+  readonly javaContext: JavaContext
   /** The descriptors of the services that the blueprint requires, by name. */
   readonly services: ReadonlyMap<string, ServiceDescriptor>
 }
@@ -51,7 +53,7 @@ export async function resolveSlice(
     await kept.release([{ jar }])
     return err({ path, detail: examined.error })
   }
-  const { javaLeast, classPath } = examined.value
+  const { javaLeast, javaVersion, classPath } = examined.value
   const dependencies = classPath?.kept
   const isPortless = javaLeast !== undefined && !needsPort(slice, blueprint, running)
   const providers = [...services].flatMap(([name, { variables }]) =>
@@ -62,14 +64,13 @@ export async function resolveSlice(
   const build = buildOf(slice, jar.digest + (dependencies?.fingerprint ?? ''), secrets, providers)
   const secretVersions = currentVersions(slice, secrets)
   const mayBeWorker = (isPortless && !examined.value.hasSliceClass) || undefined
-  return ok({
-    slice: { ...slice, jar, dependencies, javaLeast, build, mayBeWorker, secretVersions },
-    classPath,
-  })
+  const deployed = { ...slice, jar, dependencies, javaLeast, build, mayBeWorker, secretVersions }
+  return ok({ slice: withJava(deployed, javaVersion, resolution.javaContext), classPath })
 }
 
 type JarInfo = {
   readonly javaLeast?: number
+  readonly javaVersion?: number | undefined
   /**
    * Whether the jar has a `Slice-Class`. Its host listens for calls, so the slice is never a
    * worker.
@@ -86,12 +87,22 @@ async function examine(
   const file = await resolution.jars.path(jar.digest)
   if (!file.ok) return err(file.error.detail)
   const inspected = await inspectJar(file.value, { isThin: slice.classpath !== undefined })
-  if (!inspected.ok) return err(inspected.error.detail)
+  if (!inspected.ok) {
+    const hint = await resolution.kept.suggestClassifier(slice.artifact)
+    return err(hint === undefined ? inspected.error.detail : `${inspected.error.detail}. ${hint}`)
+  }
   const program = inspected.value
   if (program.kind !== 'java') return ok({})
-  const facts = { javaLeast: program.javaLeast, hasSliceClass: program.sliceClass !== undefined }
+  const { javaLeast, buildJdk } = program
+  const needsChoice = slice.java === undefined && resolution.isKnownByAll('java-versions')
+  const javaVersion = needsChoice
+    ? chooseJava({ ...slice, javaLeast, buildJdk }, resolution.javaContext)
+    : undefined
+  const facts = { javaLeast, javaVersion, hasSliceClass: program.sliceClass !== undefined }
   if (!program.isThin) return ok(facts)
-  const thin = { slice, coordinates, path: file.value, program }
+  // POM profiles can depend on the Java version.
+  const onJava = { ...slice, java: slice.java ?? javaVersion }
+  const thin = { slice: onJava, coordinates, path: file.value, program }
   const pinned = await pinClassPath(thin, resolution)
   return pinned.ok ? ok({ ...facts, classPath: pinned.value }) : pinned
 }

@@ -1,7 +1,9 @@
 import { stat } from 'node:fs/promises'
 import type { Readable } from 'node:stream'
 import type { Entry, ZipFile } from 'yauzl'
+import { boundedMap } from '../../base/bounded-map.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import { SingleFlight } from '../../base/single-flight.ts'
 import { errorMessage } from '../../base/text.ts'
 import { MANIFEST_PATH, parseAttributes, parseManifest } from '../../slice/index.ts'
 import { openZip } from '../../slice/zip.disk.ts'
@@ -23,16 +25,45 @@ export async function inspectJar(
   path: string,
   { isThin = false } = {},
 ): Promise<Result<Program, JarRefusal>> {
-  const { size } = await stat(path)
-  if (size === 0) return err({ detail: 'it is empty: build it again' })
+  const { size, mtimeNs } = await stat(path, { bigint: true })
+  if (size === 0n) return err({ detail: 'it is empty: build it again' })
+  const key = `${path} ${size} ${mtimeNs} ${isThin}`
+  const known = programs.get(key)
+  if (known !== undefined) return ok(known)
+  const program = await inspections.of(key, () => readProgram(path, isThin))
+  if (program.ok) programs.set(key, program.value)
+  return program
+}
+
+/** Jars whose inspection is remembered. More than a node runs at once; each takes about 500 bytes. */
+const PROGRAMS_MAX = 256
+
+const programs = boundedMap<string, Program>(PROGRAMS_MAX)
+
+/** Deduplicates inspections, since the instances of a slice are prepared concurrently. */
+const inspections = new SingleFlight<Result<Program, JarRefusal>>()
+
+async function readProgram(path: string, isThin: boolean): Promise<Result<Program, JarRefusal>> {
   try {
-    return await withJar(path, (zip, entries) => inspect(zip, entries, isThin))
+    return await withJar(path, async (zip, entries) => {
+      const manifest = await readManifest(zip, entries)
+      const program = await inspect(zip, entries, manifest, isThin)
+      if (!program.ok || program.value.kind !== 'java') return program
+      return ok({ ...program.value, buildJdk: buildJdkIn(parseAttributes(manifest)) })
+    })
   } catch (cause) {
     const reason = errorMessage(cause)
     return err({
       detail: `the file is damaged or is not a jar (${reason}): build or upload it again`,
     })
   }
+}
+
+/** Returns the JDK version that Maven, Spring Boot's plugins and others write to a manifest. */
+function buildJdkIn(attributes: ReadonlyMap<string, string>): number | undefined {
+  const version = attributes.get('build-jdk-spec') ?? attributes.get('build-jdk') ?? ''
+  const major = /^(?:1\.)?(\d+)/.exec(version)?.[1]
+  return major === undefined ? undefined : Number(major)
 }
 
 /** Opens a jar, calls `use`, and closes the jar. Rejects if the file is not a jar. */
@@ -54,9 +85,9 @@ export async function withJar<T>(
 async function inspect(
   zip: ZipFile,
   entries: ReadonlyMap<string, Entry>,
+  text: string,
   isThin: boolean,
 ): Promise<Result<Program, JarRefusal>> {
-  const text = await readManifest(zip, entries)
   const attributes = parseAttributes(text)
   if (isThin && (attributes.has('slice-main') || attributes.has('start-class'))) {
     return err({ detail: 'it already contains all its dependencies: remove the classpath setting' })

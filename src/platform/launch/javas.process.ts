@@ -16,6 +16,17 @@ export async function findJavas(
   env: Readonly<Record<string, string | undefined>>,
   isForOtherUsers = false,
 ): Promise<readonly Java[]> {
+  const found = await findInstallations(env, isForOtherUsers)
+  return found
+    .filter(({ version }, i) => found.findIndex((other) => other.version === version) === i)
+    .sort((a, b) => b.version - a.version)
+}
+
+/** Finds installations like `findJavas`, but returns all of each version, in lookup order. */
+export async function findInstallations(
+  env: Readonly<Record<string, string | undefined>>,
+  isForOtherUsers: boolean,
+): Promise<readonly Java[]> {
   const { JAVA_HOME, PATH = '', HOME } = env
   const userFolders =
     HOME === undefined ? [] : [join(HOME, '.sdkman/candidates/java'), join(HOME, '.jdks')]
@@ -33,10 +44,19 @@ export async function findJavas(
   const paths = [...new Set(real)].flatMap((path) =>
     path === undefined || (isForOtherUsers && !isAccessibleToOthers(path)) ? [] : path,
   )
-  const found = (await Promise.all(paths.map(inspect))).flatMap((java) => java ?? [])
-  return found
-    .filter(({ version }, i) => found.findIndex((other) => other.version === version) === i)
-    .sort((a, b) => b.version - a.version)
+  return (await Promise.all(paths.map(inspect))).flatMap((java) => java ?? [])
+}
+
+/**
+ * Returns the installation that a process was started from, on Linux. Only known installations
+ * count, since a process can overwrite its own command line.
+ */
+export async function javaOfProcess(
+  pid: number,
+  installations: readonly Java[],
+): Promise<Java | undefined> {
+  const commandLine = await readFile(`/proc/${pid}/cmdline`, 'utf8').catch(() => '')
+  return installations.find(({ path }) => commandLine.startsWith(`${path}\0`))
 }
 
 const FOLDERS = [

@@ -13,8 +13,10 @@ export function jvmOptions(
   userOptions: readonly string[],
 ): readonly string[] {
   const memoryMb = Math.floor(memoryBytes / MB)
+  const hasAgent = userOptions.some((option) => option.startsWith('-javaagent:'))
+  const nonHeapMb = NON_HEAP_MB + (hasAgent ? AGENT_MB : 0)
   const heapMb = Math.floor(
-    Math.max(memoryMb * 0.4, Math.min(memoryMb * 0.75, memoryMb - NON_HEAP_MB)),
+    Math.max(memoryMb * 0.4, Math.min(memoryMb * 0.75, memoryMb - nonHeapMb)),
   )
   const options: string[] = []
   const add = (candidate: string, samePurpose = sameName(candidate)) => {
@@ -46,6 +48,17 @@ export function jvmOptions(
   // A newer Java would fail to start if it has removed one of these options.
   if (version > NEWEST_TESTED_VERSION) options.unshift('-XX:+IgnoreUnrecognizedVMOptions')
   return options
+}
+
+/** Returns a `-D` option for each property that has a value and is not set in `userOptions`. */
+export function systemProperties(
+  properties: Readonly<Record<string, string | undefined>>,
+  userOptions: readonly string[],
+): readonly string[] {
+  return Object.entries(properties).flatMap(([name, value]) => {
+    const isSet = userOptions.some((option) => option.startsWith(`-D${name}=`))
+    return value === undefined || isSet ? [] : `-D${name}=${value}`
+  })
 }
 
 /**
@@ -94,6 +107,9 @@ function megabytesOf(userOptions: readonly string[], option: RegExp): number | u
 
 /** Non-heap memory of a typical service: classes, compiled code, threads and buffers. */
 const NON_HEAP_MB = 192
+
+/** Additional non-heap memory with a Java agent, which loads and rewrites thousands of classes. */
+const AGENT_MB = 96
 
 const INITIAL_HEAP_MB = 32
 

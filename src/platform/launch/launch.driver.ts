@@ -3,12 +3,11 @@ import { tmpdir } from 'node:os'
 import { extname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { err, ok, type Result } from '../../base/result.ts'
-import { SingleFlight } from '../../base/single-flight.ts'
 import { errorMessage } from '../../base/text.ts'
 import { extractAll, extractNested, linkClassPath, linkJar } from './extraction.disk.ts'
 import { inspectJar } from './jar.disk.ts'
 import { findJavas, type Java } from './javas.process.ts'
-import { jvmOptions, ownOptions, sharesClassesItself } from './jvm-options.ts'
+import { jvmOptions, ownOptions, sharesClassesItself, systemProperties } from './jvm-options.ts'
 import { LISTENING, shutdownVariables } from './listening.ts'
 import type { HostedModule } from './module-host.driver.ts'
 import type { ClassPath, JarRefusal, Program } from './program.ts'
@@ -32,6 +31,8 @@ export type LaunchOptions = {
   readonly directory: string
   /** The program's data directory, if it has one. */
   readonly data: string | undefined
+  /** The program's own temporary directory. If omitted, it uses that of the machine. */
+  readonly temporary?: string | undefined
   readonly memoryBytes: number
   /** Exact Java version to use. Undefined selects the newest. */
   readonly java: number | undefined
@@ -60,7 +61,7 @@ export async function prepareLaunch(
 ): Promise<Result<PreparedLaunch, JarRefusal>> {
   const { jar, digest, directory, data, env, platform, user, instance, classPath } = options
   const isThin = classPath !== undefined
-  const program = await inspections.of(`${jar} ${isThin}`, () => inspectJar(jar, { isThin }))
+  const program = await inspectJar(jar, { isThin })
   if (!program.ok) return program
   const home = join(directory, isThin ? `${digest}-${classPath.fingerprint}` : digest)
   const work = await makePrivateDirectory(join(home, `work-${user?.uid ?? 'node'}`), user)
@@ -76,6 +77,7 @@ export async function prepareLaunch(
       PATH: '/usr/local/bin:/usr/bin:/bin',
       LANG: 'C.UTF-8',
       HOME: cwd,
+      ...(options.temporary && { TMPDIR: options.temporary }),
       ...LISTENING,
       ...(options.stopTimeoutMs && shutdownVariables(options.stopTimeoutMs)),
       AETHER_URL: platform.url,
@@ -87,9 +89,6 @@ export async function prepareLaunch(
     cwd,
   })
 }
-
-/** Deduplicates jar inspections, since the instances of a slice are prepared concurrently. */
-const inspections = new SingleFlight<Result<Program, JarRefusal>>()
 
 type LaunchPaths = {
   /** Directory for the extracted jar. */
@@ -137,6 +136,7 @@ async function prepareJavaCommand(
   const defaults = [
     ...jvmOptions(memoryBytes, java.version, userOptions),
     ...(hasPidFile ? NO_PID_FILE : []),
+    ...systemProperties(userPropertiesOf(options, paths), userOptions),
   ]
   const sharing = sharesClassesItself(userOptions)
     ? []
@@ -147,6 +147,18 @@ async function prepareJavaCommand(
     // By default glibc creates several malloc arenas per core, and each retains freed memory.
     env: { MALLOC_ARENA_MAX: '2' },
   })
+}
+
+/**
+ * Returns the properties that make Java use the instance's directories. Java ignores TMPDIR and
+ * HOME, and the OS user of a slice has no name or home in the user database.
+ */
+function userPropertiesOf({ env, temporary, user }: LaunchOptions, { cwd }: LaunchPaths) {
+  return {
+    'java.io.tmpdir': env['TMPDIR'] ?? temporary,
+    'user.home': env['HOME'] ?? cwd,
+    'user.name': env['USER'] ?? (user && 'aether'),
+  }
 }
 
 type JavaProgram = Extract<Program, { kind: 'java' }>
@@ -209,7 +221,7 @@ async function prepareModuleCommand(
     configuration: config,
   }
   const userOptions = env['NODE_OPTIONS'] ?? ''
-  const writable = await withRealPaths([work, cwd, tmpdir()])
+  const writable = await withRealPaths([work, cwd, tmpdir(), options.temporary ?? []].flat())
   const readable = [...(await withRealPaths([INSTALL_ROOT, files])), ...writable]
   const permissions = [
     '--permission',

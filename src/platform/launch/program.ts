@@ -5,6 +5,8 @@ export type Program =
       readonly mainClass: string
       /** Oldest Java version that can load the main class. */
       readonly javaLeast: number
+      /** Major version of the JDK that built the jar, if its manifest says so. */
+      readonly buildJdk?: number | undefined
       /** Layout of a Spring Boot jar to extract. If undefined, the jar runs unmodified. */
       readonly nested?: NestedClasses | undefined
       readonly isWar: boolean

@@ -219,11 +219,12 @@ export function isHealthy(
 
 export function isStable(
   instance: Instance,
-  { minHealthyMs = 0 }: Wanted,
+  { minHealthyMs = 0, workerMinHealthyMs = minHealthyMs, isNew }: Wanted,
   situation: Situation,
 ): boolean {
   const health = situation.healthOf(instance.id)
-  return health?.build === instance.build && hasStayedHealthy(health, minHealthyMs)
+  const requiredMs = isNew && health?.isWorker ? workerMinHealthyMs : minHealthyMs
+  return health?.build === instance.build && hasStayedHealthy(health, requiredMs)
 }
 
 /**

@@ -7,6 +7,7 @@ import {
   type InstanceHealth,
   minHealthyMsOf,
   type Wanted,
+  workerMinHealthyMsOf,
 } from '../blueprint/index.ts'
 import { directoriesOf, firstUnusedNumber, withAttached } from '../data/directories.ts'
 import { canarySlices } from '../deployments/canary.ts'
@@ -16,6 +17,7 @@ import {
   type BlueprintRecord,
   type DeployedSlice,
   type Deployment,
+  javaOf,
   sliceOf,
   versionsIn,
 } from '../state/records.ts'
@@ -188,6 +190,7 @@ function desiredSlices({ desired, good, state, scaled }: BlueprintRecord): reado
   return slices.map((slice) => ({
     ...wantedOf(slice),
     minHealthyMs: minHealthyMsOf(desired),
+    workerMinHealthyMs: workerMinHealthyMsOf(desired),
     isNew: !good?.slices.some(({ build }) => build === slice.build),
   }))
 }
@@ -196,8 +199,9 @@ function desiredCanarySlices(record: BlueprintRecord | undefined): readonly Want
   if (record?.canary === undefined) return []
   const { version, hasStarted } = record.canary
   const minHealthyMs = minHealthyMsOf(version)
+  const workerMinHealthyMs = workerMinHealthyMsOf(version)
   return canarySlices(record).map((slice) => {
-    return { ...wantedOf(slice), minHealthyMs, isNew: !hasStarted }
+    return { ...wantedOf(slice), minHealthyMs, workerMinHealthyMs, isNew: !hasStarted }
   })
 }
 
@@ -215,8 +219,8 @@ function progressOfAll(steps: readonly Step[]): Decision['progress'] {
 
 export function wantedOf(slice: DeployedSlice): Wanted {
   const { name, build, instances, memoryBytes, isSingleton, hasData } = slice
-  const java = slice.java ?? slice.javaLeast
-  const isJavaExact = slice.java !== undefined
+  const java = javaOf(slice) ?? slice.javaLeast
+  const isJavaExact = javaOf(slice) !== undefined
   return { slice: name, build, instances, memoryBytes, java, isJavaExact, isSingleton, hasData }
 }
 

@@ -24,6 +24,8 @@ export type Artifacts = {
   classPath(query: ClassPathQuery): Promise<Result<ResolvedClassPath, Refusal>>
   /** Returns warnings about security advisories for the jars. Empty if no advisories are loaded. */
   advisoryWarnings(query: AdvisoryQuery): Promise<readonly string[]>
+  /** Lists the classifiers of the jars of an artifact's version. Empty if that fails. */
+  classifiers(artifact: string): Promise<readonly string[]>
   /** Stores a jar with administrator permissions. */
   store(
     repository: string,

@@ -54,8 +54,18 @@ export type DeployedSlice = SliceSpec & {
   readonly secretVersions?: Readonly<Record<string, number>> | undefined
   /** Minimum Java version for the slice's classes. Undefined if it does not need Java. */
   readonly javaLeast?: number | undefined
+  /**
+   * The Java version that was chosen because the blueprint sets none. Absent if the slice was applied
+   * before 0.7.0, until the version that it runs on has been recorded.
+   */
+  readonly javaVersion?: number | undefined
   /** Set if nothing is known to need the slice's port. It is a worker if it opens none. */
   readonly mayBeWorker?: true | undefined
+}
+
+/** Returns the Java version that a slice must run on, if it has one. */
+export function javaOf({ java, javaVersion }: DeployedSlice): number | undefined {
+  return java ?? javaVersion
 }
 
 /** One applied version of a blueprint. */

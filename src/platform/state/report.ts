@@ -38,6 +38,8 @@ export type HostReport = ReleasedHostFields & {
   /** Total memory available to instances. */
   readonly memoryBytes: number
   readonly javas: readonly number[]
+  /** The Java version that this node's instances run on, by build, for builds that have none. */
+  readonly runningJavas?: Readonly<Record<string, number>> | undefined
   /**
    * Reason why slices cannot run as separate users on this node. If set, each slice can read the
    * data of the node and of other slices.

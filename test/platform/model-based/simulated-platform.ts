@@ -35,17 +35,32 @@ export class SimulatedPlatform {
   #directory = temporaryDirectory()
   #stores = simulatedStores(this.#directory)
   #cache = new SimulatedCache()
-  #cluster = new VirtualCluster({
-    prepare: (node, state, task) => this.#prepare(node, state, task),
-    start: (run, spec) => this.#start(run, spec),
-    onRecords: (records) => this.#feed(records),
-  })
-  #clock = this.#cluster.clock
+  #cluster
+  #clock
   #violations = []
   /** The latest records that any node has read. */
   #records
   /** By `launch.env`, the slice that was prepared, and whether its revision requires messaging. */
   #launches = new WeakMap()
+
+  /** `programs` replaces the probes with other simulated programs; see `VirtualCluster`. */
+  constructor(programs = {}) {
+    this.#cluster = new VirtualCluster({
+      prepare: (node, state, task) => this.#prepare(node, state, task),
+      start: (run, spec) => this.#start(run, spec),
+      onRecords: (records) => this.#feed(records),
+      ...programs,
+    })
+    this.#clock = this.#cluster.clock
+  }
+
+  get cluster() {
+    return this.#cluster
+  }
+
+  get stores() {
+    return this.#stores
+  }
 
   async open() {
     this.#cluster.heal()
@@ -64,8 +79,11 @@ export class SimulatedPlatform {
     for (const { name, version } of [release.front, release.back]) {
       await this.#stores.publish(`com.acme:${name}:${version}`)
     }
-    const file = Buffer.from(blueprintOf(release))
-    return (await this.#deploy((it) => it.apply(file, AUTHOR, { percent }))).revision
+    return (await this.applyFile(blueprintOf(release), percent)).revision
+  }
+
+  applyFile(text, percent) {
+    return this.#deploy((it) => it.apply(Buffer.from(text), AUTHOR, { percent }))
   }
 
   promote() {
@@ -96,9 +114,9 @@ export class SimulatedPlatform {
   }
 
   /** Waits until the blueprint is healthy, and all its processes are, twice in a row. */
-  async settle() {
+  async settle(timeoutMs = 120_000) {
     for (let waitedMs = 0, calm = 0; calm < 2; waitedMs += 500) {
-      if (waitedMs > 120_000) throw new Error(`no end: ${JSON.stringify(this.#instances())}`)
+      if (waitedMs > timeoutMs) throw new Error(`no end: ${JSON.stringify(this.#instances())}`)
       await this.sleep(500)
       calm = this.#isSettled() ? calm + 1 : 0
     }

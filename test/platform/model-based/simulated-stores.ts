@@ -22,11 +22,12 @@ export function simulatedStores(directory) {
     scan: async () => ok({ entries: [...entries.values()] }),
   }
   return {
-    async publish(artifact) {
+    /** Stores `jar`, by default that of a JavaScript slice. */
+    async publish(artifact, jar) {
       const path = pathOf(sha256Hex(artifact))
       if (existsSync(path)) return
       const manifest = [`Slice-Artifact: ${artifact}`, 'Slice-Main: main.mjs']
-      writeFileSync(path, await jarOf(manifest, [['main.mjs', '']]))
+      writeFileSync(path, jar ?? (await jarOf(manifest, [['main.mjs', '']])))
     },
     artifacts: {
       open: async (artifact) => ok({ sha256: sha256Hex(artifact) }),

@@ -35,6 +35,7 @@ export class VirtualPlatform {
   readonly #nodeLease: NodeLease
   readonly #reconciler: Reconciler
   readonly #renewal: LeaseRenewal
+  readonly #javas: () => readonly number[]
 
   /** `busy` has the instances that are answering requests. */
   constructor(member: VirtualMember, runner: VirtualRunner, busy: ReadonlySet<string>, programs) {
@@ -45,6 +46,7 @@ export class VirtualPlatform {
     this.secrets = new Secrets({ control, state, newRequestId })
     state.onChange(() => programs.onRecords?.(state.records))
     this.#member = member
+    this.#javas = programs.javas ?? (() => [])
     this.#peers = new PlatformPeers(network, (from, asked) => this.#answer(from, asked), clock)
     this.statusReports = new StatusReports({
       clock,
@@ -150,7 +152,7 @@ export class VirtualPlatform {
 
   #report() {
     const { seen } = this.#agent
-    const host = { memoryBytes: 2 ** 33, javas: [] }
+    const host = { memoryBytes: 2 ** 33, javas: this.#javas() }
     return { node: this.#member.id, seen, instances: this.#agent.reports(), host }
   }
 }

@@ -13,6 +13,8 @@ export type Run = {
   terminatedMs?: number
   endedMs?: number
   cpuMs?: number
+  /** The age at which the process crashes, if `startProgram` sets it. */
+  lifetimeMs?: number
 }
 
 /** A program answers its health check from this age on. */
@@ -52,7 +54,10 @@ export class VirtualRunner {
     const nowMs = this.#clock.nowMs()
     const effects = this.#supervisor.step(input, nowMs)
     for (const effect of effects) this.#perform(effect)
-    if (effects.some(({ kind }) => kind === 'report')) this.onState?.(this.statuses)
+    // A real runner also reports once a second, which matters only for a worker's healthy time.
+    const isWorkerProbe = input.kind === 'probed' && input.health.isWorker
+    if (isWorkerProbe || effects.some(({ kind }) => kind === 'report'))
+      this.onState?.(this.statuses)
     this.#tick?.cancel()
     const waitMs = Math.max(1, Math.ceil(this.#supervisor.dueMs - nowMs))
     if (Number.isFinite(waitMs)) this.#tick = this.#stepLater(waitMs, { kind: 'tick' })
@@ -70,9 +75,11 @@ export class VirtualRunner {
     else if (effect.kind === 'terminate') this.#terminate(effect.id)
     else if (effect.kind === 'kill') this.#kill(effect.id)
     else if (effect.kind === 'probe') {
-      const { id } = effect.spec
+      const { id, isWorker } = effect.spec
       const isHealthy = nowMs - this.#running.get(id).startedMs >= START_MS
-      const health = { isHealthy, isSilent: true, reason: 'nothing listens' }
+      const health = isWorker
+        ? { isHealthy: true, isWorker }
+        : { isHealthy, isSilent: true, reason: 'nothing listens' }
       this.#stepLater(1, { kind: 'probed', id, health })
     } else if (effect.kind === 'end') {
       // A real runner ends when it is idle, and its node starts another one for the next list.
@@ -82,9 +89,12 @@ export class VirtualRunner {
 
   #start(spec: InstanceSpec): void {
     const { id, revision } = spec
-    const run = { id, node: this.#node, revision, startedMs: this.#clock.nowMs() }
+    const run: Run = { id, node: this.#node, revision, startedMs: this.#clock.nowMs() }
     this.#running.set(id, run)
     if (this.#startProgram?.(run, spec)) this.#kill(id)
+    if (run.lifetimeMs !== undefined) {
+      this.#clock.after(run.lifetimeMs, () => run.endedMs === undefined && this.#kill(id))
+    }
     this.#stepLater(1, { kind: 'started', id, pid: this.#runs.push(run), port: 1 })
   }
 

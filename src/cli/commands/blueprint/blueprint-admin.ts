@@ -221,11 +221,12 @@ function settingsText({ settings }: Applied): readonly string[] {
   return ['', 'Parsed settings:', '', ...lines.map((line) => plain(`  ${line}`).trimEnd())]
 }
 
-function changeText({ slice, kind, instances, from, to }: SliceChange): string {
+function changeText({ slice, kind, instances, from, to, java }: SliceChange): string {
   const isVersionChange = kind === 'replaced' && from !== to
   const versions = isVersionChange ? `${from} → ${to}` : (to ?? from ?? '')
   const count = kind === 'removed' ? '' : `, ${showCount(instances, 'instance')}`
-  return plain(`  ${kind.padEnd(9)} ${slice}: ${versions}${count}`)
+  const runtime = java === undefined ? '' : ` on Java ${java}`
+  return plain(`  ${kind.padEnd(9)} ${slice}: ${versions}${count}${runtime}`)
 }
 
 /** Formats a blueprint's status: a summary line, then the instances, then the URLs. */
@@ -244,6 +245,7 @@ function describe(status: BlueprintStatus): string {
   ])
   const lines = [`${name} revision ${revision} is ${state}: ${countsOf(slices)}`]
   if (status.environment !== undefined) lines.push(plain(`environment: ${status.environment}`))
+  lines.push(...javaText(status))
   if (status.unplaced !== undefined) lines.push(plain(status.unplaced))
   if (canary !== undefined) {
     const share = `revision ${canary.revision} gets ${canary.percent}% of the requests`
@@ -274,6 +276,14 @@ function describe(status: BlueprintStatus): string {
     )
   }
   return lines.join('\n')
+}
+
+function javaText({ slices, canary, missingJavas = [] }: BlueprintStatus): readonly string[] {
+  const versionsOf = (all: BlueprintStatus['slices'], prefix: string) =>
+    all.flatMap(({ name, java }) => (java === undefined ? [] : `${prefix}${name} on Java ${java}`))
+  const versions = [...versionsOf(slices, ''), ...versionsOf(canary?.slices ?? [], 'canary ')]
+  const summary = versions.length === 0 ? [] : [`runtime: ${versions.join(', ')}`]
+  return [...summary, ...missingJavas].map(plain)
 }
 
 function crashText({ instances }: BlueprintStatus): readonly string[] {

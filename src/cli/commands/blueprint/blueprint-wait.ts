@@ -59,7 +59,8 @@ export class RolloutWait {
 
 /** Returns how long the rollout may go without progress before it counts as stalled. */
 function stallTimeoutMs(status: BlueprintStatus): number {
-  const { instances, minHealthyMs = 0, startTimeoutMs = DEFAULT_START_TIMEOUT_MS } = status
+  const minHealthyMs = Math.max(...[status, ...status.instances].map((it) => it.minHealthyMs ?? 0))
+  const { instances, startTimeoutMs = DEFAULT_START_TIMEOUT_MS } = status
   const surviving = instances.filter(({ state }) => state !== 'failed' && state !== 'lost')
   const isStuck =
     surviving.length < instances.length && surviving.every((it) => it.state === 'healthy')

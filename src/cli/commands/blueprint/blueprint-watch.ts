@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { type BlueprintStatus, getBlueprint } from '../../../api-types/blueprints.ts'
+import { type BlueprintStatus, getBlueprint, type Instance } from '../../../api-types/blueprints.ts'
 import { err, type Result } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import { callApi } from '../../../client/api.ts'
@@ -52,13 +52,10 @@ export async function untilHealthy(
 
 /** Returns a status line for each instance and required service, keyed by its name. */
 function progressLines(status: BlueprintStatus): readonly [string, string][] {
-  const { instances, requires, waitingFor, minHealthyMs = 0 } = status
+  const { instances, requires, waitingFor } = status
   const lines = instances.map((instance): [string, string] => {
-    const { id, node, state, healthyMs = minHealthyMs } = instance
-    const isNewlyHealthy = state === 'healthy' && healthyMs < minHealthyMs
-    const note = isNewlyHealthy
-      ? `has to stay healthy for ${minHealthyMs / 1_000} s`
-      : shownReasonOf(instance)
+    const { id, node } = instance
+    const note = waitReasonOf(instance, status) ?? shownReasonOf(instance)
     const suffix = note === undefined ? '' : `, ${note}`
     return [id, `${id} on ${node}: ${shownStateOf(instance)}${suffix}`]
   })
@@ -67,6 +64,16 @@ function progressLines(status: BlueprintStatus): readonly [string, string][] {
     lines.push([service, `${service}: ${state}`])
   }
   return lines
+}
+
+/** Explains why the rollout still waits for a healthy instance, if it does. */
+function waitReasonOf(instance: Instance, status: BlueprintStatus): string | undefined {
+  const requiredMs = instance.minHealthyMs ?? status.minHealthyMs ?? 0
+  const { state, healthyMs = requiredMs } = instance
+  if (state !== 'healthy' || healthyMs >= requiredMs) return undefined
+  return instance.minHealthyMs === undefined
+    ? `has to stay healthy for ${requiredMs / 1_000} s`
+    : `has to run for ${requiredMs / 1_000} s, because it is a worker without a health check`
 }
 
 const POLL_MS = 300

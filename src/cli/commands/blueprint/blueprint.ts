@@ -57,11 +57,12 @@ function defineRun(program: Command, run: Run): void {
       '--classpath <from>',
       `where a thin jar lists its dependencies: "pom", or the path of a file in the jar, such as gradle.lockfile`,
     )
+    .option('--java <version>', 'Java version, such as 21 (default: one that all nodes have)')
     .option('--no-port', 'run a worker that does not listen on a port')
     .option('--start-timeout <duration>', 'maximum startup time (default: 2m)')
     .option(
       '--min-healthy-time <duration>',
-      'how long a new instance must stay healthy (default: 5s)',
+      'how long a new instance must stay healthy (default: 5s, or 60s for a worker)',
     )
     .option(
       '--env <name=value...>',

@@ -20,6 +20,7 @@ export type RunFlags = {
   readonly memory?: string
   readonly health?: string
   readonly classpath?: string
+  readonly java?: string
   readonly route?: readonly string[]
   readonly keepPrefix?: boolean
   /** False with `--no-port`. */
@@ -152,6 +153,7 @@ function blueprintText(
     memory: memory || undefined,
     health: health || undefined,
     classpath: flags.classpath,
+    java: /^\d+$/.test(flags.java ?? '') ? Number(flags.java) : flags.java,
     start_timeout: secondsIfNumber(flags.startTimeout),
     port: port ? undefined : false,
     args: args.length > 0 ? args : undefined,
@@ -187,7 +189,7 @@ function secondsIfNumber(duration: string | undefined): string | undefined {
 
 /** A setting's path in a blueprint error, such as `slices.run:shop:1-SNAPSHOT.memory`. */
 const SETTING_PATH =
-  /^(?:blueprint|slices\.\S*?)\.(name|memory|health|classpath|env|\w+_time(?:out)?)\b/
+  /^(?:blueprint|slices\.\S*?)\.(name|memory|health|classpath|java|env|\w+_time(?:out)?)\b/
 
 function optionOf(_path: string, setting: string): string {
   return `--${setting.replaceAll('_', '-')}`

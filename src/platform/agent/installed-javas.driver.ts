@@ -1,0 +1,79 @@
+import type { Job, Jobs } from '../../base/jobs.ts'
+import { hasUnrecordedJava } from '../deployments/java-versions.ts'
+import { findInstallations, javaOfProcess } from '../launch/javas.process.ts'
+import { sliceOf, versionsIn } from '../state/records.ts'
+import type { HostReport, InstanceReport } from '../state/report.ts'
+import type { PlatformState } from '../state/state.driver.ts'
+
+export type InstalledJavasOptions = {
+  readonly state: PlatformState
+  readonly jobs: Jobs
+  /** Whether slices run as separate OS users, who cannot use every installation. */
+  readonly hasUsers: boolean
+  /** Returns the instances on this node. */
+  readonly instances: () => readonly InstanceReport[]
+  /** Called after each periodic detection. */
+  readonly detected: () => void
+}
+
+/** Tracks this machine's Java versions, for the node's report. */
+export class InstalledJavas {
+  readonly #options: InstalledJavasOptions
+  #report: Pick<HostReport, 'javas' | 'runningJavas'> = { javas: [] }
+  #job: Job | undefined
+  #isClosed = false
+
+  constructor(options: InstalledJavasOptions) {
+    this.#options = options
+  }
+
+  get report(): Pick<HostReport, 'javas' | 'runningJavas'> {
+    return this.#report
+  }
+
+  /** Starts the periodic detection once a blueprint has a Java slice. Call it after each change. */
+  watchIfNeeded(): void {
+    if (this.#job !== undefined || this.#isClosed || !this.#isNeeded()) return
+    this.#job = this.#options.jobs.start({
+      name: 'java-detection',
+      intervalMs: DETECTION_INTERVAL_MS,
+      run: async (signal) => {
+        if (!this.#isNeeded()) return
+        await this.detect()
+        if (!signal.aborted) this.#options.detected()
+      },
+      failure: 'could not detect the installed Java versions',
+    })
+    this.#job.wake()
+  }
+
+  async detect(): Promise<void> {
+    const { state, hasUsers, instances } = this.#options
+    const installations = await findInstallations(process.env, hasUsers)
+    const javas = [...new Set(installations.map(({ version }) => version))].sort((a, b) => b - a)
+    const running = new Map<string, number>()
+    for (const { blueprint, build, pid } of instances()) {
+      const slice = sliceOf(state.records.blueprints.get(blueprint)?.record, build)
+      if (pid === undefined || slice === undefined || !hasUnrecordedJava(slice)) continue
+      // If the process cannot be identified, its next start would use the newest version.
+      const version = (await javaOfProcess(pid, installations))?.version ?? javas[0]
+      if (version !== undefined && version >= (slice.javaLeast ?? 0)) running.set(build, version)
+    }
+    const runningJavas = running.size > 0 ? Object.fromEntries(running) : undefined
+    this.#report = { javas, runningJavas }
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true
+    await this.#job?.close()
+  }
+
+  #isNeeded(): boolean {
+    return [...this.#options.state.records.blueprints.values()]
+      .flatMap(({ record }) => versionsIn(record))
+      .some(({ slices }) => slices.some(({ javaLeast }) => javaLeast !== undefined))
+  }
+}
+
+/** The longest time until the status shows a removed JDK. A detection reads a few directories. */
+const DETECTION_INTERVAL_MS = 15_000
