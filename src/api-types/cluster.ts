@@ -16,6 +16,8 @@ const Vitals = z.object({
   isFull: z.boolean(),
   /** The longest recent or pending disk sync. Absent up to 0.3.0. */
   diskWaitMs: z.optional(z.number()),
+  /** Stalls of the process during the last minute. Absent if there are none, and up to 0.6.0. */
+  stalls: z.optional(z.object({ count: z.number(), totalMs: z.number(), longestMs: z.number() })),
   missingChunks: z.number(),
   hasAllChunks: z.boolean(),
   /** Storage status. Absent if the member or the server is 0.2.0 or older. */

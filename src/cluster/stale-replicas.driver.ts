@@ -9,6 +9,9 @@
  *    socket buffer.
  * 3. If a partition has no live majority, no primary can respond, so a suspect replica serves its
  *    local data.
+ * 4. A confirmation is requested when a suspect replica is read. The other replicas follow at a
+ *    slow pace, and only while no member is starved. Confirming all partitions after each stall
+ *    would cause the next stall.
  */
 import { concurrently } from '../base/concurrently.ts'
 import type { NodeId, PartitionId } from '../base/ids.ts'
@@ -24,11 +27,17 @@ import { followsPartition, lacksMajority, type PartitionRow } from './partition/
  */
 const GAP_MS = 1_000
 
-/** Time that peers need to reconnect after a pause of this process made them disconnect. */
+/**
+ * Time that peers need to reconnect after a pause of this process made them disconnect. Further
+ * pauses do not count towards it.
+ */
 const RECONNECT_MS = 3_000
 
-/** Concurrent confirmations. All partitions take 32 round trips, without crowding out builds. */
+/** Concurrent confirmations, few enough not to crowd out builds. */
 const CONFIRM_CONCURRENCY = 32
+
+/** Unread partitions that are taken up per tick. All partitions take about ten seconds. */
+const UNREAD_PER_TICK = 4
 
 /**
  * The version that a suspect replica must reach, once its primary has confirmed one. Each new
@@ -40,7 +49,10 @@ export class StaleReplicas {
   readonly #self: NodeId
   readonly #member: ClusterMember
   readonly #map: ReplicatedMap
+  /** The suspect replicas that are being confirmed. */
   readonly #suspects = new Map<PartitionId, Suspicion>()
+  /** The other suspect replicas, which nobody has read since the interruption. */
+  readonly #unread = new Set<PartitionId>()
   /** For each member that is reachable only through a relay, the time at which that began. */
   readonly #cutSinceMs = new Map<NodeId, number>()
   #up: readonly NodeId[] = []
@@ -58,14 +70,17 @@ export class StaleReplicas {
 
   /** Whether `isStale` may be true for any partition. Cheap enough to check on every read. */
   get hasAny(): boolean {
-    if (this.#hadQuorum) return this.#suspects.size > 0 || this.#wasPaused
-    if (this.#suspects.size === 0) return false
-    return performance.now() < this.#reconnectsUntilMs || this.#member.roles.hasQuorum
+    const hasSuspects = this.#suspects.size > 0 || this.#unread.size > 0
+    if (this.#hadQuorum) return hasSuspects || this.#wasPaused
+    if (!hasSuspects) return false
+    return this.#lastTickMs < this.#reconnectsUntilMs || this.#member.roles.hasQuorum
   }
 
+  /** Reports whether a read must bypass the replica, and if so schedules its confirmation. */
   isStale(partition: PartitionId): boolean {
     const row = this.#member.roles.partitions.table?.rows[partition]
     if (row === undefined || lacksMajority(row, this.#up)) return false
+    this.#takeUp(partition)
     return this.#suspects.has(partition) || this.#wasPaused
   }
 
@@ -73,13 +88,18 @@ export class StaleReplicas {
     if (!this.#member.control.isKnownByAll('partition-version')) return
     const nowMs = performance.now()
     const isResuming = this.#hadQuorum && this.#wasPaused
+    const isInterrupted = this.#wasPaused && this.#lastTickMs < this.#reconnectsUntilMs
     if (isResuming) this.#reconnectsUntilMs = nowMs + RECONNECT_MS
+    else if (isInterrupted) this.#reconnectsUntilMs += nowMs - this.#lastTickMs
     const hasLostQuorum = this.#hadQuorum && !hasQuorum
     if (isResuming || hasLostQuorum) this.#suspect(() => true)
     this.#hadQuorum = hasQuorum
     this.#lastTickMs = nowMs
     if (!hasQuorum) return
     this.#reviewMembers(nowMs)
+    if (this.#unread.size > 0 && !this.#member.roles.liveness.isAnyStarved) {
+      for (const partition of [...this.#unread].slice(0, UNREAD_PER_TICK)) this.#takeUp(partition)
+    }
     for (const [partition, { target }] of this.#suspects) {
       if (this.#isCurrent(partition, target)) this.#suspects.delete(partition)
     }
@@ -109,8 +129,14 @@ export class StaleReplicas {
 
   #suspect(isAffected: (row: PartitionRow) => boolean): void {
     this.#member.roles.partitions.table?.rows.forEach((row, partition) => {
-      if (isAffected(row)) this.#suspects.set(partition as PartitionId, {})
+      if (!isAffected(row)) return
+      this.#suspects.delete(partition as PartitionId)
+      this.#unread.add(partition as PartitionId)
     })
+  }
+
+  #takeUp(partition: PartitionId): void {
+    if (this.#unread.delete(partition)) this.#suspects.set(partition, {})
   }
 
   #isCurrent(partition: PartitionId, target: Version | undefined): boolean {

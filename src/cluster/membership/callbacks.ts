@@ -3,7 +3,14 @@ import type { TransportOptions } from '../wire/index.ts'
 /** The transport callbacks that `ClusterMember` provides. The node provides the other options. */
 export type TransportCallbacks = Pick<
   TransportOptions,
-  'counts' | 'hello' | 'admit' | 'onMessage' | 'onConnected' | 'onDisconnected' | 'onRefused'
+  | 'counts'
+  | 'isSlow'
+  | 'hello'
+  | 'admit'
+  | 'onMessage'
+  | 'onConnected'
+  | 'onDisconnected'
+  | 'onRefused'
 > &
   Required<Pick<TransportOptions, 'onUnreachable' | 'onMistrusted' | 'onDuplicate' | 'onDrain'>> &
   Required<Pick<TransportOptions, 'onClear'>> & { readonly requiresTls: () => boolean }

@@ -16,11 +16,17 @@
  *    including releases up to 0.3.0, then see it as down, while its heartbeats still give the
  *    reason.
  * 6. A member with a slow disk stays up, but is not steady.
+ * 7. A member that reports stalls may be silent for longer, unless a quorum of voters without
+ *    stalls can take over. A failover among starved nodes only adds to their load.
+ * 8. Right after a stall, this node marks no member as down that it hears. The member's report that
+ *    it does not hear this node was caused by the stall.
  */
 import type { NodeId } from '../../base/ids.ts'
+import { HARMFUL_STALL_MS, isStarved } from '../../base/stalls.ts'
 import type { Progress } from '../partition/index.ts'
 import { quorum } from '../rabia/index.ts'
 import type { Heartbeat, Vitals } from '../wire/index.ts'
+import type { DetectorEffect, DetectorInput } from './detector-step.ts'
 import type { MemberHealth, MemberState } from './member-health.ts'
 import { SilenceLimit } from './silence-limit.ts'
 import { SlowDisk } from './slow-disk.ts'
@@ -36,6 +42,7 @@ export class Detector {
   #progress: Progress = { tableVersion: 0, behind: '' }
   #vitals: Vitals | undefined
   #nowMs = 0
+  #stalledAtMs = Number.NEGATIVE_INFINITY
   #lastSent = ''
   /** Time since this node sent its last heartbeat, including stalls. */
   #sinceHeartbeatMs = Number.POSITIVE_INFINITY
@@ -78,6 +85,8 @@ export class Detector {
       case 'tick':
         this.#nowMs += Math.min(input.elapsedMs, STRIDE_MAX_MS)
         this.#sinceHeartbeatMs += input.elapsedMs
+        if (input.elapsedMs >= HARMFUL_STALL_MS) this.#stalledAtMs = this.#nowMs
+        for (const { hearing } of this.#members.values()) hearing.tick(input.elapsedMs)
         this.#updateDisks(input.elapsedMs)
         return [...this.#sendHeartbeat(), ...this.#updateStates()]
     }
@@ -187,10 +196,20 @@ export class Detector {
    * Returns a member's disk wait time; undefined for a peer that is down or has not reported yet.
    */
   #diskWaitMs(id: NodeId): number | undefined {
+    const vitals = this.#vitalsOf(id)
+    return vitals && (vitals.diskWaitMs ?? 0)
+  }
+
+  /** Returns a member's vitals; undefined for a peer that is down or has not reported yet. */
+  #vitalsOf(id: NodeId): Vitals | undefined {
     const { state, lastHeartbeat } = this.#members.get(id) ?? {}
     const reported = state === 'down' ? undefined : lastHeartbeat?.vitals
-    const vitals = id === this.#self ? this.#vitals : reported
-    return vitals && (vitals.diskWaitMs ?? 0)
+    return id === this.#self ? this.#vitals : reported
+  }
+
+  #hasQuorumWithoutStalls(): boolean {
+    const reports = this.#voters.flatMap((id) => this.#vitalsOf(id) ?? [])
+    return reports.filter(({ stalls }) => !isStarved(stalls)).length >= quorum(this.#voters.length)
   }
 
   #receiveHeartbeat(from: NodeId, { hears, steady, ...rest }: Heartbeat): void {
@@ -203,6 +222,7 @@ export class Detector {
       steady: new Set(steady),
       ...rest,
     }
+    member.hearing.setGrace(isStarved(rest.vitals?.stalls) && !this.#hasQuorumWithoutStalls())
   }
 
   /**
@@ -274,9 +294,17 @@ export class Detector {
   }
 
   #stateOf(id: NodeId, withoutContact: number): MemberState {
-    if (this.#voters.length > 0 && withoutContact >= quorum(this.#voters.length)) return 'down'
+    const isCutOff = this.#voters.length > 0 && withoutContact >= quorum(this.#voters.length)
+    if (isCutOff && !this.#awaitsNewReport(id)) return 'down'
     if (this.#hasContact(this.#self, id) === false) return 'suspected'
     return this.#announcesStop(id) ? 'leaving' : 'up'
+  }
+
+  /** Implements rule 8. A member that has withdrawn drops its contacts deliberately. */
+  #awaitsNewReport(id: NodeId): boolean {
+    if (id === this.#self || this.#nowMs - this.#stalledAtMs > CONTACT_PROOF_MS) return false
+    const vitals = this.#vitalsOf(id)
+    return vitals !== undefined && !vitals.isWithdrawn && this.#isHeard(id)
   }
 
   #announcesStop(id: NodeId): boolean {
@@ -323,53 +351,6 @@ export class Detector {
     return this.#nowMs - sinceMs >= steadyMs
   }
 }
-
-/**
- * An input to `Detector.step`.
- *
- * - `members`: the current members and voters. New members start as heard.
- * - `heard`: any frame has arrived from a member.
- * - `heartbeat`: a heartbeat has arrived from a member.
- * - `refused`: a connection to `peer` was refused, so no process listens on its port.
- * - `relieved`: other nodes found the member down, leaving or full, and reassigned its roles. This
- *   node adopts that finding.
- * - `connected`: a connection to `peer` is established.
- * - `leave`: this node is about to stop, and announces that in its heartbeats.
- * - `progress`: the catch-up progress of this node's replicas.
- * - `tick`: `elapsedMs` have passed since the previous tick.
- */
-export type DetectorInput =
-  | {
-      readonly kind: 'members'
-      readonly members: readonly NodeId[]
-      readonly voters: readonly NodeId[]
-    }
-  | { readonly kind: 'heard'; readonly from: NodeId }
-  | { readonly kind: 'heartbeat'; readonly from: NodeId; readonly heartbeat: Heartbeat }
-  | { readonly kind: 'refused'; readonly peer: NodeId }
-  | { readonly kind: 'relieved'; readonly member: NodeId }
-  | { readonly kind: 'connected'; readonly peer: NodeId }
-  | { readonly kind: 'leave' }
-  | { readonly kind: 'progress'; readonly progress: Progress }
-  | { readonly kind: 'vitals'; readonly vitals: Vitals }
-  | { readonly kind: 'tick'; readonly elapsedMs: number }
-
-/**
- * An effect of `Detector.step`.
- *
- * - `send`: send the heartbeat to each node in `to`, on a best-effort basis.
- * - `changed`: a member's state has changed. `without` lists the voters without contact to it.
- */
-export type DetectorEffect =
-  | { readonly kind: 'send'; readonly to: readonly NodeId[]; readonly heartbeat: Heartbeat }
-  | {
-      readonly kind: 'changed'
-      readonly id: NodeId
-      readonly state: MemberState
-      readonly was: MemberState
-      readonly without: readonly NodeId[]
-      readonly silentMs: number
-    }
 
 type WatchedMember = {
   readonly hearing: SilenceLimit

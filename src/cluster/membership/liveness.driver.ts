@@ -5,14 +5,17 @@
 import { ChangeSignal } from '../../base/change-signal.ts'
 import type { NodeId } from '../../base/ids.ts'
 import { SLOW_SYNC_MS } from '../../base/slow-sync.ts'
+import { isStarved, STALL_WINDOW_MS, type Stalls } from '../../base/stalls.ts'
 import { systemClock } from '../../base/system-clock.driver.ts'
 import type { Situation } from '../partition/directory.driver.ts'
 import type { Report } from '../report.ts'
 import { type Duplicate, decodeHeartbeat, encodeHeartbeat, type Vitals } from '../wire/index.ts'
-import { Detector, type DetectorEffect, type DetectorInput } from './detector.ts'
+import { Detector } from './detector.ts'
+import type { DetectorEffect, DetectorInput } from './detector-step.ts'
 import { Duplicates } from './duplicates.ts'
 import { conditionsOf, progressOf } from './member-condition.ts'
 import type { MemberHealth, MemberState } from './member-health.ts'
+import { StallMeter } from './stall-meter.ts'
 
 export class Liveness {
   /** Called with the wall clock that a heartbeat reports. */
@@ -24,6 +27,9 @@ export class Liveness {
   /** Members that have stopped gracefully and have not returned. */
   readonly #leavers = new Set<NodeId>()
   readonly #duplicates: Duplicates
+  readonly #stallMeter = new StallMeter()
+  #vitals: Vitals | undefined
+  #stallLoggedMs = Number.NEGATIVE_INFINITY
   #wasWithdrawn = false
   #lastTickMs = performance.now()
 
@@ -51,10 +57,11 @@ export class Liveness {
     this.#step(input)
   }
 
-  /** Publishes this node's vitals, together with the duplicate processes that it has rejected. */
+  /** Publishes this node's vitals, with its stalls and the duplicate processes it has rejected. */
   setVitals(measured: Vitals): void {
     const duplicates = this.#duplicates.list(performance.now())
-    this.#step({ kind: 'vitals', vitals: { ...measured, duplicates } })
+    this.#vitals = { ...measured, duplicates, stalls: this.#stallMeter.recent }
+    this.#step({ kind: 'vitals', vitals: this.#vitals })
     this.#duplicates.review(this.health())
   }
 
@@ -103,6 +110,23 @@ export class Liveness {
     )
   }
 
+  /** Returns the recent stalls of a member, which may be this node; undefined if none is known. */
+  stallsOf(member: NodeId): Stalls | undefined {
+    if (member === this.#options.self) return this.#stallMeter.recent
+    const { vitals, silentMs = 0 } = this.health().find(({ id }) => id === member) ?? {}
+    return silentMs < STALL_WINDOW_MS ? vitals?.stalls : undefined
+  }
+
+  /** Whether this node or a member that it has recently heard is starved of CPU. */
+  get isAnyStarved(): boolean {
+    return this.health().some(({ id }) => isStarved(this.stallsOf(id)))
+  }
+
+  /** Whether the next tick is late. It should then not wait for another turn of the event loop. */
+  get isTickLate(): boolean {
+    return performance.now() - this.#lastTickMs > LATE_TICK_MS
+  }
+
   /** Handles a frame of the heartbeat channel. Returns false if it is malformed. */
   receive(from: NodeId, payload: Uint8Array): boolean {
     const heartbeat = decodeHeartbeat(payload)
@@ -120,11 +144,24 @@ export class Liveness {
     const nowMs = performance.now()
     const elapsedMs = nowMs - this.#lastTickMs
     this.#lastTickMs = nowMs
+    this.#measureStalls(nowMs)
     this.#step({ kind: 'tick', elapsedMs })
     if (this.isWithdrawn === this.#wasWithdrawn) return
     this.#wasWithdrawn = this.isWithdrawn
     if (this.isWithdrawn) this.#options.report('warn', WITHDRAWN, {})
     else this.#options.report('info', 'this node has rejoined the cluster', {})
+  }
+
+  /** Puts a new stall into the very next heartbeat, because another stall may follow. */
+  #measureStalls(nowMs: number): void {
+    const before = this.#stallMeter.recent
+    this.#stallMeter.tick(nowMs)
+    const stalls = this.#stallMeter.recent
+    if (stalls === before) return
+    if (this.#vitals !== undefined) this.setVitals(this.#vitals)
+    if (!isStarved(stalls) || nowMs - this.#stallLoggedMs < STALL_WINDOW_MS) return
+    this.#stallLoggedMs = nowMs
+    this.#options.report('warn', STALLED, { stalls })
   }
 
   #step(input: DetectorInput): void {
@@ -149,7 +186,8 @@ export class Liveness {
       else if (was === 'down') report('info', 'this node has reconnected to the other nodes', {})
       return
     }
-    const member = { member: id, silentMs: Math.round(silentMs) }
+    const stalls = this.stallsOf(id)
+    const member = { member: id, silentMs: Math.round(silentMs), ...(stalls && { stalls }) }
     if (state === 'leaving') this.#leavers.add(id)
     if (state === 'up') this.#leavers.delete(id)
     if (this.#leavers.has(id)) {
@@ -157,7 +195,10 @@ export class Liveness {
     } else if (state !== 'up' && this.#hasWithdrawn(id)) {
       this.#logWithdrawn(id, state)
     } else if (state === 'down') {
-      report('warn', DOWN, { ...member, withoutContact: without })
+      report('warn', isStarved(stalls) ? DOWN_AFTER_STALLS : DOWN, {
+        ...member,
+        withoutContact: without,
+      })
     } else if (state === 'suspected') {
       report('warn', SUSPECTED, { ...member, withoutContact: without })
     } else {
@@ -187,6 +228,13 @@ export type LivenessOptions = {
   readonly report: Report
 }
 
+/** Several times the tick interval, and as long as the heartbeat interval. */
+const LATE_TICK_MS = 200
+
+const STALLED =
+  'this node has stalled, so its responses and heartbeats were late; give it more CPU, unless its machine was paused or is swapping'
+const DOWN_AFTER_STALLS =
+  'a member is down: it has stalled recently and is not responding, so other nodes are taking over its partitions'
 const CUT_OFF =
   'this node has lost contact with a majority of the voters, and the other members consider this node down'
 const DOWN =

@@ -371,7 +371,8 @@ export class ClusterMember implements ClusterAdmin {
 
   #ticked(): void {
     this.#tick++
-    if (this.#tick % ROLES_TICKS === 0) this.#tickRoles()
+    const isLate = !this.#isAlone && this.roles.liveness.isTickLate
+    if (this.#tick % ROLES_TICKS === 0 || isLate) this.#tickRoles()
     if (this.#tick % GUARD_TICKS === 0) this.guard.tick()
     this.#changes.tick(this.#tick)
   }

@@ -1,5 +1,6 @@
 /** Derives the links between all members from this node's connections and the peers' heartbeats. */
 import type { NodeId } from '../../base/ids.ts'
+import { isStarved } from '../../base/stalls.ts'
 import type { NodeLink } from './admin.ts'
 import type { MemberHealth } from './member-health.ts'
 
@@ -32,9 +33,17 @@ export function nodeLinks({ self, members, health, hears, linkTo }: LinkObservat
       const isEncrypted = from.own?.isEncrypted !== false && own?.isEncrypted !== false
       const link = { from: from.id, to, address, isEncrypted }
       const isHeard = hears(to, from.id)
-      if (isHeard === false)
-        return { ...link, state: 'failing', failure: 'messages are not arriving' }
-      return { ...link, state: isHeard ? 'up' : 'unchecked' }
+      if (isHeard !== false) return { ...link, state: isHeard ? 'up' : 'unchecked' }
+      const stalled = health.find(
+        ({ id, vitals }) => (id === from.id || id === to) && isStarved(vitals?.stalls),
+      )
+      const failure = stalled ? lateAfterStalls(stalled.id) : 'messages are not arriving'
+      return { ...link, state: 'failing', failure }
     }),
   )
+}
+
+/** Explains a missing contact by the stalls of one end of the link. */
+export function lateAfterStalls(stalled: NodeId): string {
+  return `messages are late, and ${stalled} has stalled recently; check its CPU`
 }

@@ -4,6 +4,7 @@
  */
 
 import type { NodeId } from '../../base/ids.ts'
+import { isStarved } from '../../base/stalls.ts'
 import type { Report } from '../report.ts'
 import {
   type Channel,
@@ -22,6 +23,7 @@ import type { NodeLink } from './admin.ts'
 import type { TransportCallbacks } from './callbacks.ts'
 import { Formation, type FormationOptions } from './formation.driver.ts'
 import type { Liveness } from './liveness.driver.ts'
+import { lateAfterStalls } from './node-links.ts'
 import { Reachability } from './reachability.ts'
 import type { RollbackGuard } from './rollback-guard.driver.ts'
 
@@ -70,7 +72,8 @@ export class PeerLinks {
    * peer is reachable or may be switched off.
    */
   causeOf(peer: NodeId): string | undefined {
-    if (this.network.isConnected(peer)) return this.reaches(peer) ? undefined : NO_CONTACT_REASON
+    if (this.reaches(peer)) return undefined
+    if (this.network.isConnected(peer)) return this.#stallReason(peer) ?? NO_CONTACT_REASON
     const failure = this.#reachability.lastFailure(peer)
     return failure?.kind === 'answered' ? failure.reason : undefined
   }
@@ -126,6 +129,17 @@ export class PeerLinks {
     await this.#transport?.close()
   }
 
+  /** Returns the two ends of the link to a peer, this node first. */
+  #endsOf(peer: NodeId): readonly NodeId[] {
+    return [this.#options.hello().node, peer]
+  }
+
+  #stallReason(peer: NodeId): string | undefined {
+    const { liveness } = this.#options
+    const stalled = this.#endsOf(peer).find((id) => isStarved(liveness.stallsOf(id)))
+    return stalled && lateAfterStalls(stalled)
+  }
+
   #listen(): void {
     this.network.listen(DISK_CLOCK_CHANNEL, {
       receive: (from, payload) => {
@@ -151,12 +165,13 @@ export class PeerLinks {
   }
 
   #callbacks(): TransportCallbacks {
-    const { hello, admit, requiresTls, onRefused } = this.#options
+    const { hello, admit, requiresTls, onRefused, liveness } = this.#options
     return {
       counts: this.dropped,
       hello,
       admit,
       requiresTls,
+      isSlow: (peer) => this.#endsOf(peer).some((id) => isStarved(liveness.stallsOf(id))),
       onMessage: (from, channel, payload) => this.#receive(from, channel, payload),
       onConnected: (peer) => this.#connected(peer),
       onDisconnected: (peer, reason) => this.#disconnected(peer, reason),
@@ -164,7 +179,7 @@ export class PeerLinks {
       onUnreachable: (peer, reason, attempt) => this.#unreachable(peer, reason, attempt),
       onMistrusted: (host, reason) => this.#reachability.mistrusted(host, reason),
       onClear: (peer) => this.#reachability.refusedClear(peer),
-      onDuplicate: (node, host) => this.#options.liveness.refusedDuplicate({ node, host }),
+      onDuplicate: (node, host) => liveness.refusedDuplicate({ node, host }),
       onRefused: (peer, reason, epoch) => {
         this.#reachability.refused(peer, reason, epoch)
         onRefused(peer, reason, epoch)

@@ -5,13 +5,15 @@
  * A live node may be silent for two seconds while its event loop or its machine stalls, so that
  * much is always tolerated. A node with longer recent gaps gets a longer timeout, capped so that a
  * dead node can be replaced within three seconds. If its port refuses connections, its process has
- * exited and a short timeout is enough.
+ * exited and a short timeout is enough. A peer that is known to be starved of CPU may get a grace
+ * period, during which only refused connections count against it.
  */
 export class SilenceLimit {
   #lastMessageMs: number
   /** Longest recent gap between two messages. It decays with each message from the peer. */
   #longestGapMs = 0
   #refusals = 0
+  #graceMs = 0
 
   /** Starts as if a message from the peer had just arrived. */
   constructor(nowMs: number) {
@@ -30,7 +32,18 @@ export class SilenceLimit {
     this.#refusals++
   }
 
+  /** Starts or cancels the grace period. Call it only when a message has just arrived. */
+  setGrace(isGranted: boolean): void {
+    this.#graceMs = isGranted ? GRACE_MS : 0
+  }
+
+  /** Counts down the grace period. Unlike `nowMs`, `elapsedMs` includes this node's own stalls. */
+  tick(elapsedMs: number): void {
+    this.#graceMs = Math.max(0, this.#graceMs - elapsedMs)
+  }
+
   isHeard(nowMs: number): boolean {
+    if (this.#graceMs > 0 && this.#refusals < REFUSALS_MIN) return true
     return this.silentMs(nowMs) <= this.#timeoutMs()
   }
 
@@ -50,6 +63,9 @@ const TIMEOUT_MIN_MS = 2_350
 
 /** Leaves 0.4 s of the three-second failover for peer reports and the partition table write. */
 const TIMEOUT_MAX_MS = 2_600
+
+/** Covers two stalls of several seconds, and leaves half of a request's wait for the failover. */
+const GRACE_MS = 10_000
 
 /** Margin that is added to the longest recent gap. */
 const MARGIN_MS = 400

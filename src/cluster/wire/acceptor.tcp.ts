@@ -13,13 +13,14 @@ import {
 import { needsMacs, SecretTlsServer } from './secret-tls.tcp.ts'
 import { type BoundSocket, serverWith, withTls } from './socket.tcp.ts'
 import { withTlsOffer } from './tls-offer.ts'
-import type {
-  Address,
-  Admission,
-  Hello,
-  RefusalReason,
-  TransportLimits,
-  TransportOptions,
+import {
+  type Address,
+  type Admission,
+  type Hello,
+  type RefusalReason,
+  SLOW_PEER_FACTOR,
+  type TransportLimits,
+  type TransportOptions,
 } from './transport.ts'
 
 /**
@@ -79,7 +80,10 @@ export class Acceptor {
 
   tick(): void {
     const { limits, transport } = this.#options
-    for (const { connection } of this.#claims.holders) connection.tick()
+    for (const { connection, hello } of this.#claims.holders) {
+      // A silent connection must close on time if another is waiting, or that looks like a clone.
+      connection.tick(transport.isSlow?.(hello.node) && !this.#claims.isContested(hello.node))
+    }
     for (const duplicate of this.#claims.tick(limits.pingMs)) {
       this.#denyAdmission(duplicate, 'duplicate')
       transport.onDuplicate?.(duplicate.hello.node, duplicate.host)
@@ -103,7 +107,7 @@ export class Acceptor {
     const pending: PendingHandshake = {
       socket,
       host: socket.remoteAddress,
-      deadline: setTimeout(() => this.#evict(key), limits.handshakeMs),
+      deadline: setTimeout(() => this.#evict(key), limits.handshakeMs * SLOW_PEER_FACTOR),
       isErrorCounted: false,
     }
     this.#pending.set(key, pending)

@@ -28,6 +28,11 @@ export class Claims<Claim> {
     return [...this.#holders.values()]
   }
 
+  /** Reports whether a connection is waiting for the node's active connection to close. */
+  isContested(node: NodeId): boolean {
+    return [...this.#waiters.values()].some((waiter) => waiter.node === node)
+  }
+
   /**
    * Adds a connection. Returns undefined if it becomes the node's active connection, and otherwise
    * the active connection that it has to wait for.

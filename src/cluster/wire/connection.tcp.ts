@@ -12,7 +12,7 @@ import {
 import { HANDSHAKE_BYTES_MAX, type SessionKeys } from './handshake.ts'
 import { LENGTH_BYTES, SHARED_BYTES_MAX, Splitter } from './splitter.ts'
 import { TLS_FIRST_BYTE } from './tls-offer.ts'
-import type { Channel } from './transport.ts'
+import { type Channel, SLOW_PEER_FACTOR } from './transport.ts'
 
 /**
  * A dialed or accepted TCP connection between nodes. It carries the length-prefixed pieces of a
@@ -101,9 +101,9 @@ export class Connection {
    * `SILENT_TICKS_MAX` ticks. Counting ticks instead of milliseconds ensures that, after a pause of
    * this process, the data that arrived during the pause is read first.
    */
-  tick(): void {
+  tick(isSlow = false): void {
     if (this.#frames === undefined || this.#hasEnded) return
-    if (this.#silentTicks === SILENT_TICKS_MAX) {
+    if (this.#silentTicks >= SILENT_TICKS_MAX * (isSlow ? SLOW_PEER_FACTOR : 1)) {
       this.end('the peer stopped responding')
     } else if (this.#isStuck) {
       this.#drop('malformed')

@@ -17,6 +17,7 @@ import {
   type FailedAttempt,
   type Hello,
   type Peer,
+  SLOW_PEER_FACTOR,
   type TransportLimits,
   type TransportOptions,
 } from './transport.ts'
@@ -123,7 +124,11 @@ export class Dialer {
   }
 
   tick(): void {
-    this.#connection?.tick()
+    this.#connection?.tick(this.#isSlow)
+  }
+
+  get #isSlow(): boolean {
+    return this.#options.transport.isSlow?.(this.#peer.id) ?? false
   }
 
   /** Closes the connection, and stops dialing permanently. */
@@ -136,7 +141,7 @@ export class Dialer {
 
   #dial(): void {
     clearTimeout(this.#retry)
-    const { dial, limits } = this.#options
+    const { dial } = this.#options
     const address = parseAddress(this.#address)
     if (address === undefined) {
       this.#failed(`${this.#address} is not a valid host:port`, 'no-answer')
@@ -144,7 +149,16 @@ export class Dialer {
     }
     this.#awaitsGreeting = true
     this.#connectOn(dial(address))
-    this.#deadline = setTimeout(() => this.#connection?.end(TIMED_OUT), limits.handshakeMs)
+    this.#limitHandshake(1)
+  }
+
+  /** Closes the connection after one timeout, or after several if one of its ends is slow. */
+  #limitHandshake(round: number): void {
+    this.#deadline = setTimeout(() => {
+      const mayWait = this.#isSlow && round < SLOW_PEER_FACTOR && !this.#connection?.isConnecting
+      if (mayWait) this.#limitHandshake(round + 1)
+      else this.#connection?.end(TIMED_OUT)
+    }, this.#options.limits.handshakeMs)
   }
 
   #connectOn({ socket, isEncrypted, channelBinding }: BoundSocket): void {
@@ -275,7 +289,8 @@ export class Dialer {
    */
   #hint(reason: string): string {
     if (this.#awaitsResponse && reason === TIMED_OUT) {
-      return '; check whether the network between the nodes drops large packets (MTU)'
+      if (this.#isSlow) return '; one of the two nodes has stalled recently: check their CPU'
+      return '; check whether the peer is overloaded, or the network between the nodes drops large packets (MTU)'
     }
     if (this.#awaitsResponse) return '; check that both nodes have the same secret'
     const { tls } = this.#options.transport

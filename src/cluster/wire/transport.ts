@@ -67,6 +67,11 @@ export type TransportOptions = {
    * incarnation that a dialing peer has recorded for this node, if any.
    */
   admit(hello: Hello, expectedIncarnation?: string): Admission | Promise<Admission>
+  /**
+   * Reports whether this node or `peer` is starved of CPU. Their connection then gets
+   * `SLOW_PEER_FACTOR` times as long to respond, because a reconnect would add to the load.
+   */
+  isSlow?(peer: NodeId): boolean
   /** Delivers a payload. The receiver owns `payload`, a view that keeps its whole buffer alive. */
   onMessage(from: NodeId, channel: Channel, payload: Uint8Array): void
   /** Called when `send` can reach `peer`. */
@@ -218,6 +223,9 @@ export const DISK_CLOCK_CHANNEL: Channel = 21
 /** Minimum secret length. A shorter secret could be guessed offline from one recorded handshake. */
 export const SECRET_BYTES_MIN = 32
 
+/** Factor on the timeouts of a connection with a starved end, which may stall for seconds. */
+export const SLOW_PEER_FACTOR = 5
+
 export type TransportLimits = {
   /** Queue sizes per peer in payload bytes, by kind of channel. Further payloads are dropped. */
   readonly consensusQueueBytes: number
@@ -230,7 +238,10 @@ export type TransportLimits = {
    * displaces its own connections.
    */
   readonly pendingHandshakesPerHost: number
-  /** Timeout from connecting to the first frame. */
+  /**
+   * Timeout from dialing to the first frame. An acceptor does not know yet who is dialing, so it
+   * always waits as long as for a slow peer.
+   */
   readonly handshakeMs: number
   /**
    * Ping interval. A connection is closed after three intervals without a sign of life from the

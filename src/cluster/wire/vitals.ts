@@ -1,4 +1,5 @@
 import type { NodeId } from '../../base/ids.ts'
+import type { Stalls } from '../../base/stalls.ts'
 import { FIRST_LEVEL } from '../feature.ts'
 import {
   type Field,
@@ -13,8 +14,8 @@ import {
 } from './field.ts'
 
 /**
- * A node's status report, for operators and background work. Only the disk state affects roles, and
- * no field affects a quorum.
+ * A node's status report, for operators and background work. Only the disk state and the stalls
+ * affect roles, and no field affects a quorum.
  */
 export type Vitals = {
   /** Random id of this run of the process. */
@@ -69,6 +70,8 @@ export type Vitals = {
   readonly slot?: number | undefined
   /** Digests of the settings that must match on all nodes. Not sent by nodes up to 0.5.0. */
   readonly settings?: readonly SettingDigest[] | undefined
+  /** The node's recent stalls. Absent if there are none, and not sent by nodes up to 0.6.0. */
+  readonly stalls?: Stalls | undefined
 }
 
 export type SettingDigest = { readonly name: string; readonly digest: string }
@@ -155,13 +158,17 @@ const knownFields = record<Vitals>({
     list(record<SettingDigest>({ name: word(1, 64), digest: word(0, 64) })),
     undefined,
   ),
+  stalls: maybe(
+    record<Stalls>({ count: whole(0), totalMs: whole(0), longestMs: whole(0) }),
+    undefined,
+  ),
 })
 
 /** Number of fields that nodes of the first release send. */
 const FIRST_FIELD_COUNT = 12
 
 /** Defaults for the fields added after the first release, used when a node does not send them. */
-const ADDED_DEFAULTS = [FIRST_LEVEL, null, null, null, null, null, null, null, null, null, null]
+const ADDED_DEFAULTS = [FIRST_LEVEL, ...new Array<null>(11).fill(null)]
 
 /**
  * Codec for the vitals in a heartbeat. It decodes absent or malformed vitals as undefined, because

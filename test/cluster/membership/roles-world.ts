@@ -5,7 +5,8 @@
 import { setImmediate as turn } from 'node:timers/promises'
 import type { NodeId } from '../../../src/base/ids.ts'
 import type { ControlEntry, ControlStore } from '../../../src/base/port.ts'
-import { Detector, type DetectorInput } from '../../../src/cluster/membership/detector.ts'
+import { Detector } from '../../../src/cluster/membership/detector.ts'
+import type { DetectorInput } from '../../../src/cluster/membership/detector-step.ts'
 import { conditionsOf, progressOf } from '../../../src/cluster/membership/member-condition.ts'
 import { PartitionDirectory } from '../../../src/cluster/partition/directory.driver.ts'
 import {

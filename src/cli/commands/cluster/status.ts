@@ -6,6 +6,7 @@ import {
   describeSettingDifferences,
   mayBeOff,
 } from '../../../api-types/member-causes.ts'
+import { describeStalls, STALL_ADVICE } from '../../../api-types/stalls.ts'
 import { roughDuration } from '../../../base/duration.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import { SLOW_SYNC_MS } from '../../../base/slow-sync.ts'
@@ -26,6 +27,7 @@ export function formatStatus(status: ClusterStatus): string {
   lines.push(describeQuorum(status), describePartitions(status))
   if (members.length > 0) lines.push(describeStrength(status), ...describeCopies(status))
   lines.push(...describeCauses(status), ...members.flatMap(describeSlowDisk))
+  lines.push(...describeStalls(status).map((stalls) => `cpu: ${stalls}; ${STALL_ADVICE}`))
   lines.push(...describeConflicts(status).map((conflict) => `history: CONFLICT, ${conflict}`))
   lines.push(...describeSettingDifferences(status).map((difference) => `settings: ${difference}`))
   lines.push(...describeKeys(status), ...describeLinks(status))

@@ -174,6 +174,18 @@ test('status names a disk that is slow, one that has stalled, and a clone', asyn
   expect(await statusWith({ duplicateAt: '10.0.0.9' })).toContain('stop the clone at 10.0.0.9')
 })
 
+test('status names a node that stalls, but not for one short stall', async () => {
+  const statusWith = async (stalls: object) => {
+    const members = [{ ...STATUS.members[0], vitals: vitals({ stalls }) }]
+    const { run } = await answering(200, { ...STATUS, members })
+    return (await run(['status'])).stdout
+  }
+  expect(await statusWith({ count: 4, totalMs: 6_000, longestMs: 3_140 })).toContain(
+    'cpu: n1 has stalled 4 times in the last minute, for up to 3.1 s; give the node more CPU',
+  )
+  expect(await statusWith({ count: 1, totalMs: 700, longestMs: 700 })).not.toContain('cpu:')
+})
+
 test('status of a node that does not have the member list yet says so', async () => {
   const { run } = await answering(200, { ...STATUS, epoch: 0, members: [], hasQuorum: false })
   expect((await run(['status'])).stdout).toContain('\nn1 does not have the member list yet\n')

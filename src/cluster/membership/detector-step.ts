@@ -1,0 +1,51 @@
+import type { NodeId } from '../../base/ids.ts'
+import type { Progress } from '../partition/index.ts'
+import type { Heartbeat, Vitals } from '../wire/index.ts'
+import type { MemberState } from './member-health.ts'
+
+/**
+ * An input to `Detector.step`.
+ *
+ * - `members`: the current members and voters. New members start as heard.
+ * - `heard`: any frame has arrived from a member.
+ * - `heartbeat`: a heartbeat has arrived from a member.
+ * - `refused`: a connection to `peer` was refused, so no process listens on its port.
+ * - `relieved`: other nodes found the member down, leaving or full, and reassigned its roles. This
+ *   node adopts that finding.
+ * - `connected`: a connection to `peer` is established.
+ * - `leave`: this node is about to stop, and announces that in its heartbeats.
+ * - `progress`: the catch-up progress of this node's replicas.
+ * - `tick`: `elapsedMs` have passed since the previous tick.
+ */
+export type DetectorInput =
+  | {
+      readonly kind: 'members'
+      readonly members: readonly NodeId[]
+      readonly voters: readonly NodeId[]
+    }
+  | { readonly kind: 'heard'; readonly from: NodeId }
+  | { readonly kind: 'heartbeat'; readonly from: NodeId; readonly heartbeat: Heartbeat }
+  | { readonly kind: 'refused'; readonly peer: NodeId }
+  | { readonly kind: 'relieved'; readonly member: NodeId }
+  | { readonly kind: 'connected'; readonly peer: NodeId }
+  | { readonly kind: 'leave' }
+  | { readonly kind: 'progress'; readonly progress: Progress }
+  | { readonly kind: 'vitals'; readonly vitals: Vitals }
+  | { readonly kind: 'tick'; readonly elapsedMs: number }
+
+/**
+ * An effect of `Detector.step`.
+ *
+ * - `send`: send the heartbeat to each node in `to`, on a best-effort basis.
+ * - `changed`: a member's state has changed. `without` lists the voters without contact to it.
+ */
+export type DetectorEffect =
+  | { readonly kind: 'send'; readonly to: readonly NodeId[]; readonly heartbeat: Heartbeat }
+  | {
+      readonly kind: 'changed'
+      readonly id: NodeId
+      readonly state: MemberState
+      readonly was: MemberState
+      readonly without: readonly NodeId[]
+      readonly silentMs: number
+    }

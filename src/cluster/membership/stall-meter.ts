@@ -1,0 +1,27 @@
+import { STALL_MS, STALL_WINDOW_MS, type Stalls } from '../../base/stalls.ts'
+
+/** Measures this node's stalls from the gaps between its ticks. Sans-IO. */
+export class StallMeter {
+  /** The stalls in the window, oldest first. */
+  #stalls: readonly { readonly endMs: number; readonly durationMs: number }[] = []
+  #recent: Stalls | undefined
+  #lastTickMs: number | undefined
+
+  /** The stalls in the window; undefined if there are none. It is replaced only when it changes. */
+  get recent(): Stalls | undefined {
+    return this.#recent
+  }
+
+  tick(nowMs: number): void {
+    const durationMs = Math.round(nowMs - (this.#lastTickMs ?? nowMs))
+    this.#lastTickMs = nowMs
+    const kept = this.#stalls.filter(({ endMs }) => nowMs - endMs < STALL_WINDOW_MS)
+    if (durationMs >= STALL_MS) kept.push({ endMs: nowMs, durationMs })
+    else if (kept.length === this.#stalls.length) return
+    this.#stalls = kept
+    const durations = kept.map((stall) => stall.durationMs)
+    const totalMs = durations.reduce((sum, each) => sum + each, 0)
+    const longestMs = Math.max(...durations)
+    this.#recent = kept.length === 0 ? undefined : { count: kept.length, totalMs, longestMs }
+  }
+}
