@@ -11,6 +11,7 @@ import {
   unreadiness,
   weakness,
 } from '../../../api-types/cluster-strength.ts'
+import { describeStalls } from '../../../api-types/stalls.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { showCount } from '../../../base/text.ts'
 import { callApi } from '../../../client/api.ts'
@@ -251,20 +252,27 @@ export class RollingRestart {
 
   /**
    * Polls the status until `reasonToWait` returns undefined, also while the server is unreachable.
-   * On timeout, the error contains the last reason.
+   * A long wait prints its reason regularly. On timeout, the error contains the last reason.
    */
   async #pollUntil(
     reasonToWait: (status: ClusterStatus, tolerance: Tolerance) => string | undefined,
   ): Promise<Result<ClusterStatus, string>> {
-    const deadlineMs = performance.now() + this.#timeoutMs
+    const startMs = performance.now()
+    let reminderMs = REMINDER_MS
     for (;;) {
       const status = await askStatus(this.#session)
       const reason = status.ok
         ? reasonToWait(status.value, this.#missingBefore.toleranceFor(status.value))
         : status.error.message
       if (status.ok && reason === undefined) return status
-      if (performance.now() > deadlineMs) {
-        return err(`${reason} (after ${Math.round(this.#timeoutMs / 1_000)} s)`)
+      const waitedMs = performance.now() - startMs
+      const causes = [reason, ...(status.ok ? describeStalls(status.value) : [])].join('; ')
+      if (waitedMs > this.#timeoutMs) {
+        return err(`${causes} (after ${Math.round(this.#timeoutMs / 1_000)} s)`)
+      }
+      if (waitedMs > reminderMs) {
+        this.say(`after ${Math.round(waitedMs / 1_000)} s: ${causes}; waiting`)
+        reminderMs = waitedMs + REMINDER_MS
       }
       await sleep(POLL_MS)
     }
@@ -333,6 +341,9 @@ function withRestartedNodes(failure: Failure, restarted: readonly RestartedNode[
 const DEFAULT_TIMEOUT_SECONDS = 300
 
 const POLL_MS = 250
+
+/** Interval at which a wait repeats its reason. An ordinary restart is over before the first. */
+const REMINDER_MS = 15_000
 
 const RETRY_ADVICE = 'Check aether cluster status for problems, then run this command again.'
 

@@ -11,7 +11,7 @@ export type ReplicaHealth = {
   readonly behind: number
   /**
    * For each other node, the number of partitions led by this node in which that node has been
-   * missing writes for more than a tick.
+   * missing writes for more than a second.
    */
   readonly lagging: ReadonlyMap<NodeId, number>
   /** Partitions that this node has taken over. */

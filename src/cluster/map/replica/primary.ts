@@ -51,9 +51,10 @@ export class Primary {
    * follower that makes no progress has missed a message.
    */
   readonly #ackProgress = new Map<NodeId, AckProgress>()
-  /** The durable seq at the last tick, and at the tick before that. */
+  /** The durable seq at the last two samples, which are `LAG_TICKS` apart. */
   #durableLast = 0
   #durableBefore = 0
+  #ticks = 0
   readonly #reads: Reads
   #committed: Version
   #isServing: boolean
@@ -110,7 +111,7 @@ export class Primary {
     return this.#followers.some((other) => (this.#acks.get(other) ?? 0) < durable)
   }
 
-  /** Returns the replicas that are missing a write that was already durable here a tick ago. */
+  /** Returns the replicas that are missing a write that was durable here `LAG_TICKS` ago. */
   lagging(): readonly NodeId[] {
     return this.#options.others.filter(
       (other) => (this.#acks.get(other) ?? 0) < this.#durableBefore,
@@ -238,8 +239,10 @@ export class Primary {
       const isDue = stalledTicks > 0 && stalledTicks % bounds.repeatTicks === 0
       if (isBehind && isDue) this.#append([other], undefined)
     }
-    this.#durableBefore = this.#durableLast
-    this.#durableLast = this.#log.durable.seq
+    if (++this.#ticks % LAG_TICKS === 0) {
+      this.#durableBefore = this.#durableLast
+      this.#durableLast = this.#log.durable.seq
+    }
     for (const write of this.#inFlight) {
       write.age++
       if (write.age >= bounds.outcomeTicks) this.#giveUp(write, 'too few replicas are responding')
@@ -418,6 +421,9 @@ export class Primary {
     }
   }
 }
+
+/** One second. Under steady writes, a slow follower is always a few ticks behind. */
+const LAG_TICKS = 10
 
 type Put = Extract<EngineOperation, { kind: 'put' }>
 

@@ -117,6 +117,14 @@ test('with --json there is one document, and the steps are on stderr', async () 
   expect(stderr).toMatch(/^n1 is restarting\n/)
 })
 
+test('a wait that times out names the nodes that stall', async () => {
+  const cluster = new Cluster()
+  cluster.members[2].replicasBehind = 7
+  cluster.members[2].vitals.stalls = { count: 9, totalMs: 9_000, longestMs: 1_500 }
+  const { stderr } = await cluster.run('--timeout', '1')
+  expect(stderr).toContain('n3 is still catching up on 7 partitions; n3 has stalled 9 times')
+})
+
 test('no node restarts when the last one would not come back', async () => {
   const cluster = new Cluster()
   cluster.unfit = 'n3'

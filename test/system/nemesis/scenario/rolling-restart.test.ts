@@ -24,7 +24,7 @@ test('every node becomes a new one in the same process, and is asked while all o
   expect(load.count).toBeGreaterThan(100)
   expect(run).toMatchObject({ exitCode: 0 })
   expect(run.stdout).toMatch(
-    /n1 is restarting\nn1 is back after [\d.]+ s\n(.*waiting\n)*n2 is restarting\nn2 is back after [\d.]+ s\n(.*waiting\n)*n3 is restarting\nn3 is back after [\d.]+ s\n(.*waiting\n)*3 nodes restarted/,
+    /n1 is restarting\n(.*waiting\n)*n1 is back after [\d.]+ s\n(.*waiting\n)*n2 is restarting\n(.*waiting\n)*n2 is back after [\d.]+ s\n(.*waiting\n)*n3 is restarting\n(.*waiting\n)*n3 is back after [\d.]+ s\n(.*waiting\n)*3 nodes restarted/,
   )
   expect(NODES.map((id) => cluster.node(id).pid)).toEqual(pids)
   const after = await bootsOf('n1')
