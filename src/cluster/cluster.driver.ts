@@ -366,7 +366,7 @@ function openMap(
     isFirstDisk,
     setBehind,
     relaysTo,
-    hasSlowSync: (members: readonly NodeId[]) => roles.liveness.hasSlowSync(members),
+    hasQuorum: () => roles.hasQuorum,
   }
   const reportedDamage = new Set<PartitionId>()
   const damaged = (partition: PartitionId, reason: string) => {

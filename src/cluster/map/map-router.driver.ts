@@ -12,8 +12,7 @@
  *    table may be outdated, for example while this node's disk has no room for the log.
  * 5. A successful response is accepted even if the call has been retried since. Otherwise all the
  *    work of an overloaded primary would be wasted.
- * 6. A call's deadline is extended once a replica of its partition reports a slow sync, because the
- *    response is then late rather than lost.
+ * 6. The deadline is earlier while this node has no quorum; see `FailoverWait`.
  */
 import type { NodeId, PartitionId } from '../../base/ids.ts'
 import type {
@@ -26,7 +25,7 @@ import type {
 } from '../../base/port.ts'
 import { err, type Result } from '../../base/result.ts'
 import { laterOf, VERSION_NONE } from '../../base/write-version.ts'
-import { LOST, type PartitionRow } from '../partition/index.ts'
+import { FailoverWait, LOST, type PartitionRow } from '../partition/index.ts'
 import type { HostCluster } from './host-options.ts'
 import { entryPrefix } from './key.ts'
 import type { KeyLocation } from './key-location.ts'
@@ -136,7 +135,7 @@ export class MapRouter {
     location: Destination,
     call: Extract<MapCall, { kind: K }>,
     callLocally: () => LocalAnswer<K>,
-    deadline: Deadline,
+    deadline: FailoverWait,
   ): Promise<Result<MapAnswers[K], RoutedRefusal | Forgotten>> {
     let refusal: Unavailable | OutcomeUnknown = TIMED_OUT
     let request: Uint8Array | undefined
@@ -144,7 +143,7 @@ export class MapRouter {
     let misses = 0
     let late: LateSuccess<K> | undefined
     for (;;) {
-      const remainingMs = deadline.atMs - performance.now()
+      const remainingMs = deadline.remainingMs(performance.now())
       if (remainingMs <= 0 || this.#isClosed) return err(refusal)
       const row = this.#row(location)
       if (row?.primary === LOST) return DATA_LOST
@@ -171,19 +170,13 @@ export class MapRouter {
       if (call.kind === 'write' && error.kind === 'outcome-unknown') refusal = error
       else if (!isUnknown) refusal = { kind: 'unavailable', reason: reasonOf(error) }
       if (this.#waitingCount >= WAITING_MAX) return err(refusal)
-      if (row !== undefined) this.#extendForSlowDisk(deadline, row)
+      deadline.observe(performance.now(), this.#options.cluster.hasQuorum())
       await this.#pause()
     }
   }
 
-  #newDeadline(): Deadline {
-    return { atMs: performance.now() + this.#options.waitMs, isExtended: false }
-  }
-
-  #extendForSlowDisk(deadline: Deadline, { replicas }: PartitionRow): void {
-    if (deadline.isExtended || !this.#options.cluster.hasSlowSync(replicas)) return
-    deadline.atMs += SLOW_DISK_MS
-    deadline.isExtended = true
+  #newDeadline(): FailoverWait {
+    return new FailoverWait(performance.now(), this.#options.waitMs)
   }
 
   #callRemote<K extends MapCall['kind']>(
@@ -255,23 +248,11 @@ export type MapRouterOptions = {
 /** The map's view of the other nodes. */
 export type MapCluster = HostCluster & {
   readonly relaysTo: RelaysTo
-  /** Reports whether any of these members has reported a slow sync. */
-  readonly hasSlowSync: (members: readonly NodeId[]) => boolean
+  /** Reports whether this node is in contact with a majority of the voters. */
+  readonly hasQuorum: () => boolean
 }
 
 export type RoutedRefusal = Conflict | NoSpace | Unavailable | OutcomeUnknown
-
-/**
- * Time within which a call's last attempt begins. A failover takes less, and clients wait this
- * long.
- */
-export const WAIT_MS = 5_000
-
-/**
- * Deadline extension for a slow disk, whose partitions get new primaries after 10 to 15 seconds.
- * The total stays below Gradle's response timeout of 30 seconds.
- */
-const SLOW_DISK_MS = 20_000
 
 /**
  * Time after which a call without a response is retried. Most responses take milliseconds, and a
@@ -286,8 +267,6 @@ const PAUSE_MS = 50
 const WAITING_MAX = 4_096
 
 type Destination = Pick<KeyLocation, 'partition'>
-
-type Deadline = { atMs: number; isExtended: boolean }
 
 type OpenCall = {
   readonly location: Destination

@@ -3,13 +3,14 @@ import type { PartitionId } from '../../base/ids.ts'
 import type { DistributedMap, MapSpace, SpaceOptions, Version } from '../../base/port.ts'
 import { systemJobs } from '../../base/system-clock.driver.ts'
 import type { Engine } from '../../storage/index.ts'
+import { FAILOVER_WAIT_MS } from '../partition/index.ts'
 import { EntryCache } from './entry-cache.ts'
 import { ReplicaHost } from './host/replica-host.driver.ts'
 import type { ReplicaHostOptions } from './host-options.ts'
 import { entryName } from './key.ts'
 import { isSpaceName } from './limit.ts'
 import { LocalMap, type Staleness } from './local-map.driver.ts'
-import { type MapCluster, MapRouter, WAIT_MS } from './map-router.driver.ts'
+import { type MapCluster, MapRouter } from './map-router.driver.ts'
 import { MapTransfer } from './map-transfer.driver.ts'
 import { PartitionExport } from './partition-export.driver.ts'
 import { RecordRepair } from './repair/record-repair.driver.ts'
@@ -23,7 +24,7 @@ import { TombstonePurger } from './tombstone-purger.driver.ts'
  * writes (`data-damaged`) or was written by a newer Aether (`data-format-newer`).
  */
 export async function openReplicatedMap(options: ReplicatedMapOptions): Promise<ReplicatedMap> {
-  const { engine, self, cluster, cacheBytes = CACHE_BYTES, waitMs = WAIT_MS } = options
+  const { engine, self, cluster, cacheBytes = CACHE_BYTES, waitMs = FAILOVER_WAIT_MS } = options
   await upgradeRecords(engine)
   const host = new ReplicaHost({
     ...options,
@@ -144,7 +145,7 @@ export type ReplicatedMapOptions = ReplicaHostOptions & {
   readonly cluster?: MapCluster
   /** Cache size for decoded entries. Defaults to 16 MiB. With 0, every read goes to the engine. */
   readonly cacheBytes?: number
-  /** Time that a call waits for a primary. Defaults to `WAIT_MS`. */
+  /** Time that a call waits for a primary. Defaults to `FAILOVER_WAIT_MS`. */
   readonly waitMs?: number
 }
 

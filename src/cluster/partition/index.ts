@@ -1,3 +1,4 @@
+export { FAILOVER_WAIT_MS, FailoverWait } from './failover-wait.ts'
 export * from './leadership.ts'
 export * from './loss.ts'
 export * from './placement.ts'

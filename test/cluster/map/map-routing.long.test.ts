@@ -1,9 +1,11 @@
 /** @module-tag ci */
+import { setTimeout as sleep } from 'node:timers/promises'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { text, utf8 } from '../../../src/base/bytes.ts'
 import type { NodeId, RequestId } from '../../../src/base/ids.ts'
 import type { Condition, MapSpace } from '../../../src/base/port.ts'
 import { RECORDS_RETAINED } from '../../../src/cluster/map/replica/history.ts'
+import { FAILOVER_WAIT_MS } from '../../../src/cluster/partition/index.ts'
 import { MAP_CHANNEL, RELAY_CHANNEL } from '../../../src/cluster/wire/index.ts'
 import { seeds } from '../../support/fixture/seed.ts'
 import { useVirtualTime } from '../../support/fixture/virtual-time.ts'
@@ -235,6 +237,22 @@ test('a primary that answers only after the call was repeated still serves', asy
 })
 
 describe('without a primary', () => {
+  test('calls wait for a slow failover, unless the quorum is lost', async () => {
+    await openWorld({ waitMs: undefined })
+    await written(3, 'k', '1')
+    world.kill(1)
+    const waiting = Promise.all([written(3, 'l', '2'), read(2, 'k')])
+    await sleep(6_000)
+    world.elect(2)
+    expect((await waiting)[1]).toBe('1')
+
+    world.kill(2)
+    world.hasQuorum = false
+    const startMs = performance.now()
+    expect(await space(3).get('p', 'k')).toMatchObject(refusal('unavailable'))
+    expect(performance.now() - startMs).toBeLessThan(FAILOVER_WAIT_MS / 2)
+  })
+
   test('a call waits, and is then refused as unavailable: nothing has happened', async () => {
     await openWorld({ waitMs: 500 })
     await written(3, 'k', '1')

@@ -31,6 +31,7 @@ export class MapWorld {
   readonly network: NetworkTwin
   readonly ids = ['n1', 'n2', 'n3'] as readonly string[] as readonly NodeId[]
   hasOlderMember = false
+  hasQuorum = true
   readonly #options: MapWorldOptions
   readonly #disks = new Map<NodeId, DiskTwin>()
   readonly #nodes = new Map<NodeId, MapNode>()
@@ -147,7 +148,7 @@ export class MapWorld {
       cluster: {
         network,
         relaysTo: (peer) => liveness.relaysTo(peer),
-        hasSlowSync: (members) => liveness.hasSlowSync(members),
+        hasQuorum: () => this.hasQuorum,
         directory: {
           row: (partition) => this.#frozen.get(id)?.get(partition) ?? this.#row(partition),
           follow: (listener) => {

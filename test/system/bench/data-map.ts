@@ -120,7 +120,7 @@ async function openNode(self: string, directory: string, network: NetworkTwin) {
       follow: (listener) => listener(),
     },
     relaysTo: () => [],
-    hasSlowSync: () => false,
+    hasQuorum: () => true,
     isKnownByAll: () => true,
     isFirstDisk: true,
     setBehind: () => {},

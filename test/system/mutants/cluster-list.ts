@@ -37,8 +37,8 @@ export const ROUTING_MUTANTS: readonly Mutant[] = [
   mutant(
     'begin an attempt when the time is up',
     ROUTER,
-    'if (leftMs <= 0 ||',
-    'if (leftMs <= -WAIT_MS ||',
+    'if (remainingMs <= 0 ||',
+    'if (remainingMs <= -5_000 ||',
   ),
   mutant(
     'wait for the answer of a primary that is none any more',

@@ -3,7 +3,7 @@ import type { Corrupt, Unavailable } from '../../../base/port.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { showCount } from '../../../base/text.ts'
 import { type ChunkStore, SEGMENT_BYTES } from '../../../storage/index.ts'
-import { LOST } from '../../partition/index.ts'
+import { FAILOVER_WAIT_MS, LOST } from '../../partition/index.ts'
 import type { PeerNetwork } from '../../wire/index.ts'
 import { type ChunkPlacement, partitionOfChunk } from '../chunk-placement.ts'
 import { type ChunkEntry, isIntact } from '../manifest.ts'
@@ -14,15 +14,12 @@ export type BlobReplicationOptions = {
   readonly network: PeerNetwork
   readonly chunks: ChunkStore
   readonly placement: ChunkPlacement
-  /** Time that an upload tries to reach enough replicas. Defaults to `WAIT_MS`. */
+  /** Time that an upload tries to reach enough replicas. Defaults to `FAILOVER_WAIT_MS`. */
   readonly waitMs?: number | undefined
 }
 
 /** Grace period at shutdown, in which nearly complete copies can finish. */
 const LINGER_MS = 2_000
-
-/** Default wait for replicas. It covers a node restart, and is shorter than client timeouts. */
-const WAIT_MS = 5_000
 
 /** Sends the chunks of uploads to their replicas, and reads chunks from other nodes. */
 export class BlobReplication {
@@ -45,7 +42,7 @@ export class BlobReplication {
 
   /** Returns a new `ChunkCopies`, which replicates the chunks of one upload. */
   copies(): ChunkCopies {
-    const { placement, waitMs = WAIT_MS } = this.#options
+    const { placement, waitMs = FAILOVER_WAIT_MS } = this.#options
     return new ChunkCopies({ placement, peers: this.peers, waitMs, lingering: this.#lingering })
   }
 
