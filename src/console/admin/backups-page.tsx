@@ -16,10 +16,10 @@ import { SilentNodes } from './components/silent-nodes.tsx'
 
 type Schedule = BackupStatus['schedules'][number]
 
-/** Each refresh has the nodes read their backup directories. */
+/** Default refresh interval. It is long because each refresh reads the backup directories. */
 const REFRESH_MS = 30_000
 
-/** While a backup runs, or the administrator may be setting up the first schedule. */
+/** Refresh interval while a backup is running, or the first backup is still expected. */
 const WAITING_REFRESH_MS = 2_000
 
 const SETUP_COMMAND = 'sudo aether backup setup /mnt/backup'
@@ -63,7 +63,9 @@ export function BackupsPage() {
 
 function isAboutToChange({ lastMs, schedules }: BackupStatus): boolean {
   const isFailing = schedules.some(({ failure }) => failure !== undefined)
-  return schedules.some(({ isRequested }) => isRequested) || (lastMs === undefined && !isFailing)
+  const isBackingUp = schedules.some(({ isRequested }) => isRequested)
+  const awaitsFirstBackup = lastMs === undefined && !isFailing
+  return isBackingUp || awaitsFirstBackup
 }
 
 function SetupCard() {
@@ -112,8 +114,8 @@ function Health({ status: { lastMs, schedules } }: { readonly status: BackupStat
     return <Badge tone="bad">failing</Badge>
   if (lastMs === undefined) return <Badge tone="warning">no backup yet</Badge>
   if (schedules.length === 0) return null
-  const isLate = schedules.some(({ everyMs }) => Date.now() - lastMs > 2 * everyMs)
-  return isLate ? <Badge tone="warning">overdue</Badge> : <Badge tone="good">on schedule</Badge>
+  const isOverdue = schedules.some(({ everyMs }) => Date.now() - lastMs > 2 * everyMs)
+  return isOverdue ? <Badge tone="warning">overdue</Badge> : <Badge tone="good">on schedule</Badge>
 }
 
 type ScheduleProps = { readonly schedule: Schedule; readonly onStarted: () => void }

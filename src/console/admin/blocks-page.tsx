@@ -20,22 +20,24 @@ type Block = Infer<typeof addBlock.output>
 export function BlocksPage() {
   const mayChange = useSession().may('administer')
   const listed = useLoad((signal) => callRepository<typeof listBlocks>('blocks', {}, signal), [])
-  const [added, setAdded] = useState<string>()
+  const [addedTarget, setAddedTarget] = useState<string>()
   const add = ({ text }: FormValues) =>
     callRepository<typeof addBlock>('block', {
       target: text('target'),
       reason: text('reason'),
     }).then(({ target }) => {
-      setAdded(target)
+      setAddedTarget(target)
       listed.reload()
     })
-  const lift = (target: string) =>
+  const unblock = (target: string) =>
     callRepository<typeof removeBlock>('unblock', { target }).then(listed.reload)
+  const showsAffected =
+    addedTarget !== undefined && listed.value?.blocks.some(({ target }) => target === addedTarget)
   const actions: Column<Block> = {
     title: 'Actions',
     kind: 'actions',
     cell: ({ target }) => (
-      <ConfirmButton verb="Unblock" subject={target} onConfirm={() => lift(target)}>
+      <ConfirmButton verb="Unblock" subject={target} onConfirm={() => unblock(target)}>
         Builds can download it again immediately.
       </ConfirmButton>
     ),
@@ -90,13 +92,13 @@ export function BlocksPage() {
           </Card>
         )}
       </Loaded>
-      {added !== undefined && listed.value?.blocks.some(({ target }) => target === added) && (
+      {showsAffected && (
         <>
           <Notice>
             Existing copies are not removed. The following contain or use{' '}
-            <code class="breakable">{added}</code>:
+            <code class="breakable">{addedTarget}</code>:
           </Notice>
-          <Affected target={added} />
+          <Affected target={addedTarget} />
         </>
       )}
     </Page>

@@ -1,4 +1,4 @@
-/** These pages load together: one bundle compresses much better than one for each page. */
+/** All admin pages in one bundle, which compresses much better than one bundle per page. */
 
 export { AccessPage } from './access/access-page.tsx'
 export { ApplicationPage } from './applications/application-page.tsx'

@@ -1,5 +1,5 @@
-/** For what changes while somebody watches it, such as the instances of a rollout. */
+/** Refresh interval for data that changes as the user watches, such as a rollout's instances. */
 export const LIVE = { refreshMs: 2_000 }
 
-/** The refresh interval of metrics for which all nodes are asked. */
+/** Refresh interval for data that is collected from all nodes. */
 export const REGULARLY = { refreshMs: 5_000 }

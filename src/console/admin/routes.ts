@@ -3,14 +3,17 @@ import type { PageRoute } from '../page-route.ts'
 
 const isAdministrator = (session: Session) => session.may('administer')
 
-/** The token of a release may see and update its one application. */
+/**
+ * Reports whether the user may release applications. A release token may view and update only its
+ * own application.
+ */
 const mayRelease = (session: Session) =>
   isAdministrator(session) || session.me.releases !== undefined
 
 const PLATFORM = 'Platform'
 const ADMINISTRATION = 'Administration'
 
-/** The pages of administrators, in the order of the navigation. */
+/** The admin pages, in navigation order. */
 export const ADMIN_ROUTES: readonly PageRoute[] = [
   {
     path: '/cluster',

@@ -24,7 +24,7 @@ type Trash = Infer<typeof listTrash.output>
 type Item = Trash['items'][number]
 type Filter = Infer<typeof restoreFromTrash.input>
 
-/** The newest ones. Older ones are found with the filter. */
+/** Maximum number of items listed, newest first. Older items can be found with the filter. */
 const ITEMS_MAX = 1_000
 
 export function TrashPage() {
@@ -37,14 +37,14 @@ export function TrashPage() {
     [filter],
   )
   const [skipped, setSkipped] = useState<Infer<typeof restoreFromTrash.output>['skipped']>([])
-  const restore = useAction(async (what: Filter) => {
-    const restored = await callRepository<typeof restoreFromTrash>('restore', what)
+  const restore = useAction(async (selection: Filter) => {
+    const restored = await callRepository<typeof restoreFromTrash>('restore', selection)
     setSkipped(restored.skipped)
     toast(`Restored ${showCount(restored.items, 'item')}.`)
     trash.reload()
   })
-  const purge = async (what: Infer<typeof purgeTrash.input>) => {
-    const { items, bytes } = await callRepository<typeof purgeTrash>('purge', what)
+  const purge = async (selection: Infer<typeof purgeTrash.input>) => {
+    const { items, bytes } = await callRepository<typeof purgeTrash>('purge', selection)
     toast(`Purged ${showCount(items, 'item')} (${showBytes(bytes)}).`)
     trash.reload()
   }
@@ -105,25 +105,25 @@ export function TrashPage() {
 type ItemsProps = {
   readonly trash: Trash
   readonly isFiltered: boolean
-  readonly onRestore: (what: Filter) => unknown
-  readonly onPurge: (what: Filter) => Promise<unknown>
+  readonly onRestore: (selection: Filter) => unknown
+  readonly onPurge: (selection: Filter) => Promise<unknown>
 }
 
 function Items({ trash: { items, total }, isFiltered, onRestore, onPurge }: ItemsProps) {
   const { may, maySomewhere } = useSession()
   const actionsOf = ({ name, repository, deletion }: Item) => {
-    // Only the node can tell the groupId of a path.
+    // A name without a colon is a file path, whose groupId only the node can determine.
     const mayDelete = name.includes(':')
       ? may('delete', { repository, groupId: name.split(':')[0] })
       : maySomewhere('delete', { repository })
-    const what = { target: name, repository, deletion }
+    const selection = { target: name, repository, deletion }
     return (
       mayDelete && (
         <>
-          <Button kind="quiet" label={`Restore ${name}`} onClick={() => onRestore(what)}>
+          <Button kind="quiet" label={`Restore ${name}`} onClick={() => onRestore(selection)}>
             Restore
           </Button>
-          <ConfirmButton verb="Purge" subject={name} onConfirm={() => onPurge(what)}>
+          <ConfirmButton verb="Purge" subject={name} onConfirm={() => onPurge(selection)}>
             The item is deleted permanently. This cannot be undone.
           </ConfirmButton>
         </>

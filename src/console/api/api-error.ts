@@ -5,7 +5,7 @@ import type { RequestFailure } from '../../safeguards/doctor/facts.ts'
 
 export type Problem = Omit<Infer<typeof ProblemBody>, 'type'>
 
-/** A refusal of the node. The status is 0 when there was no answer. */
+/** An error from an API request. The problem's status is 0 if there was no response. */
 export class ApiError extends Error {
   readonly problem: Problem
 
@@ -27,23 +27,28 @@ const PROXY_ERRORS: Readonly<Record<number, string>> = {
   504: 'The proxy in front of Aether timed out. The request may still have succeeded.',
 }
 
-/** A proxy in between may answer with a page of its own instead of a problem. */
+/**
+ * Converts an error response to an `ApiError`. A reverse proxy may have sent its own error page
+ * instead of a JSON problem.
+ */
 export function refusalOf(status: number, body: string): ApiError {
   try {
     const problem = JSON.parse(body)
     if (typeof problem.detail === 'string') return new ApiError({ ...problem, status })
-  } catch {}
+  } catch {
+    // The body is not a JSON problem, so it does not come from the node.
+  }
   const detail = PROXY_ERRORS[status] ?? 'This response comes from a proxy in front of Aether.'
   return new ApiError({ status, title: `HTTP ${status}`, detail })
 }
 
-/** Whatever was thrown, as something to show. */
+/** Converts any thrown value to a problem that can be displayed. */
 export function problemOf(cause: unknown): Problem {
   if (cause instanceof ApiError) return cause.problem
   return { status: 0, title: '', detail: errorMessage(cause) }
 }
 
-/** Turns the outcome of a request into the value that the shared safeguards take. */
+/** Converts the outcome of a request to the `Result` that the shared safeguards expect. */
 export function attempt<T>(response: Promise<T>): Promise<Result<T, RequestFailure>> {
   return response.then(ok, (cause: unknown) => {
     const { detail, next, status } = problemOf(cause)

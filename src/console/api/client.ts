@@ -1,6 +1,6 @@
 /**
- * Calls the API that the command line uses. Its declarations are imported as types, so no schema
- * reaches the browser, and the compiler compares each method and path with its declaration.
+ * Client for the management API, which the CLI also uses. Endpoint declarations are imported only
+ * as types, so no schema is bundled for the browser, yet the compiler checks each method and path.
  */
 import type { Endpoint, Infer, PathParams, Schema, Sent } from '../../api-types/endpoint.ts'
 import type { AdminSpec } from '../../slice/index.ts'
@@ -14,22 +14,24 @@ export type RequestOptions = {
   readonly headers?: Readonly<Record<string, string>>
   readonly body?: BodyInit | undefined
   readonly signal?: AbortSignal | undefined
-  /** Instead of the stored one; null for none. */
+  /** Token to send instead of the stored token. Null sends no token. */
   readonly token?: string | null | undefined
 }
 
-/** Sends a request to a path of the node. Rejects with an `ApiError` unless it succeeds. */
+/** Sends a request to the node. Rejects with an `ApiError` if it does not succeed. */
 export async function request(path: string, options: RequestOptions = {}): Promise<Response> {
   const { method = 'GET', body = null, signal = null, token = storedToken() } = options
   const headers = { ...options.headers, ...(token && { Authorization: `Bearer ${token}` }) }
-  // With credentials, a 401 would make the browser ask for a password in a dialog of its own.
+  // Omit credentials, or a 401 would make the browser show its own password prompt.
   const sending = fetch(NODE_URL + path, { method, headers, body, signal, credentials: 'omit' })
   const response = await sending.catch((cause: unknown) => {
     throw signal?.aborted ? cause : new ApiError(NO_ANSWER)
   })
   if (response.ok) return response
-  const hasEnded = response.status === 401 && options.token === undefined && token !== undefined
-  if (hasEnded && token === storedToken()) expireToken()
+  const sentStoredToken = options.token === undefined && token !== undefined
+  const isTokenRejected = response.status === 401 && sentStoredToken
+  // The stored token may have been replaced while the request was in flight.
+  if (isTokenRejected && token === storedToken()) expireToken()
   throw refusalOf(response.status, await response.text())
 }
 
@@ -37,22 +39,26 @@ export type Answer<E> = E extends { readonly response: infer Of extends Schema }
   ? Infer<Of>
   : unknown
 
-type Call<E extends Endpoint> = Pick<RequestOptions, 'signal' | 'token'> & {
+type CallOptions<E extends Endpoint> = Pick<RequestOptions, 'signal' | 'token'> & {
   readonly params?: PathParams<E['path']>
   readonly query?: Sent<E, 'query'>
   readonly body?: Sent<E, 'body'>
 }
 
-/** `call<typeof revokeToken>('DELETE', '/tokens/{name}', { params: { name } })` */
+/**
+ * Calls an API endpoint and returns the parsed response.
+ * Example: `call<typeof revokeToken>('DELETE', '/tokens/{name}', { params: { name } })`
+ */
 export async function call<E extends Endpoint>(
   method: E['method'],
   path: E['path'],
-  { params, query, body, signal, token }: Call<E> = {},
+  { params, query, body, signal, token }: CallOptions<E> = {},
 ): Promise<Answer<E>> {
   const values: Readonly<Record<string, string>> = params ?? {}
-  const filled = path.replace(/\{(\w+)([+*]?)\}/g, (_, name: string, isRest: string) =>
-    (isRest ? encodePath : encodeURIComponent)(values[name] ?? ''),
-  )
+  const filled = path.replace(/\{(\w+)([+*]?)\}/g, (_, name: string, wildcard: string) => {
+    const encode = wildcard ? encodePath : encodeURIComponent
+    return encode(values[name] ?? '')
+  })
   return (await sendJson(filled + queryOf(query), body, { method, signal, token })) as Answer<E>
 }
 
@@ -64,25 +70,30 @@ export async function callService<Spec extends AdminSpec>(
   signal?: AbortSignal,
 ): Promise<Infer<Spec['output']>> {
   const path = `/services/${encodeURIComponent(service)}/${encodeURIComponent(name)}`
-  // A call without a signal is a user's action. Its progress also keeps a proxy from timing out.
+  // A call without a signal is a user action, so request progress lines. They also keep a reverse
+  // proxy from timing out.
   const headers = signal === undefined ? { Accept: JSON_LINES } : {}
   return (await sendJson(path, input, { method: 'POST', headers, signal })) as Infer<Spec['output']>
 }
 
-/** `callRepository<typeof listUpstreams>('list-upstreams', {})` */
+/**
+ * Calls an admin method of the `artifact-repo` service.
+ * Example: `callRepository<typeof listUpstreams>('list-upstreams', {})`
+ */
 export function callRepository<Spec extends AdminSpec>(
   name: Spec['name'],
   input: Sent<Spec, 'input'>,
   signal?: AbortSignal,
 ): Promise<Infer<Spec['output']>> {
   return callService<Spec>('artifact-repo', name, input, signal).catch((cause: unknown) => {
-    // The refusals of a method have a kind, so without one there is no such method.
+    // A method's own errors have a `kind`, so a 404 without one means that the method is unknown.
     const { status, kind } = problemOf(cause)
-    throw status === 404 && kind === undefined ? new ApiError(OLD_REPOSITORY) : cause
+    const isUnknownMethod = status === 404 && kind === undefined
+    throw isUnknownMethod ? new ApiError(SERVICE_TOO_OLD) : cause
   })
 }
 
-const OLD_REPOSITORY: Problem = {
+const SERVICE_TOO_OLD: Problem = {
   status: 501,
   title: 'Not available',
   detail: 'This page requires a newer version of the artifact-repo service.',
@@ -100,7 +111,10 @@ async function sendJson(path: string, value: unknown, options: RequestOptions): 
   return readResult(response)
 }
 
-/** With its question mark, or empty. A list repeats its name. */
+/**
+ * Returns a query string with its leading `?`, or '' if there are no values. An array becomes a
+ * repeated parameter.
+ */
 export function queryOf(values: unknown): string {
   const pairs = Object.entries(values ?? {}).flatMap(([name, value]) =>
     [value ?? []].flat().map((each) => [name, `${each}`]),

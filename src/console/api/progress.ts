@@ -11,17 +11,20 @@ type Line = {
 
 export const JSON_LINES = 'application/x-ndjson'
 
-/** Reads a JSON response. A long call sends lines instead, whose progress is shown meanwhile. */
+/**
+ * Reads the result of a JSON response. A long-running call streams JSON lines instead, and its
+ * progress lines are shown as toasts until the result arrives.
+ */
 export async function readResult(response: Response): Promise<unknown> {
   if (response.headers.get('Content-Type') !== JSON_LINES || response.body === null) {
     const text = await response.text()
     return text === '' ? undefined : JSON.parse(text)
   }
   const reader = response.body.pipeThrough(new TextDecoderStream()).getReader()
-  let rest = ''
-  for (let piece = await reader.read(); !piece.done; piece = await reader.read()) {
-    const lines = (rest + piece.value).split('\n')
-    rest = lines.pop() ?? ''
+  let partialLine = ''
+  for (let chunk = await reader.read(); !chunk.done; chunk = await reader.read()) {
+    const lines = (partialLine + chunk.value).split('\n')
+    partialLine = lines.pop() ?? ''
     for (const line of lines.filter(Boolean)) {
       const { progress, problem, result }: Line = JSON.parse(line)
       if (problem !== undefined) throw new ApiError(problem)

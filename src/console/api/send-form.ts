@@ -2,7 +2,10 @@ import { NODE_URL } from '../location.ts'
 import { ApiError, NO_ANSWER, refusalOf } from './api-error.ts'
 import { storedToken } from './stored-token.ts'
 
-/** Posts a form with files, and reports the share that is sent, which `fetch` cannot. */
+/**
+ * Posts a form with files, and reports upload progress as a fraction. Uses `XMLHttpRequest`, since
+ * `fetch` cannot report upload progress.
+ */
 export function sendForm(
   path: string,
   form: FormData,

@@ -7,12 +7,15 @@ import { NODE_URL } from '../location.ts'
 import { type Answer, call } from './client.ts'
 import { storeToken } from './stored-token.ts'
 
-/** Who uses the console. It only decides what is offered: the node checks every request. */
+/**
+ * The current user and their permissions. The console uses the permissions only to decide what to
+ * show; the node authorizes every request.
+ */
 export type Session = Pick<Principal, 'name' | 'isAnonymous' | 'may'> & {
   readonly maySomewhere: Principal['may']
   /** The server's URL for links and build files. */
   readonly publicUrl: string
-  /** The answer of `/me`, with those on artifacts among its `permissions`. */
+  /** The response of `/me`, with the artifact permissions merged into `permissions`. */
   readonly me: Answer<typeof whoAmI>
 }
 
@@ -22,12 +25,15 @@ export function useSession(): Session {
   return useContext(SessionContext)
 }
 
-/** The session of the stored token, or of `token`; null asks what anyone may do. */
+/**
+ * Loads the session for `token`, which defaults to the stored token. Pass null to get the
+ * permissions of anonymous users.
+ */
 export async function loadSession(token?: string | null): Promise<Session> {
   return sessionOf(await call<typeof whoAmI>('GET', '/me', { token }))
 }
 
-/** Forgets the token, and revokes it if a sign-in has made it. */
+/** Removes the stored token, and revokes it if it was created by signing in. */
 export async function signOut({ me: { loginToken: name } }: Session): Promise<void> {
   try {
     if (name === undefined) return

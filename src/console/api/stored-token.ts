@@ -1,10 +1,11 @@
 /**
- * The token of whoever is signed in. It is no cookie: cookies go to every port of a host, so to the
- * applications that Aether runs, and along with requests that other sites cause.
+ * Keeps the signed-in user's token in local storage. A cookie would be unsafe: browsers send
+ * cookies to every port of a host, including the applications that Aether runs, and with cross-site
+ * requests.
  */
 import { CONSOLE_PATH } from '../location.ts'
 
-/** Several clusters may share an origin, under different prefixes. */
+/** Local storage key. It includes the path, since several clusters may share an origin. */
 const KEY = `aether-token:${CONSOLE_PATH}`
 
 const changes = new EventTarget()
@@ -15,7 +16,7 @@ export function storedToken(): string | undefined {
 
 let isExpired = false
 
-/** Forgets a token that the node has rejected. */
+/** Removes the stored token after the node has rejected it, and marks the session as expired. */
 export function expireToken(): void {
   storeToken(undefined)
   isExpired = true
@@ -25,7 +26,7 @@ export function hasSessionExpired(): boolean {
   return isExpired
 }
 
-/** Undefined forgets it. */
+/** Stores the token, or removes it if `token` is undefined. */
 export function storeToken(token: string | undefined): void {
   isExpired = false
   if (token === undefined) localStorage.removeItem(KEY)
@@ -33,11 +34,15 @@ export function storeToken(token: string | undefined): void {
   changes.dispatchEvent(new Event('change'))
 }
 
-/** Follows the token in all tabs, until the returned function is called. */
+/** Calls `listener` when the token changes in any tab. Returns a function that unsubscribes. */
 export function watchToken(listener: () => void): () => void {
-  const watching = new AbortController()
-  const { signal } = watching
+  const controller = new AbortController()
+  const { signal } = controller
   changes.addEventListener('change', listener, { signal })
-  addEventListener('storage', ({ key }) => (key === KEY || key === null) && listener(), { signal })
-  return () => watching.abort()
+  const onStorage = ({ key }: StorageEvent) => {
+    // The key is null when the whole storage is cleared.
+    if (key === KEY || key === null) listener()
+  }
+  addEventListener('storage', onStorage, { signal })
+  return () => controller.abort()
 }

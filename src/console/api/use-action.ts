@@ -2,13 +2,13 @@ import { useState } from 'preact/hooks'
 import { type Problem, problemOf } from './api-error.ts'
 
 export type Action<Args extends readonly unknown[]> = {
-  /** Never rejects: a failure becomes `problem`. */
+  /** Runs the action. Never rejects: a failure is stored in `problem`. */
   readonly run: (...args: Args) => Promise<void>
   readonly isBusy: boolean
   readonly problem: Problem | undefined
 }
 
-/** The state of something that the user sets off. It does not run twice at a time. */
+/** Tracks the busy and error state of a user action. Calls are ignored while it is running. */
 export function useAction<Args extends readonly unknown[]>(
   perform: (...args: Args) => unknown,
 ): Action<Args> {

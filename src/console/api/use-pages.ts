@@ -2,22 +2,26 @@ import { useState } from 'preact/hooks'
 import { type Action, useAction } from './use-action.ts'
 import { type Loading, useLoad } from './use-load.ts'
 
-export type Pages<Answer> = Loading<readonly [Answer, ...Answer[]]> & {
-  /** Loads the next page; undefined after the last. */
+export type Pages<Page> = Loading<readonly [Page, ...Page[]]> & {
+  /** Action that loads the next page. Undefined after the last page. */
   readonly more: Action<[]> | undefined
 }
 
-/** Loads a list page by page: `next` of one answer is `after` of the next request. */
-export function usePages<Answer extends { readonly next?: string | undefined }>(
-  load: (after: string | undefined, signal?: AbortSignal) => Promise<Answer>,
+/** Loads a paginated list. Each response's `next` cursor is the following request's `after`. */
+export function usePages<Page extends { readonly next?: string | undefined }>(
+  load: (after: string | undefined, signal?: AbortSignal) => Promise<Page>,
   keys: readonly unknown[],
-): Pages<Answer> {
+): Pages<Page> {
   const loading = useLoad((signal) => load(undefined, signal), keys)
   const first = loading.value
-  const [further, setFurther] = useState<{ of: Answer | undefined; pages: readonly Answer[] }>()
-  const rest = further !== undefined && further.of === first ? further.pages : []
+  // Later pages are tied to the first page that they follow, so a reload discards them.
+  const [later, setLater] = useState<{ first: Page | undefined; pages: readonly Page[] }>()
+  const rest = later !== undefined && later.first === first ? later.pages : []
   const next = (rest.at(-1) ?? first)?.next
-  const more = useAction(async () => setFurther({ of: first, pages: [...rest, await load(next)] }))
+  const more = useAction(async () => {
+    const page = await load(next)
+    setLater({ first, pages: [...rest, page] })
+  })
   return {
     ...loading,
     value: first === undefined ? undefined : [first, ...rest],

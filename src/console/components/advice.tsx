@@ -10,12 +10,16 @@ import { splitCommands, splitRemedy } from './remedy.ts'
 
 type AdviceProps = { readonly text: string; readonly onDone?: (() => void) | undefined }
 
-/** A message of the node or of a safeguard, with a button in place of its command if possible. */
+/**
+ * Shows advice from the node or a safeguard. If the advice ends with a CLI command that the user
+ * can also perform in the console, a button replaces the command.
+ */
 export function Advice({ text: message, onDone }: AdviceProps) {
   const isAdministrator = useSession().may('administer')
   const { text, remedy } = splitRemedy(message)
   const isForReaders = remedy?.kind === 'page' && remedy.href === '/findings/gaps'
-  if (remedy === undefined || !(isAdministrator || isForReaders)) {
+  const mayUseRemedy = isAdministrator || isForReaders
+  if (remedy === undefined || !mayUseRemedy) {
     return (
       <div class="advice">
         <WithCommands text={message} />
@@ -38,7 +42,11 @@ export function Advice({ text: message, onDone }: AdviceProps) {
 
 function WithCommands({ text }: Pick<AdviceProps, 'text'>) {
   const parts = splitCommands(text)
-  return <span>{parts.map((part, at) => (at % 2 ? <code key={at}>{part}</code> : part))}</span>
+  const content = parts.map((part, index) => {
+    const isCommand = index % 2 === 1
+    return isCommand ? <code key={index}>{part}</code> : part
+  })
+  return <span>{content}</span>
 }
 
 function GrantButton({ grant }: { readonly grant: Grant }) {

@@ -6,10 +6,10 @@ export type ButtonProps = {
   /** Shows a plain or quiet button in red. */
   readonly isDestructive?: boolean | undefined
   readonly icon?: IconName | undefined
-  /** For screen readers, where the text alone is missing or says too little. */
+  /** Accessible name, for a button whose visible text is missing or ambiguous. */
   readonly label?: string | undefined
   readonly type?: 'button' | 'submit'
-  /** Unlike a disabled button, a busy one keeps the focus. */
+  /** Marks the button as busy. Unlike a disabled button, a busy button keeps the focus. */
   readonly isBusy?: boolean
   readonly disabled?: boolean | undefined
   readonly onClick?: () => unknown

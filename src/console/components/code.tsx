@@ -1,12 +1,12 @@
-/** Text to copy. */
+/** Components that show text with a copy button. */
 import { useState } from 'preact/hooks'
 import { Button } from './button.tsx'
 import { useScrollFocus } from './scroll-focus.ts'
 import { Tabs } from './tabs.tsx'
 
-const COPIED_MS = 2_000
+const COPIED_INDICATOR_MS = 2_000
 
-/** `label` names what is copied: `SHA-1`. */
+/** The text to copy, and a `label` that describes it, such as `SHA-1`. */
 type CopyProps = { readonly text: string; readonly label: string }
 
 export function CopyButton({ text, label }: CopyProps) {
@@ -14,7 +14,7 @@ export function CopyButton({ text, label }: CopyProps) {
   const copy = async () => {
     await writeClipboard(text)
     setCopied(true)
-    setTimeout(() => setCopied(false), COPIED_MS)
+    setTimeout(() => setCopied(false), COPIED_INDICATOR_MS)
   }
   return (
     <span class="copy">
@@ -35,12 +35,12 @@ async function writeClipboard(text: string): Promise<void> {
   try {
     await navigator.clipboard.writeText(text)
   } catch {
-    // Pages that came by plain HTTP have no `navigator.clipboard`.
-    const fill = (event: ClipboardEvent) => {
+    // `navigator.clipboard` is unavailable on pages served over plain HTTP.
+    const onCopy = (event: ClipboardEvent) => {
       event.clipboardData?.setData('text/plain', text)
       event.preventDefault()
     }
-    document.addEventListener('copy', fill, { once: true })
+    document.addEventListener('copy', onCopy, { once: true })
     document.execCommand('copy')
   }
 }
@@ -59,7 +59,10 @@ export type Snippet = CopyProps & { readonly note?: string }
 
 type SnippetsProps = { readonly label: string; readonly snippets: readonly Snippet[] }
 
-/** One of several texts. The choice is remembered by `label`: people keep to their build tool. */
+/**
+ * Shows snippets in tabs. The selected tab is remembered under `label`, since users rarely switch
+ * build tools.
+ */
 export function Snippets({ label, snippets }: SnippetsProps) {
   const key = `aether-tab:${label}`
   const [chosen, setChosen] = useState(() => localStorage.getItem(key))

@@ -13,7 +13,10 @@ type Props = {
   readonly actions?: ComponentChildren
 }
 
-/** The libraries of a version or a running slice with their licences, and what is not known. */
+/**
+ * Lists the libraries and licences of a version or running slice, with a warning if the list is
+ * incomplete.
+ */
 export function ContentsCard({ title, contents, actions }: Props) {
   const doubts = describeDoubts(contents)
   const libraries = contents.components.filter(({ evidence }) => evidence !== 'itself')
@@ -21,7 +24,7 @@ export function ContentsCard({ title, contents, actions }: Props) {
     <>
       {doubts.length > 0 && (
         <Notice tone="warning">
-          <details open={doubts.length <= DOUBTS_SHOWN}>
+          <details open={doubts.length <= EXPANDED_DOUBTS_MAX}>
             <summary>
               This list is incomplete. Libraries that are not listed are not checked.
             </summary>
@@ -47,8 +50,8 @@ export function ContentsCard({ title, contents, actions }: Props) {
   )
 }
 
-/** A longer list is folded. */
-const DOUBTS_SHOWN = 5
+/** Maximum number of caveats shown expanded. A longer list starts collapsed. */
+const EXPANDED_DOUBTS_MAX = 5
 
 const COLUMNS: readonly Column<LicensedComponent>[] = [
   {
@@ -76,7 +79,7 @@ function nameOf({ groupId, artifactId }: LicensedComponent): string {
   return `${groupId}:${artifactId}`
 }
 
-/** Words that name no one SPDX licence are quoted. */
+/** Formats a component's licences. A name that has no SPDX identifier is shown in quotes. */
 function licenceOf({ licenses }: LicensedComponent): string {
   return [...new Set(licenses.map(({ name, spdx }) => spdx ?? `“${name}”`))].join(' OR ')
 }

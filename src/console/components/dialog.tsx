@@ -6,12 +6,15 @@ import { Form, type FormProps, type FormValues } from './form.tsx'
 type DialogProps = {
   readonly title: string
   readonly isWide?: boolean | undefined
-  /** Without it, only a button among the children can close the dialog. */
+  /**
+   * Called when the user closes the dialog. If omitted, the dialog has no close button and ignores
+   * Escape.
+   */
   readonly onClose?: () => void
   readonly children: ComponentChildren
 }
 
-/** A modal dialog, open for as long as it is rendered. Escape calls `onClose`. */
+/** Renders a modal dialog, which stays open while it is mounted. Escape calls `onClose`. */
 export function Dialog({ title, isWide, onClose, children }: DialogProps) {
   const dialog = useRef<HTMLDialogElement>(null)
   const titleId = useId()
@@ -19,17 +22,19 @@ export function Dialog({ title, isWide, onClose, children }: DialogProps) {
     const element = dialog.current
     element?.showModal()
     element?.querySelector<HTMLElement>('input, select, textarea')?.focus()
-    // Closing gives the focus back to where it was; removing the element does not.
+    // `close()` restores the previous focus, whereas just removing the element does not.
     return () => element?.close()
   }, [])
-  // Browsers let a page cancel only the first Escape.
+  // Browsers let a page cancel only the first Escape, so reopen the dialog after a later one.
   const reopen = () => dialog.current?.isConnected && dialog.current.showModal()
   return (
     <dialog
       ref={dialog}
       class={isWide ? 'wide' : ''}
       aria-labelledby={titleId}
-      onCancel={(event) => onClose ?? event.preventDefault()}
+      onCancel={(event) => {
+        if (onClose === undefined) event.preventDefault()
+      }}
       onClose={onClose ?? reopen}
     >
       <div class="card-head">
@@ -48,7 +53,7 @@ type DialogButtonProps = Omit<FormProps, 'onCancel' | 'isDisabled'> &
     readonly text: string
   }
 
-/** A button that opens a form, or asks for a confirmation. Success closes the dialog. */
+/** Renders a button that opens a form or confirmation dialog. The dialog closes on success. */
 export function DialogButton(props: DialogButtonProps) {
   const { text, kind, icon, label, disabled, title, isWide, submit, isDangerous } = props
   const [isOpen, setOpen] = useState(false)

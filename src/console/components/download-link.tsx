@@ -7,29 +7,32 @@ import { NODE_URL } from '../location.ts'
 import { ProblemNotice } from './feedback.tsx'
 
 type DownloadProps = {
-  /** The encoded path on the node. */
+  /** URL-encoded path of the file on the node. */
   readonly path: string
   readonly fileName: string
   readonly class?: string
   readonly children: ComponentChildren
 }
 
-/** After this time the browser has begun to save the file. */
-const RELEASE_MS = 60_000
+/** Delay before a blob URL is revoked. By then the browser has started to save the file. */
+const REVOKE_DELAY_MS = 60_000
 
-/** Saves a file. A link alone would not send the token, so for those signed in it is fetched. */
+/**
+ * Renders a download link. A plain link cannot send the token, so for signed-in users the file is
+ * fetched by script and then saved.
+ */
 export function DownloadLink({ path, fileName, class: className, children }: DownloadProps) {
   const { isAnonymous } = useSession()
-  const [share, setShare] = useState<number>()
+  const [fractionDone, setFractionDone] = useState<number>()
   const { run, isBusy, problem } = useAction(async () => {
     const response = await request(path)
     const sizeBytes = Number(response.headers.get('Content-Length'))
-    let doneBytes = 0
+    let receivedBytes = 0
     const counter = new TransformStream<Uint8Array, Uint8Array>({
-      transform(piece, controller) {
-        doneBytes += piece.length
-        if (sizeBytes > 0) setShare(doneBytes / sizeBytes)
-        controller.enqueue(piece)
+      transform(chunk, controller) {
+        receivedBytes += chunk.length
+        if (sizeBytes > 0) setFractionDone(receivedBytes / sizeBytes)
+        controller.enqueue(chunk)
       },
     })
     saveFile(await new Response(response.body?.pipeThrough(counter)).blob(), fileName)
@@ -50,7 +53,7 @@ export function DownloadLink({ path, fileName, class: className, children }: Dow
       >
         {children}
       </a>
-      {isBusy && <progress aria-label="Downloaded" value={share} />}
+      {isBusy && <progress aria-label="Downloaded" value={fractionDone} />}
       <ProblemNotice problem={problem} />
     </>
   )
@@ -58,9 +61,9 @@ export function DownloadLink({ path, fileName, class: className, children }: Dow
 
 export function saveFile(content: Blob, fileName: string): void {
   const link = document.createElement('a')
-  // A blob has the origin of the console, so it must not have the type of a page.
+  // A blob URL has the console's origin, so force a type that is never rendered as a page.
   link.href = URL.createObjectURL(content.slice(0, content.size, 'application/octet-stream'))
   link.download = fileName
   link.click()
-  setTimeout(() => URL.revokeObjectURL(link.href), RELEASE_MS)
+  setTimeout(() => URL.revokeObjectURL(link.href), REVOKE_DELAY_MS)
 }

@@ -1,4 +1,4 @@
-/** What stands in for content, or says how things are. */
+/** Status components: badges, notices, and placeholders for empty or loading content. */
 import type { ComponentChildren } from 'preact'
 import type { Problem } from '../api/api-error.ts'
 import type { Loading } from '../api/use-load.ts'
@@ -6,13 +6,13 @@ import { Button } from './button.tsx'
 
 export type Tone = 'neutral' | 'info' | 'good' | 'warning' | 'bad'
 
-type Toned = { readonly tone?: Tone; readonly children: ComponentChildren }
+type ToneProps = { readonly tone?: Tone; readonly children: ComponentChildren }
 
-export function Badge({ tone = 'neutral', children }: Toned) {
+export function Badge({ tone = 'neutral', children }: ToneProps) {
   return <span class={`badge ${tone}`}>{children}</span>
 }
 
-export function Notice({ tone = 'info', children }: Toned) {
+export function Notice({ tone = 'info', children }: ToneProps) {
   return (
     <div class={`notice ${tone}`} role={tone === 'bad' ? 'alert' : 'status'}>
       {children}
@@ -22,11 +22,11 @@ export function Notice({ tone = 'info', children }: Toned) {
 
 type ProblemProps = { readonly problem: Problem | undefined; readonly onRetry?: () => void }
 
-/** A refusal in the node's own words; nothing without one. */
+/** Shows an error as the node reported it. Renders nothing if there is no problem. */
 export function ProblemNotice({ problem, onRetry }: ProblemProps) {
   if (problem === undefined) return null
   const { status, title, detail, next, faults = [] } = problem
-  const mayPass = status === 0 || status >= 500
+  const isTransient = status === 0 || status >= 500
   return (
     <Notice tone="bad">
       <p>
@@ -37,14 +37,14 @@ export function ProblemNotice({ problem, onRetry }: ProblemProps) {
         <p key={`${line} ${detail}`}>{line === undefined ? detail : `Line ${line}: ${detail}`}</p>
       ))}
       {next !== undefined && <p>{next}</p>}
-      {onRetry && mayPass && <Button onClick={onRetry}>Try again</Button>}
+      {onRetry && isTransient && <Button onClick={onRetry}>Try again</Button>}
     </Notice>
   )
 }
 
 type EmptyProps = {
   readonly title: string
-  /** What to do next. */
+  /** Advice on what to do next. */
   readonly children?: ComponentChildren
   readonly action?: ComponentChildren
 }
@@ -59,7 +59,7 @@ export function Empty({ title, children, action }: EmptyProps) {
   )
 }
 
-/** Appears only after a moment, so that quick answers do not flicker. */
+/** Renders a spinner. Its CSS delays it briefly, so that fast responses cause no flicker. */
 export function Spinner() {
   return <div class="spinner" role="status" aria-label="Loading" />
 }
@@ -69,12 +69,16 @@ type LoadedProps<T> = {
   readonly children: (value: T) => ComponentChildren
 }
 
-/** The content once it has come. When a refresh fails, the problem is shown above the last value. */
+/**
+ * Renders the content once it has loaded, and a spinner until then. If a refresh fails, the error
+ * is shown above the last loaded content.
+ */
 export function Loaded<T>({ from: { value, problem, reload }, children }: LoadedProps<T>) {
+  const placeholder = problem === undefined && <Spinner />
   return (
     <>
       <ProblemNotice problem={problem} onRetry={reload} />
-      {value === undefined ? problem === undefined && <Spinner /> : children(value)}
+      {value === undefined ? placeholder : children(value)}
     </>
   )
 }

@@ -1,15 +1,17 @@
-/** Assigns the parts of an error to the fields of a form, in the words of their labels. Pure. */
+/**
+ * Maps the parts of an error message to form fields, and replaces field names with labels. Pure.
+ */
 
 export type FormField = { readonly name: string; readonly label: string; readonly value: string }
 
 export type PlacedErrors = {
-  /** The messages by field name. */
+  /** Error messages, keyed by field name. */
   readonly byField: ReadonlyMap<string, string>
-  /** What belongs to no field; empty if nothing is left. */
+  /** The parts of the message that match no field. Empty if every part matched. */
   readonly rest: string
 }
 
-/** Thrown by a form's own check of one field. */
+/** An error in a single field, thrown by a form's own validation. */
 export class FieldError extends Error {
   readonly field: string
 
@@ -36,29 +38,33 @@ export function placeErrors(detail: string, fields: readonly FormField[]): Place
 
 function placeByPath(issue: string, fields: readonly FormField[]) {
   const [, path = '', message = ''] = ISSUE.exec(issue) ?? []
-  const names = path.split('.').map(fold)
-  const field = fields.find(({ name }) => names.includes(fold(name)))
+  const names = path.split('.').map(normalizeName)
+  const field = fields.find(({ name }) => names.includes(normalizeName(name)))
   if (field === undefined) return undefined
-  const joint = /^(?:must|is|has) /.test(message) ? '' : ':'
-  return { name: field.name, text: `“${field.label}”${joint} ${message}.` }
+  const separator = /^(?:must|is|has) /.test(message) ? '' : ':'
+  return { name: field.name, text: `“${field.label}”${separator} ${message}.` }
 }
 
-/** Places an error that begins with the value of one field, as in `"My repo" is not valid`. */
+/** Matches an error that starts with the value of exactly one field: `"My repo" is not valid`. */
 function placeByValue(issue: string, fields: readonly FormField[]) {
   const [field, ...others] = fields.filter(
     ({ value }) => value !== '' && [`"${value}"`, `'${value}'`].some((it) => issue.startsWith(it)),
   )
-  return field === undefined || others.length > 0 ? undefined : { name: field.name, text: issue }
+  if (field === undefined || others.length > 0) return undefined
+  return { name: field.name, text: issue }
 }
 
-/** Replaces names such as `keepAge` and `keep_age`. A name of one word may be ordinary English. */
+/**
+ * Replaces field names such as `keepAge` and `keep_age` with their labels. Single-word names are
+ * left alone, since they may be ordinary English.
+ */
 function withLabels(text: string, fields: readonly FormField[]): string {
   return text.replace(/(?<![\w"'./-])[a-z]+(?:[A-Z_][a-z]+)+\b/g, (word) => {
-    const field = fields.find(({ name }) => fold(name) === fold(word))
+    const field = fields.find(({ name }) => normalizeName(name) === normalizeName(word))
     return field === undefined ? word : `“${field.label}”`
   })
 }
 
-function fold(name: string): string {
+function normalizeName(name: string): string {
   return name.toLowerCase().replace(/[_-]/g, '')
 }

@@ -6,31 +6,31 @@ import { Button } from './button.tsx'
 import { ProblemNotice } from './feedback.tsx'
 import { FieldError, type FormField, type PlacedErrors, placeErrors } from './field-errors.ts'
 
-/** What was entered, by the names of the fields. */
+/** Accessors for the submitted values, by field name. */
 export type FormValues = {
-  /** Trimmed. */
+  /** Returns the trimmed value. */
   text(name: string): string
-  /** Untrimmed, for passwords and files. */
+  /** Returns the untrimmed value, for passwords and file contents. */
   exact(name: string): string
-  /** Trimmed; undefined when empty. */
+  /** Returns the trimmed value, or undefined if it is empty. */
   optional(name: string): string | undefined
-  /** Split at commas and spaces; undefined when empty. */
+  /** Returns the value split at commas and whitespace, or undefined if it is empty. */
   list(name: string): string[] | undefined
   isChecked(name: string): boolean
-  /** The values of the checked boxes that share this name. */
+  /** Returns the values of all checked checkboxes with this name. */
   all(name: string): string[]
 }
 
-/** A check that has found nothing gives undefined. */
+/** One entry per check: its warning, or undefined if the check passed. */
 export type Warnings = readonly (string | undefined)[]
 
 export type FormProps = {
-  /** The text of the button. */
+  /** Text of the submit button. */
   readonly submit: string
   readonly isDangerous?: boolean | undefined
-  /** What it throws is shown in the form, at the field that it is about. */
+  /** Submit handler. An error that it throws is shown in the form, at its field if possible. */
   readonly onSubmit: (values: FormValues) => unknown
-  /** Runs first. If it returns warnings, the form is submitted only after a confirmation. */
+  /** Check that runs before `onSubmit`. If it returns warnings, the user must confirm them. */
   readonly review?: ((values: FormValues) => Promise<Warnings>) | undefined
   readonly isDisabled?: boolean
   readonly onCancel?: () => void
@@ -47,13 +47,15 @@ export function Form(props: FormProps) {
   const [warnings, setWarnings] = useState<readonly string[]>([])
   const [errors, setErrors] = useState(NO_ERRORS)
   const reviewAndSubmit = async (values: FormValues) => {
-    const found = (await review?.(values))?.filter((warning) => warning !== undefined) ?? []
+    const results = await review?.(values)
+    const found = results?.filter((warning) => warning !== undefined) ?? []
+    // A confirmation counts only if the warnings have not changed since they were shown.
     const isConfirmed = values.isChecked('is-confirmed') && found.join() === warnings.join()
     setWarnings(found)
     if (found.length === 0 || isConfirmed) await onSubmit(values)
   }
-  /** Throws what belongs to no field. */
-  const showAtFields = (cause: unknown) => {
+  /** Shows an error at the fields that it concerns, and rethrows any part that matches no field. */
+  const showFieldErrors = (cause: unknown) => {
     if (cause instanceof FieldError) return setErrors(new Map([[cause.field, cause.message]]))
     const problem = problemOf(cause)
     if (problem.status !== 400 || problem.faults !== undefined) throw cause
@@ -63,7 +65,7 @@ export function Form(props: FormProps) {
   }
   const { run, isBusy, problem } = useAction((values: FormValues) => {
     setErrors(NO_ERRORS)
-    return reviewAndSubmit(values).catch(showAtFields)
+    return reviewAndSubmit(values).catch(showFieldErrors)
   })
   useEffect(() => focusInvalidField(form.current), [errors])
   return (
@@ -107,7 +109,7 @@ function focusInvalidField(form: HTMLFormElement | null): void {
   const invalid = [...(form?.querySelectorAll<HTMLElement>('[aria-invalid="true"]') ?? [])]
   for (const control of invalid) control.closest('details')?.setAttribute('open', '')
   invalid[0]?.focus()
-  // The buttons of a dialog cover its lower edge.
+  // Center the field, since a dialog's buttons cover the bottom of the dialog.
   invalid[0]?.scrollIntoView({ block: 'center' })
 }
 
@@ -170,7 +172,7 @@ function Labelled(
   )
 }
 
-/** A line of text, with all attributes of `<input>`. */
+/** Renders a labelled single-line input. Accepts all attributes of `<input>`. */
 export function Field({ label, hint, ...input }: Labelled & InputHTMLAttributes<HTMLInputElement>) {
   return (
     <Labelled label={label} name={input.name} hint={hint}>
@@ -183,7 +185,7 @@ export function Field({ label, hint, ...input }: Labelled & InputHTMLAttributes<
 
 type SelectProps = Labelled & {
   readonly options: readonly (string | { readonly value: string; readonly label: string })[]
-  /** Without `onChange`, only the first choice. */
+  /** The selected value. Without `onChange`, it is only the initial selection. */
   readonly value?: string | undefined
   readonly onChange?: (value: string) => void
   readonly required?: boolean

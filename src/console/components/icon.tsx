@@ -1,4 +1,4 @@
-/** Outlines on a grid of 24 by 24. */
+/** SVG outline paths on a 24×24 grid. */
 const PATHS = {
   logo: 'M12 3 3.5 20h17zM7.5 14.5c3-2.5 6 2.5 9 0',
   alert: 'M12 4 2.5 20h19zM12 10v5M12 17.5h.01',
@@ -36,7 +36,7 @@ const PATHS = {
 
 export type IconName = keyof typeof PATHS
 
-/** Decoration: the text beside it, or a label, says what it means. */
+/** Renders a decorative icon. It is hidden from screen readers, so pair it with text or a label. */
 export function Icon({ name }: { readonly name: IconName }) {
   return (
     <svg class="icon" viewBox="0 0 24 24" aria-hidden="true">

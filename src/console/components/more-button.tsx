@@ -2,7 +2,7 @@ import type { Action } from '../api/use-action.ts'
 import { Button } from './button.tsx'
 import { ProblemNotice } from './feedback.tsx'
 
-/** Below a list of `usePages`; nothing once the list is complete. */
+/** Renders the "Show more" button of a `usePages` list, or nothing after the last page. */
 export function MoreButton({ more }: { readonly more: Action<[]> | undefined }) {
   if (more === undefined) return null
   return (

@@ -2,7 +2,7 @@ import { PASSWORD_LENGTH_MIN } from '../../base/password-link.ts'
 import { Field, type FormValues } from './form.tsx'
 
 export function NewPasswordFields() {
-  const secret = { type: 'password', autocomplete: 'new-password', required: true } as const
+  const passwordProps = { type: 'password', autocomplete: 'new-password', required: true } as const
   return (
     <>
       <Field
@@ -10,14 +10,14 @@ export function NewPasswordFields() {
         name="password"
         minLength={PASSWORD_LENGTH_MIN}
         hint={`At least ${PASSWORD_LENGTH_MIN} characters`}
-        {...secret}
+        {...passwordProps}
       />
-      <Field label="Confirm password" name="repeated" {...secret} />
+      <Field label="Confirm password" name="repeated" {...passwordProps} />
     </>
   )
 }
 
-/** Throws if it was not typed twice alike. */
+/** Returns the new password. Throws if the confirmation does not match. */
 export function newPasswordOf(values: FormValues): string {
   const password = values.exact('password')
   if (password !== values.exact('repeated')) throw new Error('The new passwords do not match.')

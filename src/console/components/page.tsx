@@ -1,4 +1,4 @@
-/** The frames of a page's content. */
+/** Layout components for page content. */
 import type { ComponentChildren } from 'preact'
 import { useEffect } from 'preact/hooks'
 import { Link } from 'wouter-preact'
@@ -6,12 +6,12 @@ import { Link } from 'wouter-preact'
 export type Crumb = { readonly label: string; readonly href: string }
 
 type PageProps = {
-  /** The heading, and the title of the tab. */
+  /** The page heading, also used as the document title. */
   readonly title: string
-  /** Beside the heading, such as a badge. */
+  /** Content shown beside the heading, such as a badge. */
   readonly status?: ComponentChildren
   readonly description?: ComponentChildren
-  /** The pages above this one. */
+  /** Breadcrumb links to the parent pages. */
   readonly crumbs?: readonly Crumb[]
   readonly actions?: ComponentChildren
   readonly children?: ComponentChildren
@@ -53,7 +53,7 @@ type CardProps = {
   readonly children: ComponentChildren
 }
 
-/** A table that is its direct child reaches to its edges. */
+/** Renders a card. A table that is a direct child extends to the card's edges. */
 export function Card({ title, actions, children }: CardProps) {
   return (
     <section class="card">
@@ -68,7 +68,7 @@ export function Card({ title, actions, children }: CardProps) {
   )
 }
 
-/** Names with their values. Those whose value is undefined are left out. */
+/** Renders a list of names and values. Entries whose value is undefined are omitted. */
 export function Facts({ facts }: { readonly facts: Readonly<Record<string, ComponentChildren>> }) {
   const known = Object.entries(facts).filter(([, value]) => value !== undefined)
   return (

@@ -4,70 +4,79 @@ import { showBytes, showDateTime, showNumber } from '../format.ts'
 
 export type Series = {
   readonly label: string
-  /** One for each time; null is a gap. */
+  /** One value per timestamp. Null leaves a gap. */
   readonly values: readonly (number | null)[]
   readonly color?: 'accent' | 'good' | 'warning' | 'bad'
 }
 
 type PlotProps = {
-  /** What it shows, for screen readers. */
+  /** Description of the plot for screen readers. */
   readonly label: string
-  /** Ascending. */
+  /** Timestamps of the points, in ascending order. */
   readonly timesMs: readonly number[]
   readonly series: readonly Series[]
   readonly show?: (value: number) => string
-  /** Bars for counts by day; otherwise lines. */
+  /** Whether to draw bars for daily counts instead of lines. */
   readonly isDaily?: boolean
-  /** For lines that may span days. */
+  /** Whether time labels include dates, for lines that may span several days. */
   readonly showsDates?: boolean
   readonly heightPx?: number
 }
 
 const COLORS = ['accent', 'warning', 'good', 'violet', 'bad', 'faint'] as const
 
-/** Values over time. The legend has those under the pointer, or else the latest. */
+/** Factor by which the y axis extends above the highest value. */
+const Y_HEADROOM = 1.1
+
+/** The y axis of a plot of daily counts reaches at least this value. */
+const DAILY_Y_TOP_MIN = 4
+
+/** Plots values over time. The legend shows the values under the pointer, or else the latest. */
 export function Plot(props: PlotProps) {
   const { label, timesMs, series, show = showNumber, isDaily = false, showsDates = false } = props
-  const box = useRef<HTMLDivElement>(null)
+  const container = useRef<HTMLDivElement>(null)
   const plot = useRef<uPlot>()
-  const [pointedAt, setPointedAt] = useState<number>()
+  const [hoveredIndex, setHoveredIndex] = useState<number>()
   const data = [timesMs, ...series.map(({ values }) => values)] as uPlot.AlignedData
 
   useEffect(() => {
-    const element = box.current
+    const element = container.current
     if (element === null) return undefined
-    const made = new uPlot(optionsOf(props, element, setPointedAt), data, element)
-    plot.current = made
-    const resizing = new ResizeObserver(() =>
-      made.setSize({ width: element.clientWidth, height: made.height }),
+    const instance = new uPlot(optionsOf(props, element, setHoveredIndex), data, element)
+    plot.current = instance
+    const resizeObserver = new ResizeObserver(() =>
+      instance.setSize({ width: element.clientWidth, height: instance.height }),
     )
-    resizing.observe(element)
+    resizeObserver.observe(element)
     const scheme = matchMedia('(prefers-color-scheme: dark)')
-    const redraw = () => made.redraw()
+    const redraw = () => instance.redraw()
     scheme.addEventListener('change', redraw)
     return () => {
       scheme.removeEventListener('change', redraw)
-      resizing.disconnect()
-      made.destroy()
+      resizeObserver.disconnect()
+      instance.destroy()
     }
   }, [series.map((each) => each.label).join('\n')])
   useEffect(() => plot.current?.setData(data), [timesMs, series])
 
-  const at = pointedAt ?? timesMs.length - 1
+  const at = hoveredIndex ?? timesMs.length - 1
   const timeMs = timesMs[at]
-  const time = showDateTime(timeMs ?? 0)
+  const showLegendTime = (ms: number) => {
+    if (isDaily) return dayOf(ms)
+    const dateTime = showDateTime(ms)
+    // Cuts `YYYY-MM-DD hh:mm:ss` to `MM-DD hh:mm` or `hh:mm:ss`.
+    return showsDates ? dateTime.slice(5, 16) : dateTime.slice(11)
+  }
   return (
     <div class="plot">
-      <div ref={box} role="img" aria-label={label} />
+      <div ref={container} role="img" aria-label={label} />
       <p class="legend">
         {series.map(({ label, values, color }, index) => (
           <span key={label} class={`series-${color ?? COLORS[index % COLORS.length]}`}>
             {label} <strong>{typeof values[at] === 'number' ? show(values[at]) : '–'}</strong>
           </span>
         ))}
-        {timeMs !== undefined && (
-          <time>{isDaily ? dayOf(timeMs) : showsDates ? time.slice(5, 16) : time.slice(11)}</time>
-        )}
+        {timeMs !== undefined && <time>{showLegendTime(timeMs)}</time>}
       </p>
     </div>
   )
@@ -76,9 +85,9 @@ export function Plot(props: PlotProps) {
 function optionsOf(
   { series, show = showNumber, isDaily, showsDates, heightPx = 140 }: PlotProps,
   element: HTMLElement,
-  onPoint: (index: number | undefined) => void,
+  onHover: (index: number | undefined) => void,
 ): uPlot.Options {
-  // Read for each drawing, since the colour scheme may change.
+  // Colours are read on every draw, since the colour scheme may change.
   const colorOf = (name: string) => () => getComputedStyle(element).getPropertyValue(`--${name}`)
   const axis = {
     stroke: colorOf('faint'),
@@ -87,17 +96,22 @@ function optionsOf(
   }
   const showTime = (ms: number) => {
     const time = showDateTime(ms).slice(11, 16)
-    return isDaily || (showsDates && time === '00:00') ? dayOf(ms).slice(5) : time
+    const isDateTick = isDaily || (showsDates && time === '00:00')
+    return isDateTick ? dayOf(ms).slice(5) : time
   }
-  const drawn = series.map(({ color }, index): uPlot.Series => {
+  const seriesOptions = series.map(({ color }, index): uPlot.Series => {
     const stroke = colorOf(color ?? COLORS[index % COLORS.length] ?? 'accent')
     const bars = isDaily ? uPlot.paths.bars?.({ size: [0.7, 24] }) : undefined
     const shape = bars
       ? { paths: bars, fill: stroke, width: 0 }
       : { fill: () => `${stroke()}18`, width: 1.5 }
-    const points = { show: false, size: 4, fill: stroke, ...(!bars && { filter: lonePoints }) }
+    const points = { show: false, size: 4, fill: stroke, ...(!bars && { filter: isolatedPoints }) }
     return { stroke, points, ...shape }
   })
+  const yRange = (highest: number): uPlot.Range.MinMax => {
+    const top = Math.max(highest * Y_HEADROOM, isDaily ? DAILY_Y_TOP_MIN : 0)
+    return [0, top || 1]
+  }
   return {
     width: element.clientWidth,
     height: heightPx,
@@ -106,9 +120,9 @@ function optionsOf(
     legend: { show: false },
     cursor: { y: false, drag: { x: false, y: false } },
     scales: {
-      y: { range: (_, __, highest) => [0, Math.max(highest * 1.1, isDaily ? 4 : 0) || 1] },
+      y: { range: (_, __, highest) => yRange(highest) },
     },
-    series: [{}, ...drawn],
+    series: [{}, ...seriesOptions],
     axes: [
       {
         ...axis,
@@ -126,12 +140,12 @@ function optionsOf(
         values: (_, values) => values.map((value) => show(value)),
       },
     ],
-    hooks: { setCursor: [({ cursor }) => onPoint(cursor.idx ?? undefined)] },
+    hooks: { setCursor: [({ cursor }) => onHover(cursor.idx ?? undefined)] },
   }
 }
 
-/** The indexes of values between two gaps, which no line shows. */
-function lonePoints({ data }: uPlot, series: number): number[] {
+/** Returns the indexes of values between two gaps. They need a dot, since no line shows them. */
+function isolatedPoints({ data }: uPlot, series: number): number[] {
   const values = Array.from(data[series] ?? [])
   const isGap = (at: number) => typeof values[at] !== 'number'
   return [...values.keys()].filter((at) => !isGap(at) && isGap(at - 1) && isGap(at + 1))
@@ -140,7 +154,7 @@ function lonePoints({ data }: uPlot, series: number): number[] {
 const MINUTE_STEPS_MS = [1, 2, 5, 10, 15, 30, 60, 180, 360, 720].map((count) => count * 60_000)
 const DAY_STEPS_MS = [1, 2, 7, 14, 28, 56, 112].map((count) => count * 86_400_000)
 
-/** Round numbers in the units of `showBytes`. */
+/** Axis increments in powers of two, which `showBytes` formats as round numbers. */
 const BYTE_STEPS = Array.from({ length: 53 }, (_, power) => 2 ** power)
 
 function dayOf(timeMs: number): string {

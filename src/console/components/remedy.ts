@@ -1,4 +1,4 @@
-/** Finds the console's equivalent of the command with which a message ends. Pure. */
+/** Maps the CLI command at the end of a message to its equivalent in the console. Pure. */
 import type { Grant } from '../../api-types/grants.ts'
 
 export type Remedy =
@@ -23,15 +23,19 @@ const PAGES: readonly (readonly [command: RegExp, label: string, href: string])[
   [/^infra list/, 'Open Services', '/services'],
 ]
 
-/** Splits a message into its text and its remedy. Without a remedy the text stays whole. */
+/** Splits a message into its text and its remedy. Without a remedy, the text is unchanged. */
 export function splitRemedy(message: string): { readonly text: string; readonly remedy?: Remedy } {
   const [, before = '', command = ''] = /^(?:(.*?): )??aether (.*)$/.exec(message) ?? []
   const remedy = remedyFor(command)
   if (remedy === undefined) return { text: message }
-  return { text: before === '' || before === 'for each' ? '' : `${before}:`, remedy }
+  const isOnlyCommand = before === '' || before === 'for each'
+  return { text: isOnlyCommand ? '' : `${before}:`, remedy }
 }
 
-/** Replaces the commands that set a proxy's password or `exclusive`, on the page with its form. */
+/**
+ * Replaces the CLI commands that set a proxy's password or `exclusive` with directions to the "Edit
+ * settings" form on the repository page.
+ */
 export function withEditSettings(advice: string): string {
   return advice
     .replace(
@@ -44,7 +48,10 @@ export function withEditSettings(advice: string): string {
     )
 }
 
-/** A subshell, or what follows a colon from a program's name to the end of the sentence. */
+/**
+ * Matches a shell command in a message: either a `(umask …)` subshell, or a known program name at
+ * the start or after a colon, up to the end of the clause.
+ */
 const COMMAND =
   /(\(umask [^)]*\)|(?<=^|: )(?:aether|chmod|systemctl|timedatectl|ulimit) .*?(?=[.,](?: |$)|$))/
 

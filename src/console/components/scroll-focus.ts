@@ -1,7 +1,10 @@
 import type { RefObject } from 'preact'
 import { useLayoutEffect, useRef } from 'preact/hooks'
 
-/** Lets the keyboard reach an element while it has something to scroll, which Safari does not. */
+/**
+ * Returns a ref that makes an element keyboard-focusable while its content overflows. Safari does
+ * not do this automatically.
+ */
 export function useScrollFocus<Scroller extends HTMLElement>(): RefObject<Scroller> {
   const ref = useRef<Scroller>(null)
   useLayoutEffect(() => {

@@ -3,7 +3,7 @@ import { Snippets } from './code.tsx'
 
 type SetupFilesProps = { readonly label: string; readonly snippets: readonly SetupSnippet[] }
 
-/** The settings of a build, with a tab for each file. */
+/** Shows build settings, with one tab per file. */
 export function SetupFiles({ label, snippets }: SetupFilesProps) {
   const files = [...new Set(snippets.map(({ file }) => file))].map((file) => {
     const parts = snippets.filter((snippet) => snippet.file === file)

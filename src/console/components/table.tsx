@@ -7,35 +7,37 @@ import { useScrollFocus } from './scroll-focus.ts'
 export type Column<Row> = {
   readonly title: string
   readonly cell: (row: Row) => ComponentChildren
-  /** Numbers are aligned to the right. So are actions, whose title only screen readers get. */
+  /**
+   * Column type. Both types are right-aligned. The title of `actions` is for screen readers only.
+   */
   readonly kind?: 'number' | 'actions'
-  /** The column is left out on a phone. */
+  /** Whether the column is hidden on phone-sized screens. */
   readonly isOptional?: boolean
-  /** Makes the column sortable. */
+  /** Returns a row's sort key. If set, the column is sortable. */
   readonly sortBy?: (row: Row) => number | string
 }
 
 type TableProps<Row> = {
-  /** Its name for screen readers. */
+  /** The table's name for screen readers. */
   readonly label: string
   readonly columns: readonly Column<Row>[]
   readonly rows: readonly Row[]
   readonly keyOf: (row: Row) => string
-  /** Shown in place of a table without rows. */
+  /** Content shown instead of the table when there are no rows. */
   readonly empty?: ComponentChildren
-  /** How many rows are shown at first. */
+  /** Number of rows shown initially. */
   readonly rowsMax?: number
-  /** On a phone each row is a list of its cells: for columns of which none can be left out. */
+  /** Whether phones show each row as a vertical list, for tables with no optional columns. */
   readonly isStacked?: boolean
 }
 
-/** A browser lays this many out without a pause. */
-const ROWS_AT_ONCE = 100
+/** Number of rows added at a time. Browsers lay out this many without a noticeable pause. */
+const PAGE_SIZE = 100
 
 type Order = { readonly title: string; readonly direction: 'ascending' | 'descending' }
 
 export function Table<Row>(props: TableProps<Row>) {
-  const { label, columns, rows, keyOf, empty, rowsMax = ROWS_AT_ONCE } = props
+  const { label, columns, rows, keyOf, empty, rowsMax = PAGE_SIZE } = props
   const [order, setOrder] = useState<Order>()
   const [shownMax, setShownMax] = useState(rowsMax)
   const scroller = useScrollFocus<HTMLDivElement>()
@@ -65,7 +67,7 @@ export function Table<Row>(props: TableProps<Row>) {
       </table>
       {rows.length > shown.length && (
         <div class="table-foot">
-          <Button onClick={() => setShownMax(shownMax + ROWS_AT_ONCE)}>Show more</Button>
+          <Button onClick={() => setShownMax(shownMax + PAGE_SIZE)}>Show more</Button>
           {showNumber(shown.length)} of {showNumber(rows.length)}
         </div>
       )}
@@ -82,13 +84,13 @@ type HeadingProps<Row> = {
 function Heading<Row>({ column, order, onOrder }: HeadingProps<Row>) {
   const { title, kind, sortBy } = column
   const current = order?.title === title ? order.direction : undefined
-  const direction = current === 'ascending' ? 'descending' : 'ascending'
+  const nextDirection = current === 'ascending' ? 'descending' : 'ascending'
   return (
     <th scope="col" class={classOf(column)} aria-sort={current}>
       {sortBy === undefined ? (
         <span class={kind === 'actions' ? 'unseen' : undefined}>{title}</span>
       ) : (
-        <button type="button" onClick={() => onOrder({ title, direction })}>
+        <button type="button" onClick={() => onOrder({ title, direction: nextDirection })}>
           {title}
         </button>
       )}

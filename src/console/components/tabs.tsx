@@ -12,16 +12,16 @@ type TabsProps = {
   readonly children: ComponentChildren
 }
 
-const STEPS: Readonly<Record<string, number>> = { ArrowLeft: -1, ArrowRight: 1 }
+const ARROW_KEY_STEPS: Readonly<Record<string, number>> = { ArrowLeft: -1, ArrowRight: 1 }
 
-/** Tabs within a page, which the arrow keys change. */
+/** Renders tabs within a page. The left and right arrow keys switch tabs. */
 export function Tabs({ label, tabs, selected, onSelect, children }: TabsProps) {
   const id = useId()
-  const at = tabs.indexOf(selected)
+  const selectedIndex = tabs.indexOf(selected)
   const move = ({ key }: KeyboardEvent) => {
-    const step = STEPS[key]
+    const step = ARROW_KEY_STEPS[key]
     if (step === undefined) return
-    const next = (at + step + tabs.length) % tabs.length
+    const next = (selectedIndex + step + tabs.length) % tabs.length
     onSelect(tabs[next] ?? selected)
     document.getElementById(`${id}-${next}`)?.focus()
   }
@@ -34,15 +34,15 @@ export function Tabs({ label, tabs, selected, onSelect, children }: TabsProps) {
             id={`${id}-${index}`}
             type="button"
             role="tab"
-            aria-selected={index === at}
-            tabIndex={index === at ? 0 : -1}
+            aria-selected={index === selectedIndex}
+            tabIndex={index === selectedIndex ? 0 : -1}
             onClick={() => onSelect(tab)}
           >
             {tab}
           </button>
         ))}
       </div>
-      <div class="stack tight" role="tabpanel" aria-labelledby={`${id}-${at}`}>
+      <div class="stack tight" role="tabpanel" aria-labelledby={`${id}-${selectedIndex}`}>
         {children}
       </div>
     </div>
@@ -56,7 +56,7 @@ export type TabLink = {
   readonly count?: number | undefined
 }
 
-/** Tabs that are pages, each with its URL. */
+/** Renders tabs that are links, each to its own URL. */
 export function TabLinks({
   label,
   tabs,

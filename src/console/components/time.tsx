@@ -1,6 +1,9 @@
 import { showDateTime, showRelativeTime } from '../format.ts'
 
-/** `5 min ago`, with the exact time as its tooltip; a dash when it is unknown. */
+/**
+ * Shows a relative time such as `5 min ago`, with the exact time as a tooltip. Shows a dash if the
+ * time is unknown.
+ */
 export function Time({ ms }: { readonly ms: number | undefined }) {
   if (ms === undefined) return <span class="faint">–</span>
   return (

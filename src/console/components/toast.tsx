@@ -1,23 +1,23 @@
 import { useEffect, useState } from 'preact/hooks'
 
-const SHOWN_MS = 5_000
-/** A long message stays for as long as it takes to read. */
-const CHARACTER_MS = 80
+const DURATION_MS_MIN = 5_000
+/** Reading time per character, so that long messages stay visible longer. */
+const PER_CHARACTER_MS = 80
 
 let show = (_message: { readonly text: string }) => {}
 
-/** Confirms for a moment that something was done. Failures belong beside what has failed. */
+/** Briefly shows a confirmation. Do not use it for errors, which belong next to what failed. */
 export function toast(text: string): void {
   show({ text })
 }
 
-/** The place of the latest message, once in the document. */
+/** Renders the latest toast. Mount it once per document. */
 export function Toasts() {
   const [message, setMessage] = useState<{ readonly text: string }>()
   useEffect(() => {
     show = setMessage
-    const shownMs = Math.max(SHOWN_MS, (message?.text.length ?? 0) * CHARACTER_MS)
-    const timer = setTimeout(() => setMessage(undefined), shownMs)
+    const durationMs = Math.max(DURATION_MS_MIN, (message?.text.length ?? 0) * PER_CHARACTER_MS)
+    const timer = setTimeout(() => setMessage(undefined), durationMs)
     return () => clearTimeout(timer)
   }, [message])
   return (

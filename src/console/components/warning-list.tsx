@@ -4,9 +4,9 @@ import { Button } from './button.tsx'
 import { Notice } from './feedback.tsx'
 import type { Warnings } from './form.tsx'
 
-/** Shows warnings of the node or of the safeguards; nothing if there are none. */
+/** Shows warnings from the node or the safeguards. Renders nothing if there are none. */
 export function WarningList({ warnings = [] }: { readonly warnings: Warnings | undefined }) {
-  // The node joins the clauses of a response into one warning.
+  // The node joins several warnings with "Also, ", so split them again.
   const clauses = warnings.flatMap((warning) => warning?.split(/(?<=[.?]) Also, /) ?? [])
   if (clauses.length === 0) return null
   return (
@@ -18,11 +18,11 @@ export function WarningList({ warnings = [] }: { readonly warnings: Warnings | u
   )
 }
 
-/** Outlives the layout, which a sign-in replaces. */
+/** The announced warnings. They are module state, since signing in remounts the layout. */
 let announced: readonly string[] = []
 let onAnnounced = (_warnings: readonly string[]) => {}
 
-/** Shows the warnings of a finished action above the page, until they are closed. */
+/** Shows the warnings of a completed action above the page, until the user dismisses them. */
 export function announceWarnings(warnings: Warnings = []): void {
   announced = warnings.filter((warning) => warning !== undefined)
   onAnnounced(announced)

@@ -1,9 +1,9 @@
-/** Who has a library: what runs, what is hosted, and who has downloaded it lately. */
+/** Shows where a library is used: running applications, hosted artifacts and recent downloads. */
 import { Link } from 'wouter-preact'
 import { firstOf } from '../../api-types/advisories-text.ts'
 import type {
+  Affected as AffectedResponse,
   AffectedVersions,
-  Affected as Answer,
   getAffected,
   Match,
   RecentDownload,
@@ -30,9 +30,9 @@ import { Doubts } from './advisories/set-status.tsx'
 import { artifactHref } from './links.ts'
 
 type Props = {
-  /** As `aether affected` takes it. */
+  /** The library or advisory, in the syntax of `aether affected`. */
   readonly target: string
-  /** Leaves out the hosted versions of the library itself, on its own page. */
+  /** Whether to omit the library's own hosted versions. Set on the library's own page. */
   readonly isOthersOnly?: boolean
 }
 
@@ -71,7 +71,7 @@ export function Affected({ target, isOthersOnly = false }: Props) {
             />
           </Card>
           <MoreButton more={listing.more} />
-          <Suspects answer={pages[0]} />
+          <Suspects response={pages[0]} />
           <Card title={`Downloaded in the last ${RECENT_DAYS} days`}>
             <Table
               label="Downloaded"
@@ -88,7 +88,8 @@ export function Affected({ target, isOthersOnly = false }: Props) {
   )
 }
 
-function Suspects({ answer: { suspects = [], totalSuspects = 0 } }: { readonly answer: Answer }) {
+function Suspects({ response }: { readonly response: AffectedResponse }) {
+  const { suspects = [], totalSuspects = 0 } = response
   if (suspects.length === 0) return null
   return (
     <Card title="Unidentified classes that use this library's package names">
@@ -124,7 +125,7 @@ const LIBRARY_COLUMNS: readonly Column<{ readonly library: Match }>[] = [
   },
 ]
 
-const RUNNING_COLUMNS: readonly Column<Answer['running'][number]>[] = [
+const RUNNING_COLUMNS: readonly Column<AffectedResponse['running'][number]>[] = [
   { title: 'Slice', cell: (it) => <SliceName blueprint={it.blueprint} slice={it.slice} /> },
   { title: 'Artifact', cell: ({ artifact }) => <span class="anywhere">{artifact}</span> },
   { title: 'Instances', cell: describeInstances },

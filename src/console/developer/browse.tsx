@@ -27,16 +27,18 @@ export function Browse({ params }: PageProps<'rest'>) {
     (after, signal) => callRepository<typeof browse>('browse', { ...input, after }, signal),
     [input],
   )
-  const first = listing.value?.[0]
+  const firstPage = listing.value?.[0]
   const [, navigate] = useLocation()
   const { may } = useSession()
-  const holders = new Set(
+  const repositoriesWithEntries = new Set(
     listing.value?.flatMap(({ entries }) => entries.flatMap((it) => it.repositories)),
   )
-  const deletable = [...holders].filter((name) =>
+  const deletable = [...repositoriesWithEntries].filter((name) =>
     may('delete', { repository: name, groupId: segments.join('.') }),
   )
-  const none = (
+  const isNotFound = listing.problem?.status === 404
+  const isEmpty = isNotFound || firstPage?.total === 0
+  const emptyState = (
     <Empty title="Nothing is here">
       Artifacts appear once they are deployed, or fetched for a build.{' '}
       <Link href="/">Set up a build</Link>.
@@ -46,7 +48,9 @@ export function Browse({ params }: PageProps<'rest'>) {
     <Page
       title={segments.at(-1) ?? 'Browse'}
       status={
-        first?.next && <span class="faint">{showCount(first.total, 'entry', 'entries')}</span>
+        firstPage?.next && (
+          <span class="faint">{showCount(firstPage.total, 'entry', 'entries')}</span>
+        )
       }
       crumbs={browseCrumbs(segments, repository).slice(0, -1)}
       actions={
@@ -63,9 +67,9 @@ export function Browse({ params }: PageProps<'rest'>) {
         </>
       }
     >
-      <IndexingNotice isIndexing={first?.isIndexing === true} />
-      {listing.problem?.status === 404 ? (
-        <Card>{none}</Card>
+      <IndexingNotice isIndexing={firstPage?.isIndexing === true} />
+      {isNotFound ? (
+        <Card>{emptyState}</Card>
       ) : (
         <Loaded from={listing}>
           {(pages) => (
@@ -76,13 +80,13 @@ export function Browse({ params }: PageProps<'rest'>) {
                 rows={pages.flatMap(({ entries }) => entries)}
                 keyOf={({ kind, path }) => `${kind} ${path}`}
                 rowsMax={Infinity}
-                empty={none}
+                empty={emptyState}
               />
             </Card>
           )}
         </Loaded>
       )}
-      {segments.length > 0 && (listing.problem?.status === 404 || first?.total === 0) && (
+      {segments.length > 0 && isEmpty && (
         <WhyForPath path={`${input.path}/`} repository={repository} onChange={listing.reload} />
       )}
       <MoreButton more={listing.more} />

@@ -24,8 +24,8 @@ import { Tabs } from '../components/tabs.tsx'
 import { WarningList } from '../components/warning-list.tsx'
 
 /**
- * What to paste into the files of a build. It has credentials where builds need them, and `token`
- * in the user's own files.
+ * Shows the settings to paste into a build's files. They include credentials where builds need
+ * them. If `token` is given, it appears only in the user's own files.
  */
 export function BuildSetup({ token }: { readonly token?: string }) {
   const { name, maySomewhere, publicUrl } = useSession()
@@ -35,45 +35,50 @@ export function BuildSetup({ token }: { readonly token?: string }) {
       call<typeof signInMethod>('GET', '/sign-in', { signal }),
       maySomewhere('read') ? loadProxies(signal) : NO_PROXIES,
     ])
-    const isOpen = (action: 'read' | 'deploy') => token === undefined && may(action)
-    const rights = { mayRead: isOpen('read'), mayDeploy: isOpen('deploy') }
-    return { id: DEFAULT_ID, baseUrl: publicUrl, ...rights, token, realm, proxies }
+    const allowsAnonymous = (action: 'read' | 'deploy') => token === undefined && may(action)
+    const permissions = { mayRead: allowsAnonymous('read'), mayDeploy: allowsAnonymous('deploy') }
+    return { id: DEFAULT_ID, baseUrl: publicUrl, ...permissions, token, realm, proxies }
   }
   return <Loaded from={useLoad(load, [name, token])}>{(it) => <BuildFiles access={it} />}</Loaded>
 }
 
-/** The servers that this user's builds can reach through `public`. */
+/** Loads the proxies that this user's builds can reach through the `public` group. */
 function loadProxies(signal: AbortSignal) {
   return callRepository<typeof listPublicProxies>('public-proxies', {}, signal).catch((cause) => {
-    // An older artifact-repo cannot tell.
+    // Older versions of `artifact-repo` do not have this method.
     if (problemOf(cause).status === 501) return NO_PROXIES
     throw cause
   })
 }
 
-const NAMES: Readonly<Record<BuildTool, string>> = {
+const TOOL_NAMES: Readonly<Record<BuildTool, string>> = {
   maven: 'Maven',
   gradle: 'Gradle',
   'gradle-kotlin': 'Gradle (Kotlin)',
   sbt: 'sbt',
 }
 
-/** People keep to their build tool. */
-const CHOICE_KEY = 'aether-tab:Build tool'
+/** Local storage key of the selected build tool, which users rarely change. */
+const SELECTED_TOOL_KEY = 'aether-tab:Build tool'
 
 function BuildFiles({ access }: { readonly access: BuildAccess }) {
-  const [chosen, setChosen] = useState(() => localStorage.getItem(CHOICE_KEY))
-  const tool = BUILD_TOOLS.find((each) => NAMES[each] === chosen) ?? 'maven'
+  const [chosen, setChosen] = useState(() => localStorage.getItem(SELECTED_TOOL_KEY))
+  const tool = BUILD_TOOLS.find((each) => TOOL_NAMES[each] === chosen) ?? 'maven'
   const isUser = useSession().me.loginToken !== undefined
   const [wantsParallel, setWantsParallel] = useState(false)
   const isParallel = wantsParallel && tool === 'maven'
   const command = `aether setup ${shellWord(tool)} --write --server ${shellWord(access.baseUrl)}`
   const choose = (tab: string) => {
-    localStorage.setItem(CHOICE_KEY, tab)
+    localStorage.setItem(SELECTED_TOOL_KEY, tab)
     setChosen(tab)
   }
   return (
-    <Tabs label="Build tool" tabs={Object.values(NAMES)} selected={NAMES[tool]} onSelect={choose}>
+    <Tabs
+      label="Build tool"
+      tabs={Object.values(TOOL_NAMES)}
+      selected={TOOL_NAMES[tool]}
+      onSelect={choose}
+    >
       {!access.proxies.hasCentral && <WarningList warnings={[NO_CENTRAL]} />}
       {tool === 'maven' && (
         <Checkbox

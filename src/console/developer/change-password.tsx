@@ -5,7 +5,7 @@ import { Field, type FormValues } from '../components/form.tsx'
 import { NewPasswordFields, newPasswordOf } from '../components/new-password.tsx'
 import { toast } from '../components/toast.tsx'
 
-/** For a local user. */
+/** Renders the button and dialog with which a local user changes their password. */
 export function ChangePassword({ onChanged }: { readonly onChanged: () => void }) {
   const change = async (values: FormValues) => {
     const body = { oldPassword: values.exact('oldPassword'), password: newPasswordOf(values) }

@@ -28,9 +28,9 @@ export type DeleteScope = {
 
 type DeleteProps = {
   readonly title: string
-  /** The narrowest comes first. */
+  /** The choices of what to delete, narrowest first. */
   readonly scopes: readonly [DeleteScope, ...DeleteScope[]]
-  /** The repositories that have it, and in which the user may delete. */
+  /** The repositories that contain the item and in which the user may delete it. */
   readonly repositories: readonly string[]
   readonly onDeleted: (scope: DeleteScope, repository: string) => void
   readonly children?: ComponentChildren
@@ -49,14 +49,17 @@ export function DeleteButton(props: DeleteProps) {
   )
 }
 
-/** Never guesses among several repositories, and deletes only what a dry run has shown. */
+/**
+ * Prompts for confirmation, with a dry-run preview of the deletion. If the item is in several
+ * repositories and the URL names none of them, the user must choose one.
+ */
 function DeleteDialog(props: DeleteProps & { readonly onClose: () => void }) {
   const { title, scopes, repositories, onDeleted, onClose, children } = props
-  const [browsed] = useQueryParameter('repository')
-  const obvious = repositories.find((name) =>
-    browsed === '' ? repositories.length === 1 : name === browsed,
+  const [browsedRepository] = useQueryParameter('repository')
+  const preselected = repositories.find((name) =>
+    browsedRepository === '' ? repositories.length === 1 : name === browsedRepository,
   )
-  const [repository, setRepository] = useState(obvious ?? '')
+  const [repository, setRepository] = useState(preselected ?? '')
   const [label, setLabel] = useState(scopes[0].label)
   const scope = scopes.find((it) => it.label === label) ?? scopes[0]
   const input = { target: scope.target, modules: scope.modules, repository }
@@ -69,20 +72,20 @@ function DeleteDialog(props: DeleteProps & { readonly onClose: () => void }) {
   )
   const remove = async () => {
     const { purgedFiles } = await callRepository<typeof deleteArtifacts>('delete', input)
-    toast(
-      `${scope.target} of ${repository} is ${purgedFiles === 0 ? 'in the trash' : 'deleted permanently'}.`,
-    )
+    const outcome = purgedFiles === 0 ? 'in the trash' : 'deleted permanently'
+    toast(`${scope.target} of ${repository} is ${outcome}.`)
     onClose()
     onDeleted(scope, repository)
   }
-  // An artifact-repo before 0.6.0 rejects dry runs, but can still delete the narrowest scope.
-  const hasNoDryRun = preview.problem?.detail.includes('dryRun') === true && scope === scopes[0]
+  // `artifact-repo` before 0.6.0 rejects dry runs, but can still delete the narrowest scope.
+  const isDryRunUnsupported =
+    preview.problem?.detail.includes('dryRun') === true && scope === scopes[0]
   return (
     <Dialog title={`Delete ${title}?`} onClose={onClose}>
       <Form
         submit="Delete"
         isDangerous
-        isDisabled={preview.value === undefined && !hasNoDryRun}
+        isDisabled={preview.value === undefined && !isDryRunUnsupported}
         onSubmit={remove}
         onCancel={onClose}
       >
@@ -104,7 +107,7 @@ function DeleteDialog(props: DeleteProps & { readonly onClose: () => void }) {
           />
         )}
         {repository === '' && <p>This item is in {repositories.join(' and ')}: choose one.</p>}
-        {repository !== '' && !hasNoDryRun && (
+        {repository !== '' && !isDryRunUnsupported && (
           <Loaded from={preview}>{(planned) => planned && <Preview planned={planned} />}</Loaded>
         )}
       </Form>
@@ -113,13 +116,8 @@ function DeleteDialog(props: DeleteProps & { readonly onClose: () => void }) {
 }
 
 function Preview({ planned }: { readonly planned: Infer<typeof deleteArtifacts.output> }) {
-  const {
-    repository,
-    files,
-    bytes,
-    remainingParent,
-    preview: { listed, total } = { listed: [], total: 0 },
-  } = planned
+  const { repository, files, bytes, remainingParent } = planned
+  const { listed, total } = planned.preview ?? { listed: [], total: 0 }
   const isProxy = useRepositories().value?.some(
     ({ name, type }) => name === repository && type === 'proxy',
   )

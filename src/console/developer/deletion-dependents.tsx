@@ -1,4 +1,4 @@
-/** Names what needs the versions that are about to be deleted. */
+/** Lists the applications and artifacts that depend on versions about to be deleted. */
 import { firstOf } from '../../api-types/advisories-text.ts'
 import type { listDependents } from '../../api-types/catalog.ts'
 import type { getAffected } from '../../api-types/contents.ts'
@@ -7,18 +7,18 @@ import { callRepository } from '../api/client.ts'
 import { useLoad } from '../api/use-load.ts'
 import { Loaded } from '../components/feedback.tsx'
 
-/** Each artifact takes two requests. */
+/** Maximum number of artifacts checked. Each artifact takes two requests. */
 const ARTIFACTS_MAX = 10
 
-/** More names would push the list of what is deleted out of view. */
+/** Maximum number of dependents listed. More would push the deletion preview out of view. */
 const NAMES_MAX = 8
 
 type Dependents = { readonly names: readonly string[]; readonly isComplete: boolean }
 
 type Props = {
-  /** Versions as `g:a:v`, and other paths. */
+  /** The items to delete: versions as `group:artifact:version`, and other files as paths. */
   readonly deleted: readonly string[]
-  /** Whether more is deleted than that. */
+  /** Whether the deletion includes more items than `deleted` lists. */
   readonly hasMore: boolean
 }
 
@@ -55,14 +55,16 @@ async function loadDependents(
   const byArtifact = new Map<string, string[]>()
   for (const name of versions) {
     const artifact = name.slice(0, name.lastIndexOf(':'))
-    byArtifact.set(artifact, [...(byArtifact.get(artifact) ?? []), name.slice(artifact.length + 1)])
+    const version = name.slice(artifact.length + 1)
+    byArtifact.set(artifact, [...(byArtifact.get(artifact) ?? []), version])
   }
   const deleted = new Set(versions)
   const found = await Promise.all(
-    [...byArtifact].slice(0, ARTIFACTS_MAX).map(([artifact, own]) =>
-      // Several versions of one artifact are deleted only with the whole artifact.
-      dependentsOf(artifact, own.length === 1 ? own[0] : undefined, deleted, signal),
-    ),
+    [...byArtifact].slice(0, ARTIFACTS_MAX).map(([artifact, deletedVersions]) => {
+      // Several versions are only ever deleted as a whole artifact, so query all its versions.
+      const version = deletedVersions.length === 1 ? deletedVersions[0] : undefined
+      return dependentsOf(artifact, version, deleted, signal)
+    }),
   )
   return {
     names: [...new Set(found.flatMap(({ names }) => names))],
@@ -83,20 +85,23 @@ async function dependentsOf(
   ])
   const running = affected.running.map((it) => `The running application ${it.blueprint}`)
   const hosted = new Map<string, Set<string>>()
-  const holders = [
+  const dependentArtifacts = [
     ...affected.hosted.filter(({ library }) => library.evidence !== 'itself'),
-    // These include the children of a parent POM, and the users of a BOM.
+    // Declared dependents include the children of a parent POM and the importers of a BOM.
     ...declared.dependents.map((it) => ({ ...it, versions: [it.version] })),
   ]
-  for (const { groupId, artifactId, versions } of holders) {
+  for (const { groupId, artifactId, versions } of dependentArtifacts) {
     const name = `${groupId}:${artifactId}`
     for (const kept of versions.filter((it) => !deleted.has(`${name}:${it}`))) {
-      hosted.set(name, (hosted.get(name) ?? new Set<string>()).add(kept))
+      const keptVersions = hosted.get(name) ?? new Set<string>()
+      keptVersions.add(kept)
+      hosted.set(name, keptVersions)
     }
   }
   const isPartial = affected.isIndexing || affected.isLimited || affected.coverage.notIndexed > 0
+  const hostedNames = [...hosted].map(([name, kept]) => `${name} ${firstOf([...kept])}`)
   return {
-    names: [...running, ...[...hosted].map(([name, kept]) => `${name} ${firstOf([...kept])}`)],
+    names: [...running, ...hostedNames],
     isComplete: !isPartial && affected.next === undefined && declared.next === undefined,
   }
 }

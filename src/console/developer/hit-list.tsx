@@ -6,7 +6,7 @@ import { showCount } from '../format.ts'
 import { artifactHref } from './links.ts'
 import { BlockedBadge } from './marks.tsx'
 
-/** Found artifacts. The arrow keys move through them, and back up to the search. */
+/** Lists search results. The arrow keys move the focus through them and back to the search box. */
 export function HitList({ hits }: { readonly hits: readonly SearchHit[] }) {
   return (
     <ul class="hits" onKeyDown={moveFocus}>
@@ -20,15 +20,17 @@ export function HitList({ hits }: { readonly hits: readonly SearchHit[] }) {
 function moveFocus(event: KeyboardEvent): void {
   if (event.key !== 'ArrowDown' && event.key !== 'ArrowUp') return
   event.preventDefault()
-  const stops = [...document.querySelectorAll<HTMLElement>('.search-box input, [data-result]')]
-  stops[stops.indexOf(event.target as HTMLElement) + (event.key === 'ArrowDown' ? 1 : -1)]?.focus()
+  const focusable = [...document.querySelectorAll<HTMLElement>('.search-box input, [data-result]')]
+  const currentIndex = focusable.indexOf(event.target as HTMLElement)
+  const step = event.key === 'ArrowDown' ? 1 : -1
+  focusable[currentIndex + step]?.focus()
 }
 
 function Hit({ hit }: { readonly hit: SearchHit }) {
   const { groupId, artifactId, version, versions, description, name, missingVersion } = hit
   const isCached = hit.isHighestCached === true
   const matches = hit.path === undefined ? (hit.classes ?? []) : [hit.path]
-  const about = description ?? (name === artifactId ? undefined : name)
+  const summary = description ?? (name === artifactId ? undefined : name)
   return (
     <li>
       <div class="row">
@@ -48,7 +50,7 @@ function Hit({ hit }: { readonly hit: SearchHit }) {
         {showCount(versions, 'version')} in {hit.repositories.join(', ')} ·{' '}
         <Time ms={hit.updatedMs} />
       </div>
-      {about && <p class="clipped faint">{about}</p>}
+      {summary && <p class="clipped faint">{summary}</p>}
       {matches.map((match) => (
         <p key={match} class="mono">
           {match}

@@ -19,16 +19,17 @@ const REFRESH_MS = 10_000
 
 export function Home() {
   const { may, isAnonymous } = useSession()
-  // Reloads the build settings, which need credentials once sign-in is required.
+  // Each change reloads the build settings, which need credentials once sign-in is required.
   const [changeCount, setChangeCount] = useState(0)
   const isAdministrator = may('administer')
   const admin = useLoad(
-    async (signal) => (isAdministrator ? loadAdminParts(signal) : null),
+    async (signal) => (isAdministrator ? loadAdminSections(signal) : null),
     [isAdministrator, changeCount],
     { keepsPrevious: true },
   )
   const onChange = () => setChangeCount((count) => count + 1)
   const { pages, overview } = admin.value ?? {}
+  const isLoadingAdmin = isAdministrator && admin.value === undefined && !admin.problem
   return (
     <Page title="Home">
       <ProblemNotice problem={admin.problem} onRetry={admin.reload} />
@@ -42,8 +43,8 @@ export function Home() {
       )}
       <div class="split">
         <div class="stack">
-          <Recent />
-          {isAdministrator && admin.value === undefined && !admin.problem && <Spinner />}
+          <RecentlyDeployed />
+          {isLoadingAdmin && <Spinner />}
           {pages && overview && (
             <pages.HealthChecks facts={overview.facts} steps={overview.steps} onChange={onChange} />
           )}
@@ -57,7 +58,7 @@ export function Home() {
   )
 }
 
-async function loadAdminParts(signal: AbortSignal) {
+async function loadAdminSections(signal: AbortSignal) {
   const pages = await import('../admin/pages.ts')
   return { pages, overview: await pages.loadOverview(signal) }
 }
@@ -71,21 +72,21 @@ function CopyUrl({ name }: { readonly name: string }) {
   )
 }
 
-/** Finds the team's own artifacts that were updated last. */
+/** Finds the most recently updated artifacts in hosted repositories. */
 function findDeployed(signal: AbortSignal) {
   const find = (hostedOnly?: true) =>
     callRepository<typeof findArtifacts>('find', { q: '', limit: RECENT_COUNT, hostedOnly }, signal)
   return find(true).catch((cause) => {
-    // An older artifact-repo does not know this filter.
+    // Older versions of `artifact-repo` reject the `hostedOnly` filter.
     if (problemOf(cause).status === 400) return find()
     throw cause
   })
 }
 
-function Recent() {
+function RecentlyDeployed() {
   const mayDeploy = useSession().maySomewhere('deploy')
   const recent = useLoad(findDeployed, [], { refreshMs: REFRESH_MS })
-  const none = mayDeploy ? (
+  const emptyState = mayDeploy ? (
     <Empty title="No artifacts yet">
       Set up a build as shown below and run <code>mvn deploy</code>, or{' '}
       <Link href="/upload">upload a jar</Link>.
@@ -101,7 +102,7 @@ function Recent() {
       actions={recent.value?.hasMore && <Link href="/browse">Browse all</Link>}
     >
       <Loaded from={recent}>
-        {({ hits }) => (hits.length === 0 ? none : <HitList hits={hits} />)}
+        {({ hits }) => (hits.length === 0 ? emptyState : <HitList hits={hits} />)}
       </Loaded>
     </Card>
   )
@@ -126,7 +127,7 @@ function Repositories() {
           <Table
             label="Repositories"
             columns={COLUMNS}
-            // Builds resolve from groups.
+            // List groups first, since builds resolve from them.
             rows={all.toSorted((a, b) => Number(b.type === 'group') - Number(a.type === 'group'))}
             keyOf={({ name }) => name}
           />

@@ -1,4 +1,4 @@
-/** The URLs of the developers' pages, which stay as they are: people share them. */
+/** Builds the URLs of the developer pages. Users share these URLs, so keep them stable. */
 import type { Crumb } from '../components/page.tsx'
 import { encodePath, href } from '../location.ts'
 
@@ -13,19 +13,24 @@ export function artifactHref(
   return href`/artifacts/${groupId}/${artifactId}` + (version ? href`/${version}` : '') + query
 }
 
-/** The link to `group:artifact` or `group:artifact:version`. */
+/** Returns the page URL of `group:artifact` or `group:artifact:version`. */
 export function coordinatesHref(coordinates: string, repository = ''): string {
   const [groupId = '', artifactId = '', version] = coordinates.split(':')
   return artifactHref({ groupId, artifactId }, version, repository)
 }
 
-/** The page of what a block names: a version, the versions of an artifact, or a search. */
+/**
+ * Returns the page URL for a block's target: the version's page, the artifact's version list, or a
+ * search for the checksum.
+ */
 export function blockedHref(target: string): string {
   const [, checksum] = /^sha(?:1|256):([0-9a-f]+)$/.exec(target) ?? []
   if (checksum !== undefined) return href`/search?q=${checksum}`
   const [groupId = '', artifactId = '', version] = target.split(':')
-  const isOne = version !== undefined && !/^[[(]/.test(version)
-  return isOne ? coordinatesHref(target) : `${artifactHref({ groupId, artifactId })}?tab=versions`
+  const isExactVersion = version !== undefined && !/^[[(]/.test(version)
+  return isExactVersion
+    ? coordinatesHref(target)
+    : `${artifactHref({ groupId, artifactId })}?tab=versions`
 }
 
 export function browseHref(path: string, repository = ''): string {
@@ -33,21 +38,21 @@ export function browseHref(path: string, repository = ''): string {
   return `/browse${path === '' ? '' : `/${encodePath(path)}`}${query}`
 }
 
-/** The top of the tree, and each directory on the way to the last of `segments`. */
+/** Returns breadcrumbs for the root and for each directory in `segments`. */
 export function browseCrumbs(segments: readonly string[], repository = ''): Crumb[] {
-  const below = segments.map((label, at) => ({
+  const directories = segments.map((label, index) => ({
     label,
-    href: browseHref(segments.slice(0, at + 1).join('/'), repository),
+    href: browseHref(segments.slice(0, index + 1).join('/'), repository),
   }))
-  return [{ label: 'Browse', href: browseHref('', repository) }, ...below]
+  return [{ label: 'Browse', href: browseHref('', repository) }, ...directories]
 }
 
-/** Where the node serves a file. */
+/** Returns the URL path at which the node serves a file. */
 export function filePath(repository: string, path: string): string {
   return `/repository/${encodeURIComponent(repository)}/${encodePath(path)}`
 }
 
-/** The page that shows a file. */
+/** Returns the URL of the console page that shows a file. */
 export function fileHref(repository: string, path: string): string {
   return `/files/${encodeURIComponent(repository)}/${encodePath(path)}`
 }

@@ -1,4 +1,4 @@
-/** What the pages of the catalog say beside an artifact or a list. */
+/** Badges and notices shared by the catalog pages. */
 import type { SearchHit } from '../../api-types/catalog.ts'
 import { Badge, Notice } from '../components/feedback.tsx'
 

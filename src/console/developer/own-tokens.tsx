@@ -47,12 +47,12 @@ export function OwnTokens() {
       <Card title="Use this server in your builds">
         <BuildSetup />
       </Card>
-      <Rights />
+      <OwnPermissions />
     </Page>
   )
 }
 
-/** `current` is the name of the token with which this browser is signed in. */
+/** Lists the user's personal tokens. `current` is the name of this browser's sign-in token. */
 function PersonalTokens({ current }: { readonly current: string }) {
   const listed = useLoad(
     (signal) => call<typeof listOwnTokens>('GET', '/me/tokens', { signal }),
@@ -87,7 +87,7 @@ function PersonalTokens({ current }: { readonly current: string }) {
           </Card>
         )}
       </Loaded>
-      <Rights />
+      <OwnPermissions />
       {created && <CreatedToken created={created} onClose={() => setCreated(undefined)} />}
     </Page>
   )
@@ -108,7 +108,7 @@ function columnsOf(current: string, onRevoked: () => void): readonly Column<Toke
         </span>
       ),
     },
-    { title: 'Permissions', cell: rightsOf },
+    { title: 'Permissions', cell: describeTokenPermissions },
     { title: 'Last used', cell: ({ lastUsedMs }) => <Time ms={lastUsedMs} /> },
     { title: 'Expires', cell: ({ expiresMs }) => <Time ms={expiresMs} /> },
     {
@@ -134,7 +134,7 @@ function columnsOf(current: string, onRevoked: () => void): readonly Column<Toke
   ]
 }
 
-function rightsOf({ isLogin, role, groupIds, repositories }: Token): string {
+function describeTokenPermissions({ isLogin, role, groupIds, repositories }: Token): string {
   if (isLogin) return 'all your permissions'
   const where = repositories && `in ${repositories.join(', ')}`
   return [role, groupIds?.join(', '), where].filter(Boolean).join(' ')
@@ -209,7 +209,10 @@ function CreatedToken({
 }) {
   const { publicUrl, may } = useSession()
   const isAdministrator = role === 'admin' && may('administer')
-  const variables = `export AETHER_SERVER=${shellWord(publicUrl)}\nexport AETHER_TOKEN=${shellWord(token)}`
+  const variables = [
+    `export AETHER_SERVER=${shellWord(publicUrl)}`,
+    `export AETHER_TOKEN=${shellWord(token)}`,
+  ].join('\n')
   const instructions = (
     <>
       <CodeBlock text={variables} label="the shell variables" />
@@ -227,14 +230,14 @@ function CreatedToken({
   )
 }
 
-function Rights() {
-  const rights = new Set(useSession().me.permissions.map(describePermission))
+function OwnPermissions() {
+  const descriptions = new Set(useSession().me.permissions.map(describePermission))
   return (
     <Card title="Your permissions">
-      {rights.size === 0 && <p class="faint">None yet. Ask an administrator for a grant.</p>}
+      {descriptions.size === 0 && <p class="faint">None yet. Ask an administrator for a grant.</p>}
       <div class="row">
-        {[...rights].map((right) => (
-          <Badge key={right}>{right}</Badge>
+        {[...descriptions].map((description) => (
+          <Badge key={description}>{description}</Badge>
         ))}
       </div>
     </Card>

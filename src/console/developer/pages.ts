@@ -1,4 +1,4 @@
-/** These pages load together: one bundle compresses much better than one for each page. */
+/** All developer pages in one bundle, which compresses much better than one bundle per page. */
 
 export { AdvisoryPage } from './advisories/advisory-page.tsx'
 export { FindingsPage } from './advisories/findings-page.tsx'

@@ -5,14 +5,14 @@ import { useQueryParameter } from '../location.ts'
 
 export type VisibleRepository = Pick<Repository, 'name' | 'type'>
 
-/** The repositories that the user may read, from the list that scripts for Nexus use. */
+/** Loads the repositories that the user may read, from the Nexus-compatible endpoint. */
 export function useRepositories(): Loading<readonly VisibleRepository[]> {
   return useLoad(async (signal) => {
     return (await request('/service/rest/v1/repositories', { signal })).json()
   }, [])
 }
 
-/** Sets the parameter `repository` of the page's URL. */
+/** Renders a dropdown that sets the `repository` query parameter of the page's URL. */
 export function RepositoryFilter() {
   const [chosen, choose] = useQueryParameter('repository')
   const { value: repositories = [] } = useRepositories()

@@ -4,7 +4,7 @@ import type { PageRoute } from '../page-route.ts'
 const mayRead = (session: Session) => session.maySomewhere('read')
 const mayDeploy = (session: Session) => session.maySomewhere('deploy')
 
-/** The pages of developers, in the order of the navigation. */
+/** The developer pages, in navigation order. */
 export const DEVELOPER_ROUTES: readonly PageRoute[] = [
   {
     path: '/',
@@ -47,7 +47,7 @@ export const DEVELOPER_ROUTES: readonly PageRoute[] = [
   {
     path: '/why',
     load: async () => (await import('./pages.ts')).WhyPage,
-    // Someone without any grant has the most need for it.
+    // Also open to signed-in users without any grant, who need this page the most.
     isAllowed: (session) => mayRead(session) || !session.isAnonymous,
     link: { section: '', label: 'Build errors', href: '/why', icon: 'search' },
   },

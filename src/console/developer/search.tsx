@@ -15,11 +15,13 @@ import { IndexingNotice } from './marks.tsx'
 import { RepositoryFilter } from './repositories.tsx'
 import { WhyForSearch } from './why/why-card.tsx'
 
-/** Keys that follow each other faster than this cause one request. */
-const TYPING_PAUSE_MS = 60
+/** Debounce delay. Keystrokes within this interval cause a single request. */
+const DEBOUNCE_MS = 60
 
-/** How many hits are shown at first, and the most that the API gives. */
-const HITS_FIRST = 30
+/** Number of hits shown initially. */
+const INITIAL_HITS = 30
+
+/** The API's maximum number of hits. */
 const HITS_MAX = 200
 
 export function Search() {
@@ -34,17 +36,17 @@ export function Search() {
 
 function ArtifactSearch({ q }: { readonly q: string }) {
   const repository = useQueryParameter('repository')[0] || undefined
-  const [widened, widen] = useState<string>()
-  const limit = widened === q ? HITS_MAX : HITS_FIRST
+  const [expandedQuery, setExpandedQuery] = useState<string>()
+  const limit = expandedQuery === q ? HITS_MAX : INITIAL_HITS
   const found = useLoad(
     async (signal) => {
-      await new Promise((resolve) => setTimeout(resolve, TYPING_PAUSE_MS))
-      const answer = await callRepository<typeof findArtifacts>(
+      await new Promise((resolve) => setTimeout(resolve, DEBOUNCE_MS))
+      const response = await callRepository<typeof findArtifacts>(
         'find',
         { q, repository, limit },
         signal,
       )
-      return { ...answer, q, limit }
+      return { ...response, q, limit }
     },
     [q, repository, limit],
     { keepsPrevious: true },
@@ -60,28 +62,28 @@ function ArtifactSearch({ q }: { readonly q: string }) {
       actions={<RepositoryFilter />}
     >
       <Loaded from={found}>
-        {(answer) => (
+        {(response) => (
           <>
-            <IndexingNotice isIndexing={answer.isIndexing} />
+            <IndexingNotice isIndexing={response.isIndexing} />
             <WhyForSearch
-              query={answer.q}
+              query={response.q}
               repository={repository}
-              hasHits={answer.hits.length > 0}
+              hasHits={response.hits.length > 0}
               onChange={found.reload}
             />
             <Card>
-              {answer.hits.length > 0 ? (
-                <HitList hits={answer.hits} />
+              {response.hits.length > 0 ? (
+                <HitList hits={response.hits} />
               ) : (
-                <NoHits kind={answer.kind} />
+                <NoHits kind={response.kind} />
               )}
             </Card>
-            {answer.hasMore && (
+            {response.hasMore && (
               <div class="faint">
-                {answer.limit === HITS_MAX ? (
+                {response.limit === HITS_MAX ? (
                   'There are more results. Add a word to narrow the search.'
                 ) : (
-                  <Button onClick={() => widen(q)}>Show more</Button>
+                  <Button onClick={() => setExpandedQuery(q)}>Show more</Button>
                 )}
               </div>
             )}
@@ -92,7 +94,7 @@ function ArtifactSearch({ q }: { readonly q: string }) {
   )
 }
 
-const READ_AS = {
+const QUERY_KIND_SUFFIXES = {
   words: '',
   coordinates: ' by coordinates',
   checksum: ' by checksum',
@@ -101,7 +103,8 @@ const READ_AS = {
 
 function summaryOf({ hits, hasMore, kind }: SearchAnswer, q: string): string {
   if (q === '') return 'The most recently updated artifacts'
-  return `${hasMore ? 'More than ' : ''}${showCount(hits.length, 'artifact')} found${READ_AS[kind]}`
+  const prefix = hasMore ? 'More than ' : ''
+  return `${prefix}${showCount(hits.length, 'artifact')} found${QUERY_KIND_SUFFIXES[kind]}`
 }
 
 function NoHits({ kind }: Pick<SearchAnswer, 'kind'>) {

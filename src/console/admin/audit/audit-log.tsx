@@ -22,14 +22,14 @@ const FILTERS: readonly Filter[] = [
   { name: 'until', label: 'To', type: 'date' },
 ]
 
-const ENTRIES_AT_ONCE = 50
+const PAGE_SIZE = 50
 
 export function AuditLog() {
   const query = {
     subject: useQueryParameter('subject')[0] || undefined,
     by: useQueryParameter('by')[0] || undefined,
     action: useQueryParameter('action')[0] || undefined,
-    // A time without a zone is read as the browser's.
+    // Without a zone, these times are parsed in the browser's time zone.
     sinceMs: Date.parse(`${useQueryParameter('since')[0]}T00:00:00`) || undefined,
     untilMs: Date.parse(`${useQueryParameter('until')[0]}T23:59:59.999`) || undefined,
   }
@@ -44,7 +44,7 @@ export function AuditLog() {
 
 function loadPage(query: Query, signal?: AbortSignal) {
   return call<typeof listAudit>('GET', '/audit', {
-    query: { ...query, count: `${ENTRIES_AT_ONCE}` },
+    query: { ...query, count: `${PAGE_SIZE}` },
     signal,
   })
 }
@@ -57,7 +57,7 @@ function Entries({
   readonly query: Query
 }) {
   const [{ entries, next }, setLoaded] = useState(first)
-  const older = useAction(async () => {
+  const loadOlder = useAction(async () => {
     const page = await loadPage({ ...query, after: next })
     setLoaded({ entries: [...entries, ...page.entries], next: page.next })
   })
@@ -85,10 +85,10 @@ function Entries({
           empty={empty}
         />
       </Card>
-      <ProblemNotice problem={older.problem} />
+      <ProblemNotice problem={loadOlder.problem} />
       {next !== undefined && (
         <div>
-          <Button isBusy={older.isBusy} onClick={older.run}>
+          <Button isBusy={loadOlder.isBusy} onClick={loadOlder.run}>
             Show older entries
           </Button>
         </div>

@@ -31,7 +31,7 @@ export function ClusterPage() {
       <Loaded from={cluster}>
         {(status) => (
           <>
-            <Trouble status={status} />
+            <HealthNotice status={status} />
             <WaitingNodes status={status} onChange={cluster.reload} />
             <Card>
               <Figures figures={figuresOf(status)} />
@@ -58,7 +58,7 @@ function Health({ status }: { readonly status: ClusterStatus }) {
   return <Badge tone="good">healthy</Badge>
 }
 
-function Trouble({ status }: { readonly status: ClusterStatus }) {
+function HealthNotice({ status }: { readonly status: ClusterStatus }) {
   const { hasQuorum, members, partitions, copies } = status
   if (!hasQuorum) {
     const missing = members.filter((member) => member.role === 'voter' && mayBeOff(member))
@@ -107,20 +107,25 @@ function figuresOf(status: ClusterStatus): Figure[] {
   const { members, partitions, hasQuorum } = status
   const up = members.filter(({ state }) => state === 'up')
   const voters = members.filter(({ role }) => role === 'voter')
-  const disks = up.flatMap(({ vitals }) => (vitals?.diskTotalBytes ? vitals.diskFreeBytes : []))
+  const freeBytesPerDisk = up.flatMap(({ vitals }) =>
+    vitals?.diskTotalBytes ? vitals.diskFreeBytes : [],
+  )
   const majority = Math.floor(voters.length / 2) + 1
-  const spare = voters.filter(({ state }) => state === 'up').length - majority
-  const wanted = Math.min(partitions?.replicas ?? members.length, members.length)
+  const spareVoters = voters.filter(({ state }) => state === 'up').length - majority
+  const targetCopies = Math.min(partitions?.replicas ?? members.length, members.length)
   return [
     {
       label: 'Nodes up',
       value: `${up.length} of ${members.length}`,
-      note: spare > 0 ? `tolerates ${showCount(spare, 'failure')}` : 'tolerates no failures',
+      note:
+        spareVoters > 0
+          ? `tolerates ${showCount(spareVoters, 'failure')}`
+          : 'tolerates no failures',
     },
     {
       label: 'Copies',
-      value: showNumber(wanted),
-      note: hasQuorum ? missingCopies(status) : 'unknown without a quorum',
+      value: showNumber(targetCopies),
+      note: hasQuorum ? describeMissingCopies(status) : 'unknown without a quorum',
     },
     {
       label: 'Partitions',
@@ -129,17 +134,19 @@ function figuresOf(status: ClusterStatus): Figure[] {
     },
     {
       label: 'Disk free',
-      value: disks.length === 0 ? '–' : showBytes(Math.min(...disks)),
+      value: freeBytesPerDisk.length === 0 ? '–' : showBytes(Math.min(...freeBytesPerDisk)),
       note: members.length > 1 ? 'on the fullest node' : 'on this node',
     },
   ]
 }
 
-function missingCopies({ partitions, copies }: ClusterStatus): string {
+function describeMissingCopies({ partitions, copies }: ClusterStatus): string {
   const chunks = copies?.chunks.reduce((sum, { count }) => sum + count, 0) ?? 0
-  const lacking = [
+  const underReplicated = [
     partitions?.underReplicated ? showCount(partitions.underReplicated, 'partition') : [],
     chunks > 0 ? showCount(chunks, 'chunk') : [],
   ].flat()
-  return lacking.length === 0 ? 'of all data' : `some missing for ${lacking.join(' and ')}`
+  return underReplicated.length === 0
+    ? 'of all data'
+    : `some missing for ${underReplicated.join(' and ')}`
 }

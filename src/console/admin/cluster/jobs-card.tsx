@@ -10,7 +10,7 @@ import { REGULARLY } from '../refresh.ts'
 
 type Job = Infer<typeof getJobs.response>['jobs'][number]
 
-/** One job on all nodes that run it. */
+/** A job's name, and its status on each node that runs it. */
 type Row = readonly [name: string, onNodes: readonly Job[]]
 
 export function JobsCard() {
@@ -36,7 +36,7 @@ export function JobsCard() {
   )
 }
 
-/** Failing jobs come first. */
+/** Groups the jobs by name, with failing jobs first. */
 function rowsOf(jobs: readonly Job[]): Row[] {
   const sorted = jobs.toSorted(
     (a, b) => b.consecutiveFailures - a.consecutiveFailures || a.name.localeCompare(b.name),

@@ -23,7 +23,8 @@ type NodesProps = { readonly status: ClusterStatus; readonly onChange: () => voi
 export function NodesCard({ status, onChange }: NodesProps) {
   const { self, members, partitions, hasQuorum } = status
   const mayChange = useSession().may('administer') && hasQuorum && members.length > 1
-  const ledBy = (id: string) => partitions?.led.find(({ node }) => node === id)?.partitions ?? 0
+  const primaryCountOf = (id: string) =>
+    partitions?.led.find(({ node }) => node === id)?.partitions ?? 0
   const columns: Column<Member>[] = [
     {
       title: 'Node',
@@ -50,7 +51,7 @@ export function NodesCard({ status, onChange }: NodesProps) {
       title: 'Primary of',
       kind: 'number',
       isOptional: true,
-      cell: (it) => showNumber(ledBy(it.id)),
+      cell: (it) => showNumber(primaryCountOf(it.id)),
     },
     {
       title: 'Behind in',
@@ -77,7 +78,7 @@ export function NodesCard({ status, onChange }: NodesProps) {
   )
 }
 
-/** Nodes that have asked to join. */
+/** Lists the nodes that are waiting to join the cluster. */
 export function WaitingNodes({ status: { waiting }, onChange }: NodesProps) {
   const mayAdd = useSession().may('administer')
   const add = (id: string) =>

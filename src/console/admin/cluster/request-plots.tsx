@@ -10,7 +10,7 @@ import { SilentNodes } from '../components/silent-nodes.tsx'
 import { REGULARLY } from '../refresh.ts'
 import { type Measure, timesOf, valuesOf } from './request-series.ts'
 
-/** The last hour of requests to the nodes, with a line for each. */
+/** Plots the requests of the last hour, with one line per node. */
 export function RequestPlots() {
   const history = useLoad(
     (signal) => call<typeof getRequestHistory>('GET', '/cluster/requests', { signal }),

@@ -1,19 +1,24 @@
 import type { RequestHistories, RequestStep } from '../../../api-types/request-history.ts'
 
-/** A node that has just started shows this much, so that its first steps are not a mere dot. */
-const SHOWN_MS_MIN = 5 * 60_000
+/** Minimum time span of a plot, so that a newly started node's data is more than a dot. */
+const SPAN_MS_MIN = 5 * 60_000
 
-/** The times of a plot's points, up to the step that is under way. */
+/** Returns the timestamps of a plot's points, up to and including the current step. */
 export function timesOf({ nowMs, stepMs, windowMs, nodes }: RequestHistories): number[] {
-  const knownMs = nowMs - Math.min(nowMs, ...nodes.map(({ sinceMs }) => sinceMs)) + stepMs
-  const count = Math.ceil(Math.min(windowMs, Math.max(knownMs, SHOWN_MS_MIN)) / stepMs)
+  const earliestMs = Math.min(nowMs, ...nodes.map(({ sinceMs }) => sinceMs))
+  const recordedMs = nowMs - earliestMs + stepMs
+  const spanMs = Math.min(windowMs, Math.max(recordedMs, SPAN_MS_MIN))
+  const count = Math.ceil(spanMs / stepMs)
   const lastMs = nowMs - (nowMs % stepMs)
   return Array.from({ length: count }, (_, index) => lastMs - (count - 1 - index) * stepMs)
 }
 
 export type Measure = 'requests' | 'errors' | 'p50Ms' | 'p95Ms'
 
-/** One node's values at `timesOf`: counts per second, durations as they are, null when unknown. */
+/**
+ * Returns one node's value for each timestamp of `timesOf`, or null where it is unknown. Counts are
+ * converted to rates per second. Latencies are returned unchanged.
+ */
 export function valuesOf(
   histories: RequestHistories,
   { sinceMs, steps }: RequestHistories['nodes'][number],
@@ -25,7 +30,8 @@ export function valuesOf(
     if (timeMs + stepMs <= sinceMs) return null
     const value = byTime.get(timeMs)?.[measure]
     if (measure === 'p50Ms' || measure === 'p95Ms') return value ?? null
-    // The step under way is shorter. In its first moments a few requests would be a peak.
+    // The current step is incomplete, so divide by its elapsed time. The lower bound keeps a few
+    // early requests from showing as a spike.
     const lengthMs = Math.min(stepMs, Math.max(nowMs - timeMs, stepMs / 3))
     return ((value ?? 0) * 1_000) / lengthMs
   })

@@ -4,18 +4,18 @@ import { DialogButton } from '../../components/dialog.tsx'
 import type { FormProps } from '../../components/form.tsx'
 
 type ConfirmProps = {
-  /** The verb on both buttons: `Revoke`. */
+  /** Text of the button and of the dialog's submit button, such as `Revoke`. */
   readonly verb: string
-  /** What it is done to: `token ci`. */
+  /** Target of the action, such as `token ci`. */
   readonly subject: string
   readonly kind?: ButtonProps['kind']
   readonly review?: FormProps['review']
   readonly onConfirm: () => Promise<unknown>
-  /** The consequences. */
+  /** Description of the consequences, shown in the dialog. */
   readonly children: ComponentChildren
 }
 
-/** A destructive action, which asks first. */
+/** Renders a button that prompts for confirmation before it runs a destructive action. */
 export function ConfirmButton({
   verb,
   subject,

@@ -6,7 +6,7 @@ export type Figure = {
   readonly note?: ComponentChildren
 }
 
-/** A row of large numbers. */
+/** Shows a row of key figures in large type. */
 export function Figures({ figures }: { readonly figures: readonly Figure[] }) {
   return (
     <dl class="figures">

@@ -4,14 +4,14 @@ import { Button } from '../../components/button.tsx'
 import { Field } from '../../components/form.tsx'
 
 export type Filter = {
-  /** The name of the parameter in the page's URL. */
+  /** Name of the URL query parameter that holds the filter's value. */
   readonly name: string
   readonly label: string
   readonly placeholder?: string
   readonly type?: 'date'
 }
 
-/** Filters that live in the page's URL, so that a filtered list can be linked to. */
+/** Renders filter fields. Their values are kept in the URL, so a filtered list can be shared. */
 export function FilterBar({ filters }: { readonly filters: readonly Filter[] }) {
   const [path, navigate] = useLocation()
   const search = useSearch()

@@ -5,7 +5,7 @@ import { useLoad } from '../../api/use-load.ts'
 import { Button } from '../../components/button.tsx'
 import { Select } from '../../components/form.tsx'
 
-/** All repositories; none until they have been loaded. */
+/** Returns all repositories, or an empty list until they have been loaded. */
 export function useRepositoryList(): readonly Repository[] {
   const listed = useLoad(
     (signal) => callRepository<typeof listRepositories>('list-repositories', {}, signal),
@@ -19,21 +19,24 @@ type PickerProps = {
   readonly label: string
   readonly hint?: string | undefined
   readonly initial?: readonly string[] | undefined
-  /** Picks the members of a group: they have an order, and can be other groups. */
+  /**
+   * The group whose members are being picked, if any. Members can be reordered, and can be groups
+   * themselves.
+   */
   readonly group?: { readonly name: string | undefined }
 }
 
-/** A list of repositories. The form gets their names, separated by commas. */
+/** Renders a form field for picking repositories. Its value is their comma-separated names. */
 export function RepositoryPicker({ name, label, hint, initial = [], group }: PickerProps) {
   const [picked, setPicked] = useState(initial)
-  const others = useRepositoryList()
+  const candidates = useRepositoryList()
     .filter((each) =>
       group ? each.name !== group.name && each.type !== 'cache' : each.type !== 'group',
     )
     .filter((each) => !picked.includes(each.name))
     .map((each) => each.name)
-  const moveUp = (member: string, at: number) =>
-    setPicked(picked.toSpliced(at, 1).toSpliced(at - 1, 0, member))
+  const moveUp = (member: string, index: number) =>
+    setPicked(picked.toSpliced(index, 1).toSpliced(index - 1, 0, member))
   return (
     <div class="field">
       <input type="hidden" name={name} value={picked.join(', ')} />
@@ -41,16 +44,20 @@ export function RepositoryPicker({ name, label, hint, initial = [], group }: Pic
         name={`${name}-to-add`}
         label={label}
         hint={hint}
-        options={[{ value: '', label: 'Add a repository…' }, ...others]}
+        options={[{ value: '', label: 'Add a repository…' }, ...candidates]}
         value=""
         onChange={(added) => added !== '' && setPicked([...picked, added])}
       />
       <ol class="picked" aria-label={`Picked: ${label}`}>
-        {picked.map((member, at) => (
+        {picked.map((member, index) => (
           <li key={member} class="row">
             <span class="breakable">{member}</span>
-            {group && at > 0 && (
-              <Button kind="quiet" label={`Move up ${member}`} onClick={() => moveUp(member, at)}>
+            {group && index > 0 && (
+              <Button
+                kind="quiet"
+                label={`Move up ${member}`}
+                onClick={() => moveUp(member, index)}
+              >
                 Move up
               </Button>
             )}
@@ -58,7 +65,7 @@ export function RepositoryPicker({ name, label, hint, initial = [], group }: Pic
               kind="quiet"
               icon="close"
               label={`Remove ${member}`}
-              onClick={() => setPicked(picked.toSpliced(at, 1))}
+              onClick={() => setPicked(picked.toSpliced(index, 1))}
             />
           </li>
         ))}

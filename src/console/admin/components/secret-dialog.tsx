@@ -8,18 +8,21 @@ type SecretProps = {
   readonly title: string
   readonly secret: string
   readonly onClose: () => void
-  /** What the secret is for. */
+  /** Explanation of the secret's purpose, shown above the secret. */
   readonly children?: ComponentChildren
-  /** Below the secret. */
+  /** Usage instructions, shown below the secret. */
   readonly instructions?: ComponentChildren
 }
 
-/** Shows a secret that cannot be shown again. Only Done closes it, and a reload prompts first. */
+/**
+ * Shows a secret that cannot be retrieved again. Only the Done button closes the dialog, and
+ * leaving or reloading the page prompts for confirmation.
+ */
 export function SecretDialog({ title, secret, onClose, children, instructions }: SecretProps) {
   useEffect(() => {
-    const promptFirst = (event: Event) => event.preventDefault()
-    addEventListener('beforeunload', promptFirst)
-    return () => removeEventListener('beforeunload', promptFirst)
+    const confirmUnload = (event: Event) => event.preventDefault()
+    addEventListener('beforeunload', confirmUnload)
+    return () => removeEventListener('beforeunload', confirmUnload)
   }, [])
   return (
     <Dialog title={title} isWide>

@@ -1,4 +1,4 @@
-/** Names the nodes whose figures are missing from an answer. */
+/** Lists the nodes that did not respond, and whose data is therefore missing. */
 export function SilentNodes({ nodes }: { readonly nodes: readonly string[] }) {
   if (nodes.length === 0) return null
   return (

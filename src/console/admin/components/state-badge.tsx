@@ -23,7 +23,7 @@ const TONES: Readonly<Record<string, Tone>> = {
   lost: 'bad',
 }
 
-/** The state of a node, application, instance, service or upstream, in the command line's word. */
+/** Shows the state of a node, application, instance, service or upstream, worded as in the CLI. */
 export function StateBadge({ state }: { readonly state: string }) {
   const word = state.toLowerCase()
   return <Badge tone={TONES[word] ?? 'neutral'}>{word}</Badge>

@@ -1,6 +1,6 @@
 import { Time } from '../../components/time.tsx'
 
-/** Tells whether something still depends on a token that is about to be revoked. */
+/** Shows when a token was last used, to help decide whether it is safe to revoke. */
 export function TokenUse({ lastUsedMs }: { readonly lastUsedMs: number | undefined }) {
   if (lastUsedMs === undefined) return <>No use of it is recorded.</>
   return (

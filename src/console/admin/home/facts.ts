@@ -20,7 +20,7 @@ import { attempt } from '../../api/api-error.ts'
 import { call, callRepository } from '../../api/client.ts'
 import { NODE_URL } from '../../location.ts'
 
-/** Sends the requests of `aether doctor`, all at once. Never rejects. */
+/** Sends the same requests as `aether doctor`, concurrently. Never rejects. */
 export async function loadFacts(signal: AbortSignal): Promise<Facts> {
   const get = <E extends Endpoint & { method: 'GET' }>(path: E['path']) =>
     attempt(call<E>('GET', path, { signal }))

@@ -65,7 +65,7 @@ const VIEWS: readonly StepView[] = [
 
 type StepsProps = { readonly steps: Steps; readonly onChange: () => void }
 
-/** The setup of a new server. */
+/** Shows the setup checklist of a new server. */
 export function FirstSteps({ steps, onChange }: StepsProps) {
   const views = VIEWS.filter(({ step }) => steps[step] !== undefined)
   if (views.length === 0) return null

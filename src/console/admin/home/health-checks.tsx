@@ -13,17 +13,17 @@ import type { Overview, Steps } from './steps.ts'
 
 type ChangeProps = { readonly onChange: () => void }
 
-/** The findings of `aether doctor`, except those that an open first step already shows. */
+/** Shows the findings of `aether doctor`, except findings that duplicate an open setup step. */
 export function HealthChecks({ facts, steps, onChange }: ChangeProps & Overview) {
   const findings = runChecklist(facts)
-  const shown = findings.filter((finding) => !isOpenStep(finding, steps))
+  const shown = findings.filter((finding) => !duplicatesOpenStep(finding, steps))
   const {
     problem = [],
     warning = [],
     ok: passed = [],
     'not-checked': unchecked = [],
   } = Object.groupBy(shown, ({ status }) => status)
-  const save = () => {
+  const saveSupportBundle = () => {
     const { name, text } = supportBundle(facts, findings)
     saveFile(new Blob([text]), name)
     toast('The file contains no secrets, but includes host, user and repository names.')
@@ -34,7 +34,7 @@ export function HealthChecks({ facts, steps, onChange }: ChangeProps & Overview)
       actions={
         <>
           <Button onClick={onChange}>Check again</Button>
-          <Button icon="download" onClick={save}>
+          <Button icon="download" onClick={saveSupportBundle}>
             Support bundle
           </Button>
         </>
@@ -56,7 +56,7 @@ export function HealthChecks({ facts, steps, onChange }: ChangeProps & Overview)
   )
 }
 
-function isOpenStep({ summary, next = '' }: NamedFinding, steps: Steps): boolean {
+function duplicatesOpenStep({ summary, next = '' }: NamedFinding, steps: Steps): boolean {
   if (summary === NO_BACKUP.summary) return steps.backups === 'open'
   return splitRemedy(next).remedy?.kind === 'require-tokens' && steps['sign-in'] === 'open'
 }

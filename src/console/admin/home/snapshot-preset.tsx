@@ -12,10 +12,10 @@ import { toast } from '../../components/toast.tsx'
 import { href } from '../../location.ts'
 import { CleanupPreview } from '../repositories/cleanup-card.tsx'
 
-/** A branch may rest for some weeks, but rarely for more than a quarter. */
+/** Retention of unused SNAPSHOTs. A branch may be idle for weeks, but rarely for over 3 months. */
 const UNUSED_DAYS = 90
 
-/** Builds resolve the newest build. The others let a team go back a few days. */
+/** Builds kept per SNAPSHOT. Only the newest is resolved; older ones let a team roll back. */
 const BUILDS_MAX = 10
 
 const PRESET = {
@@ -26,7 +26,7 @@ const PRESET = {
 
 type PresetProps = { readonly repository: string; readonly onDone: () => void }
 
-/** Offers cleanup rules that suit most repositories of SNAPSHOTs. */
+/** Offers a preset of cleanup rules that suits most SNAPSHOT repositories. */
 export function SnapshotPresetButton({ repository, onDone }: PresetProps) {
   const [isOpen, setOpen] = useState(false)
   return (

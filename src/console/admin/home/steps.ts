@@ -1,4 +1,4 @@
-/** Which of a new server's first steps are done. */
+/** Determines which setup steps of a new server are complete. */
 import type { getUsage } from '../../../api-types/lifecycle.ts'
 import type { signInMethod } from '../../../api-types/users.ts'
 import type { Facts } from '../../../safeguards/doctor/facts.ts'
@@ -10,36 +10,37 @@ import { loadFacts } from './facts.ts'
 
 export type Step = 'proxy' | 'users' | 'grants' | 'sign-in' | 'build' | 'cleanup' | 'backups'
 
-/** A step that does not apply to this server is absent. */
+/** The state of each setup step. Steps that do not apply to this server are omitted. */
 export type Steps = Partial<Readonly<Record<Step, 'open' | 'done'>>>
 
-/** What Home shows to administrators. `steps` is empty unless Home lists them. */
+/** Home page data for administrators. `steps` is empty when the checklist is not shown. */
 export type Overview = { readonly facts: Facts; readonly steps: Steps }
 
-/** The repository that every server starts with, and to which Home's build settings deploy. */
+/** Name of the default SNAPSHOT repository. The build settings on the Home page deploy to it. */
 export const SNAPSHOTS = 'snapshots'
 
-/** Not every server needs every step. */
+/** Local storage key that hides the checklist, since not every server needs every step. */
 const HIDDEN_KEY = `aether-first-steps-hidden:${CONSOLE_PATH}`
 
 export function hideSteps(): void {
   localStorage.setItem(HIDDEN_KEY, 'true')
 }
 
-/** Never rejects. */
+/** Loads the health check facts and the state of the setup steps. Never rejects. */
 export async function loadOverview(signal: AbortSignal): Promise<Overview> {
   const isHidden = localStorage.getItem(HIDDEN_KEY) !== null
-  const [facts, use] = await Promise.all([
+  const [facts, activity] = await Promise.all([
     loadFacts(signal),
-    isHidden ? undefined : attempt(loadUse(signal)),
+    isHidden ? undefined : attempt(loadActivity(signal)),
   ])
-  const steps = use?.ok ? stepsOf(facts, use.value) : {}
-  return { facts, steps: Object.values(steps).includes('open') ? steps : {} }
+  const steps = activity?.ok ? stepsOf(facts, activity.value) : {}
+  const hasOpenStep = Object.values(steps).includes('open')
+  return { facts, steps: hasOpenStep ? steps : {} }
 }
 
-type Use = { readonly hasUsers: boolean; readonly hasDownloads: boolean }
+type Activity = { readonly hasUsers: boolean; readonly hasDownloads: boolean }
 
-async function loadUse(signal: AbortSignal): Promise<Use> {
+async function loadActivity(signal: AbortSignal): Promise<Activity> {
   const [signIn, usage] = await Promise.all([
     call<typeof signInMethod>('GET', '/sign-in', { signal }),
     callRepository<typeof getUsage>('usage', {}, signal),
@@ -50,13 +51,15 @@ async function loadUse(signal: AbortSignal): Promise<Use> {
   }
 }
 
-function stepsOf(facts: Facts, { hasUsers, hasDownloads }: Use): Steps {
+function stepsOf(facts: Facts, { hasUsers, hasDownloads }: Activity): Steps {
   const { upstreams, diagnostics, backup, grants, repositories } = facts
   if (!upstreams.ok || !diagnostics.ok || !backup.ok || !grants.ok || !repositories.ok) return {}
   const stateOf = (isDone: boolean) => (isDone ? 'done' : 'open')
   const { remotes } = upstreams.value
-  // The grant on one proxy that comes with it lets nobody use the team's own artifacts.
-  const hasTeamGrant = [...grants.value.grants, ...(grants.value.artifactGrants ?? [])].some(
+  const allGrants = [...grants.value.grants, ...(grants.value.artifactGrants ?? [])]
+  // Ignore grants on a proxy: one is added along with the proxy, and it gives no access to the
+  // team's own artifacts.
+  const hasTeamGrant = allGrants.some(
     ({ subject, repository }) =>
       /^(?:group:|user:|authenticated$)/.test(subject) &&
       !remotes.some(({ name }) => name === repository),

@@ -10,7 +10,7 @@ import { UsageBar } from '../components/usage-bar.tsx'
 
 type CacheProps = { readonly cache: Repository }
 
-/** The figures of a build cache on all nodes, and what connects a build to it. */
+/** Shows a build cache's statistics across all nodes, and the build settings for using it. */
 export function BuildCacheCards({ cache }: CacheProps) {
   const url = useSession().publicUrl + href`/repository/${cache.name}`
   const figures = [
@@ -36,7 +36,7 @@ export function CacheSize({ cache: { usedBytes, size } }: CacheProps) {
   return <UsageBar usedBytes={usedBytes} bytesMax={size} isFullNormal />
 }
 
-/** A dash when the node could not read the figure. */
+/** Formats a count, or returns a dash if the node could not read it. */
 export function showFigure(count: number | undefined): string {
   return count === undefined ? '–' : showNumber(count)
 }

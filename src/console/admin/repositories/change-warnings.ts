@@ -6,7 +6,10 @@ import { unreadMembers } from '../../../safeguards/unread-members.ts'
 import { attempt } from '../../api/api-error.ts'
 import { call, callRepository } from '../../api/client.ts'
 
-/** Runs a change that may add members to a group, and warns of readers who would not get them. */
+/**
+ * Applies a change that may add members to a group. Returns the changed repository and its
+ * warnings, including any about group readers who cannot read the new members.
+ */
 export async function withMemberWarnings<Changed extends Repository>(
   group: string,
   change: () => Promise<Changed>,
@@ -26,7 +29,7 @@ export async function withMemberWarnings<Changed extends Repository>(
   return { changed, warnings }
 }
 
-/** Warns if refusing these severities would break builds of the last days. */
+/** Returns a warning if rejecting versions with these severities would break recent builds. */
 export async function refusalWarning(
   repository: string,
   severities: unknown,

@@ -20,21 +20,21 @@ import { CLEANUP_RULES, changesOf } from './settings.ts'
 
 type Report = Infer<typeof cleanUp.output>
 
-/** What a clean-up has taken, or would take with these changes of the rules. */
-type Outcome = { readonly report: Report; readonly changes: Record<string, unknown> }
+/** The report of a cleanup or dry run, and the unsaved rule changes that it used. */
+type CleanupOutcome = { readonly report: Report; readonly changes: Record<string, unknown> }
 
 type CleanupProps = { readonly repository: Repository; readonly onChange: () => void }
 
-/** The rules of a hosted repository. They are saved and run only after their preview. */
+/** Edits a hosted repository's cleanup rules. Rules can be saved or run only after a preview. */
 export function CleanupCard({ repository, onChange }: CleanupProps) {
   const { name, isDeclared } = repository
-  const [outcome, setOutcome] = useState<Outcome>()
+  const [outcome, setOutcome] = useState<CleanupOutcome>()
   const preview = async (values: FormValues) => {
     const changes = changesOf(CLEANUP_RULES, repository, values.text)
     const input = { repository: name, dryRun: true, settings: changes }
     setOutcome({ report: await callRepository<typeof cleanUp>('clean-up', input), changes })
   }
-  const save = async ({ report, changes: settings }: Outcome) => {
+  const save = async ({ report, changes: settings }: CleanupOutcome) => {
     await callRepository<typeof changeRepository>('change-repository', { name, settings })
     toast('Saved the rules.')
     setOutcome({ report, changes: {} })
@@ -45,8 +45,9 @@ export function CleanupCard({ repository, onChange }: CleanupProps) {
     setOutcome({ report, changes: {} })
     onChange()
   }
-  const nextStep = ({ report, changes }: Outcome) => {
-    if (Object.keys(changes).length > 0) {
+  const nextStepButton = ({ report, changes }: CleanupOutcome) => {
+    const hasUnsavedChanges = Object.keys(changes).length > 0
+    if (hasUnsavedChanges) {
       return (
         !isDeclared && (
           <DialogButton
@@ -59,14 +60,15 @@ export function CleanupCard({ repository, onChange }: CleanupProps) {
           >
             <p>
               The rules run once a day. The first run starts within ten minutes and would currently
-              remove {versionsOf(report)}.
+              remove {describeVersions(report)}.
             </p>
           </DialogButton>
         )
       )
     }
+    const removableCount = report.versions + (report.surplus?.builds ?? 0)
     return (
-      report.versions + (report.surplus?.builds ?? 0) > 0 && (
+      removableCount > 0 && (
         <DialogButton
           key="run"
           text="Clean up now"
@@ -76,7 +78,8 @@ export function CleanupCard({ repository, onChange }: CleanupProps) {
           onSubmit={run}
         >
           <p>
-            This moves {amountOf(report)} to the trash, where they stay for {TRASH_DAYS} days.
+            This moves {describeRemoved(report)} to the trash, where they stay for {TRASH_DAYS}{' '}
+            days.
           </p>
         </DialogButton>
       )
@@ -98,23 +101,23 @@ export function CleanupCard({ repository, onChange }: CleanupProps) {
         </div>
       </Card>
       {outcome?.report.dryRun && (
-        <Card title="Preview" actions={nextStep(outcome)}>
+        <Card title="Preview" actions={nextStepButton(outcome)}>
           <CleanupPreview report={outcome.report} />
         </Card>
       )}
-      {outcome?.report.dryRun === false && <Done report={outcome.report} />}
+      {outcome?.report.dryRun === false && <CompletedNotice report={outcome.report} />}
     </>
   )
 }
 
-/** What the rules would remove, from the report of a dry run. */
+/** Shows what the cleanup rules would remove, based on the report of a dry run. */
 export function CleanupPreview({ report }: { readonly report: Report }) {
   return (
     <>
       <WarningList warnings={report.warnings} />
       <p role="status">
-        These rules would move <strong>{amountOf(report)}</strong> to the trash, and keep{' '}
-        {keptOf(report)}.
+        These rules would move <strong>{describeRemoved(report)}</strong> to the trash, and keep{' '}
+        {describeKept(report)}.
       </p>
       <Table
         label="Versions to remove"
@@ -123,13 +126,13 @@ export function CleanupPreview({ report }: { readonly report: Report }) {
         keyOf={({ artifact }) => artifact}
         rowsMax={20}
       />
-      <Surplus report={report} />
-      <Needed report={report} />
+      <SurplusBuilds report={report} />
+      <KeptDependencies report={report} />
     </>
   )
 }
 
-function Surplus({ report: { surplus } }: { readonly report: Report }) {
+function SurplusBuilds({ report: { surplus } }: { readonly report: Report }) {
   if (!surplus?.builds) return null
   return (
     <>
@@ -145,14 +148,18 @@ function Surplus({ report: { surplus } }: { readonly report: Report }) {
   )
 }
 
-function Needed({ report: { needed = [], neededVersions = 0 } }: { readonly report: Report }) {
+function KeptDependencies({
+  report: { needed = [], neededVersions = 0 },
+}: {
+  readonly report: Report
+}) {
   if (needed.length === 0) return null
   return (
     <>
       <p>Kept because other versions depend on them: {showCount(neededVersions, 'version')}.</p>
       <Table
         label="Versions kept as dependencies"
-        columns={NEEDED_COLUMNS}
+        columns={DEPENDENCY_COLUMNS}
         rows={needed.toSorted((a, b) => compareNames(a.artifact, b.artifact))}
         keyOf={({ artifact }) => artifact}
         rowsMax={20}
@@ -161,12 +168,12 @@ function Needed({ report: { needed = [], neededVersions = 0 } }: { readonly repo
   )
 }
 
-function Done({ report }: { readonly report: Report }) {
+function CompletedNotice({ report }: { readonly report: Report }) {
   const { deletion, keptVersions } = report
   return (
     <Notice tone="good">
       <p>
-        Moved {amountOf(report)} to the trash, and kept {showNumber(keptVersions)}{' '}
+        Moved {describeRemoved(report)} to the trash, and kept {showNumber(keptVersions)}{' '}
         {keptVersions === 1 ? 'version' : 'versions'}.{' '}
         {deletion && <Link href={href`/trash?deletion=${deletion}`}>Review or undo.</Link>}
       </p>
@@ -188,21 +195,22 @@ const SURPLUS_COLUMNS: readonly Column<NonNullable<Report['surplus']>['listed'][
   { title: 'Old builds', kind: 'number', cell: (it) => showNumber(it.builds) },
 ]
 
-const NEEDED_COLUMNS: readonly Column<NonNullable<Report['needed']>[number]>[] = [
+const DEPENDENCY_COLUMNS: readonly Column<NonNullable<Report['needed']>[number]>[] = [
   { title: 'Version', cell: ({ artifact }) => <span class="breakable">{artifact}</span> },
   { title: 'Reason', cell: ({ reason }) => <span class="breakable">{reason}</span> },
 ]
 
-function amountOf(report: Report): string {
+function describeRemoved(report: Report): string {
   const { surplus } = report
-  if (!surplus?.builds) return versionsOf(report)
-  return `${versionsOf(report)} and ${showCount(surplus.builds, 'old build')} (${showBytes(surplus.bytes)})`
+  if (!surplus?.builds) return describeVersions(report)
+  const builds = `${showCount(surplus.builds, 'old build')} (${showBytes(surplus.bytes)})`
+  return `${describeVersions(report)} and ${builds}`
 }
 
-function keptOf({ keptVersions, surplus }: Report): string {
+function describeKept({ keptVersions, surplus }: Report): string {
   return surplus?.builds ? showCount(keptVersions, 'version') : showNumber(keptVersions)
 }
 
-function versionsOf({ versions, bytes }: Report): string {
+function describeVersions({ versions, bytes }: Report): string {
   return `${showCount(versions, 'version')} (${showBytes(bytes)})`
 }

@@ -4,18 +4,21 @@ import { callRepository } from '../../api/client.ts'
 import { useLoad } from '../../api/use-load.ts'
 import { UsageBar } from '../components/usage-bar.tsx'
 
-/** The most that one page of a listing has. */
+/** The maximum page size of the `browse` method. */
 const TOP_DIRECTORIES_MAX = 1_000
 
-/** The repository of services, which the search index leaves out. */
-const UNINDEXED = 'infra'
+/** The repository that stores services. It is excluded from the search index. */
+const UNINDEXED_REPOSITORY = 'infra'
 
-/** The size of a hosted repository. The node counts it for a quota; else the search index knows. */
+/**
+ * Shows the size of a hosted repository. The node tracks the size of a repository that has a quota.
+ * For other repositories, the size is summed from the search index.
+ */
 export function HostedSize({ repository }: { readonly repository: Repository }) {
   const { name, usedBytes, quota } = repository
   const load = async (signal: AbortSignal) => {
     if (usedBytes !== undefined) return usedBytes
-    if (name === UNINDEXED) return undefined
+    if (name === UNINDEXED_REPOSITORY) return undefined
     const input = { repository: name, limit: TOP_DIRECTORIES_MAX }
     const { entries, next, isIndexing } = await callRepository<typeof browse>(
       'browse',

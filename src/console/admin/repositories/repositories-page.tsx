@@ -35,7 +35,7 @@ export function RepositoriesPage() {
             <Card title="Hosted">
               <Table
                 label="Hosted repositories"
-                columns={HOSTED}
+                columns={HOSTED_COLUMNS}
                 rows={repositories.filter(({ type }) => type === 'hosted')}
                 keyOf={nameOf}
               />
@@ -51,7 +51,7 @@ export function RepositoriesPage() {
               <SilentNodes nodes={silent} />
               <Table
                 label="Upstreams"
-                columns={UPSTREAMS}
+                columns={UPSTREAM_COLUMNS}
                 rows={upstreams}
                 keyOf={nameOf}
                 empty={NO_UPSTREAM}
@@ -60,7 +60,7 @@ export function RepositoriesPage() {
             <Card title="Groups">
               <Table
                 label="Groups"
-                columns={GROUPS}
+                columns={GROUP_COLUMNS}
                 rows={repositories.filter(({ type }) => type === 'group')}
                 keyOf={nameOf}
               />
@@ -69,7 +69,7 @@ export function RepositoriesPage() {
               <Card title="Build caches">
                 <Table
                   label="Build caches"
-                  columns={CACHES}
+                  columns={CACHE_COLUMNS}
                   rows={repositories.filter(isCache)}
                   keyOf={nameOf}
                 />
@@ -86,14 +86,14 @@ type Named = { readonly name: string }
 
 const nameOf = ({ name }: Named) => name
 
-const NAME: Column<Named> = {
+const NAME_COLUMN: Column<Named> = {
   title: 'Name',
   sortBy: nameOf,
   cell: ({ name }) => <Link href={href`/repositories/${name}`}>{name}</Link>,
 }
 
-const HOSTED: readonly Column<Repository>[] = [
-  NAME,
+const HOSTED_COLUMNS: readonly Column<Repository>[] = [
+  NAME_COLUMN,
   {
     title: 'Versions',
     cell: ({ versions, adminOnly }) => (
@@ -102,12 +102,12 @@ const HOSTED: readonly Column<Repository>[] = [
       </div>
     ),
   },
-  { title: 'Cleanup', isOptional: true, cell: cleanupOf },
+  { title: 'Cleanup', isOptional: true, cell: describeCleanup },
   { title: 'Size', kind: 'number', cell: (it) => <HostedSize repository={it} /> },
 ]
 
-const UPSTREAMS: readonly Column<UpstreamSummary>[] = [
-  NAME,
+const UPSTREAM_COLUMNS: readonly Column<UpstreamSummary>[] = [
+  NAME_COLUMN,
   { title: 'State', cell: (it) => <StateBadge state={shownState(it)} /> },
   { title: 'URL', isOptional: true, cell: ({ url }) => <span class="breakable">{url}</span> },
   { title: 'Hit ratio', kind: 'number', isOptional: true, cell: showHitRatio },
@@ -115,15 +115,15 @@ const UPSTREAMS: readonly Column<UpstreamSummary>[] = [
   { title: 'Size', kind: 'number', cell: ({ stored }) => showBytes(stored.bytes) },
 ]
 
-const GROUPS: readonly Column<Repository>[] = [
-  NAME,
+const GROUP_COLUMNS: readonly Column<Repository>[] = [
+  NAME_COLUMN,
   { title: 'Members, in lookup order', cell: (it) => it.members?.join(', ') },
 ]
 
 const isCache = ({ type }: Repository) => type === 'cache'
 
-const CACHES: readonly Column<Repository>[] = [
-  NAME,
+const CACHE_COLUMNS: readonly Column<Repository>[] = [
+  NAME_COLUMN,
   { title: 'Hits', kind: 'number', cell: ({ hits }) => showFigure(hits) },
   { title: 'Misses', kind: 'number', cell: ({ misses }) => showFigure(misses) },
   { title: 'Size', kind: 'number', cell: (it) => <CacheSize cache={it} /> },
@@ -139,7 +139,7 @@ const NO_UPSTREAM = (
   </Empty>
 )
 
-function cleanupOf(repository: Repository) {
+function describeCleanup(repository: Repository) {
   if (CLEANUP_RULES.every((rule) => textOf(rule, repository) === '')) {
     return <span class="faint">keeps everything</span>
   }
@@ -165,19 +165,20 @@ type OfflineProps = {
 }
 
 function OfflineButton({ upstreams, onChange }: OfflineProps) {
-  const offline = upstreams.some(({ state }) => state !== 'offline')
-  const text = offline ? 'Take all offline' : 'Bring all online'
-  const change = () => callRepository<typeof setOffline>('set-offline', { offline }).then(onChange)
+  const isAnyOnline = upstreams.some(({ state }) => state !== 'offline')
+  const text = isAnyOnline ? 'Take all offline' : 'Bring all online'
+  const change = () =>
+    callRepository<typeof setOffline>('set-offline', { offline: isAnyOnline }).then(onChange)
   return (
     <DialogButton
       text={text}
       title={`${text}?`}
       submit={text}
-      isDangerous={offline}
+      isDangerous={isAnyOnline}
       onSubmit={change}
     >
       <p>
-        {offline
+        {isAnyOnline
           ? 'Only cached files are served, and no upstream is contacted. Builds that need other files fail.'
           : 'Requests to upstreams resume, except for proxies that are individually set to offline.'}
       </p>

@@ -46,7 +46,8 @@ export function AddRepositoryButton(props: AddProps) {
   const add = async (values: FormValues) => {
     const name = values.text('name')
     const password = values.exact('password') || undefined
-    const joinsPublic = canJoinPublic(type) && !values.isChecked('joinsPublic') ? false : undefined
+    const optsOutOfPublic = canJoinPublic(type) && !values.isChecked('joinsPublic')
+    const joinsPublic = optsOutOfPublic ? false : undefined
     const input = {
       name,
       type,
@@ -61,7 +62,7 @@ export function AddRepositoryButton(props: AddProps) {
     })
     const [heading, ...claimed] = changed.deployed ? textOfDeployed(name, changed.deployed) : []
     if (heading !== undefined) warnings.push(heading + claimed.join(','))
-    if (type === 'hosted' && joinsPublic !== false) warnings.push(JOINS_PUBLIC_NOTE)
+    if (type === 'hosted' && !optsOutOfPublic) warnings.push(JOINS_PUBLIC_NOTE)
     if (type === 'cache') warnings.push(`${CACHE_WRITERS_NOTE}.`)
     toast(`Added ${name}.`)
     navigate(href`/repositories/${name}`, { state: { warnings, isNew: true } })
@@ -84,7 +85,10 @@ function canJoinPublic(type: Repository['type']): boolean {
   return type === 'hosted' || type === 'proxy'
 }
 
-/** Resolves with a warning if the grant fails, since the repository exists by then. */
+/**
+ * Grants read access to all signed-in users. Returns a failure as a warning instead of throwing,
+ * since the repository has already been created.
+ */
 async function grantRead(repository: string): Promise<string[]> {
   const body = { subject: 'authenticated', action: 'read', repository } as const
   const granted = await attempt(call<typeof addGrant>('POST', '/grants', { body }))
@@ -177,13 +181,13 @@ type EditProps = { readonly repository: Repository; readonly onChange: () => voi
 export function EditRepositoryButton({ repository, onChange }: EditProps) {
   const { name, type } = repository
   const [, navigate] = useLocation()
-  const shown = formSettings(type, 'add', 'edit')
+  const editableSettings = formSettings(type, 'add', 'edit')
   const review = async ({ text }: FormValues) => [
-    await refusalWarning(name, changesOf(shown, repository, text)['refuse']),
+    await refusalWarning(name, changesOf(editableSettings, repository, text)['refuse']),
   ]
   const save = async (values: FormValues) => {
-    const changes = changesOf(shown, repository, values.text)
-    const settings = { ...changes, ...loginChanges(changes, values.exact('password')) }
+    const changes = changesOf(editableSettings, repository, values.text)
+    const settings = { ...changes, ...credentialChanges(changes, values.exact('password')) }
     if (Object.keys(settings).length === 0) return
     const { warnings } = await withMemberWarnings(name, () =>
       callRepository<typeof changeRepository>('change-repository', { name, settings }),
@@ -202,16 +206,20 @@ export function EditRepositoryButton({ repository, onChange }: EditProps) {
       review={review}
       onSubmit={save}
     >
-      <SettingFields settings={shown} repository={repository} />
+      <SettingFields settings={editableSettings} repository={repository} />
     </DialogButton>
   )
 }
 
-/** One source of the password replaces the others, and so does one way to send it. */
-function loginChanges({ username }: Record<string, unknown>, password: string) {
-  const sources = { password: password || null, passwordFile: null, passwordVariable: null }
+/**
+ * Returns the credential settings to change. Setting a password or removing the username clears the
+ * other password sources. Setting a username clears bearer and header authentication.
+ */
+function credentialChanges({ username }: Record<string, unknown>, password: string) {
+  const passwordSources = { password: password || null, passwordFile: null, passwordVariable: null }
+  const replacesPassword = password !== '' || username === null
   return {
-    ...((password !== '' || username === null) && sources),
+    ...(replacesPassword && passwordSources),
     ...(typeof username === 'string' && { bearer: null, header: null }),
   }
 }

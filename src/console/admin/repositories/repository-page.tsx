@@ -108,7 +108,7 @@ function factsOf(repository: Repository, publicUrl: string, all: readonly Reposi
   const { name, type } = repository
   const groups = all.filter(({ members }) => members?.includes(name)).map((group) => group.name)
   const url = publicUrl + href`/repository/${name}`
-  // The size shows the quota.
+  // Omit the quota, which the Size row already shows.
   const shown = formSettings(type, 'add', 'edit').filter((setting) => setting.name !== 'quota')
   const settings = shown.map((setting) => {
     const text = textOf(setting, repository)
@@ -127,7 +127,7 @@ function factsOf(repository: Repository, publicUrl: string, all: readonly Reposi
   }
 }
 
-const CONSEQUENCES = {
+const REMOVAL_CONSEQUENCES = {
   hosted: 'Builds will no longer be able to deploy to it. It can be removed only if it is empty.',
   proxy: 'Its cached files are no longer served, unless you add the repository again.',
   group: 'Builds that resolve from it will fail. Its member repositories are kept.',
@@ -147,7 +147,7 @@ function RemoveButton({ repository: { name, type }, all }: RemoveProps) {
   }
   return (
     <ConfirmButton verb="Remove" subject={`repository ${name}`} kind="plain" onConfirm={remove}>
-      {CONSEQUENCES[type]}{' '}
+      {REMOVAL_CONSEQUENCES[type]}{' '}
       {groups.length > 0 && <strong>Builds reach it through {groups.join(', ')}.</strong>}
     </ConfirmButton>
   )

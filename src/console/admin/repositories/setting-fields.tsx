@@ -7,9 +7,9 @@ import { type FormSetting, textOf } from './settings.ts'
 
 type FieldsProps = {
   readonly settings: readonly FormSetting[]
-  /** Absent for a new one. */
+  /** The repository being edited. Undefined for a new repository. */
   readonly repository?: Repository | undefined
-  /** What the fields of a new repository start with, by setting name. */
+  /** Initial field values for a new repository, keyed by setting name. */
   readonly suggestions?: Readonly<Record<string, Suggestion>> | undefined
 }
 
@@ -21,7 +21,10 @@ const SECTIONS = {
   connection: 'Connection and caching',
 }
 
-/** The common fields, and then the folded sections. A section that is in use starts open. */
+/**
+ * Renders the common fields, followed by collapsible sections. A section starts expanded if any of
+ * its settings is customized.
+ */
 export function SettingFields({
   settings,
   repository,
@@ -29,14 +32,16 @@ export function SettingFields({
   children,
 }: FieldsProps & { readonly children?: ComponentChildren }) {
   const inSection = (name?: string) => settings.filter(({ field }) => field.section === name)
-  const inUse = repository ? customSettings(repository).map(({ field }) => `${field?.section}`) : []
+  const customizedSections = repository
+    ? customSettings(repository).map(({ field }) => `${field?.section}`)
+    : []
   const sections = Object.entries(SECTIONS).filter(([name]) => inSection(name).length > 0)
   return (
     <>
       <FieldGroup settings={inSection()} repository={repository} suggestions={suggestions} />
       {children}
       {sections.map(([name, title]) => (
-        <details key={name} class="fold" open={inUse.includes(name)}>
+        <details key={name} class="fold" open={customizedSections.includes(name)}>
           <summary>{title}</summary>
           <div class="form">
             <FieldGroup settings={inSection(name)} repository={repository} />
@@ -47,7 +52,7 @@ export function SettingFields({
   )
 }
 
-/** Fields side by side where there is room, and the switches below. */
+/** Renders input fields side by side where there is room, and checkboxes below them. */
 function FieldGroup({ settings, repository, suggestions }: FieldsProps) {
   const switches = settings.filter(({ type }) => type === 'switch')
   const fields = settings.filter(({ type }) => type !== 'switch')
@@ -120,16 +125,15 @@ const CHOICE_LABELS: Readonly<Record<string, string>> = {
 
 function optionsOf({ name, choices, requiredOf }: FormSetting, current: string) {
   if (name === 'refuse') {
-    // The setting is a list, of which the mildest severity decides.
-    const mildest = REFUSABLE.findLast((severity) => current.includes(severity))
+    // The setting is a list of severities, and the lowest one acts as the threshold.
+    const lowest = REFUSABLE.findLast((severity) => current.includes(severity))
     const severities = REFUSABLE.map((severity) => ({
-      value: severity === mildest ? current : severity,
+      value: severity === lowest ? current : severity,
       label: severity === 'malicious' ? 'Only malicious' : `Rated ${severity} or worse`,
     }))
     return [{ value: '', label: 'Never' }, ...severities]
   }
   const options = choices?.map((value) => ({ value, label: CHOICE_LABELS[value] ?? value }))
-  return options === undefined || requiredOf
-    ? options
-    : [{ value: '', label: 'Not set' }, ...options]
+  if (options === undefined || requiredOf) return options
+  return [{ value: '', label: 'Not set' }, ...options]
 }

@@ -1,11 +1,11 @@
-/** The settings of repositories as the fields of a form. The node checks their values. */
+/** Converts between repository settings and form fields. The node validates the values. */
 import type { Repository } from '../../../api-types/repositories.ts'
 import { type Setting, settingsOfType } from '../../../api-types/repository-settings.ts'
 import { abbreviateDuration, showBytes } from '../../../base/quantity.ts'
 
 export type FormSetting = Setting & { readonly field: NonNullable<Setting['field']> }
 
-/** The settings of this type of repository that have a field in one of these forms. */
+/** Returns the settings of a repository type that have a field in any of the given forms. */
 export function formSettings(
   type: Repository['type'],
   ...forms: FormSetting['field']['form'][]
@@ -17,12 +17,12 @@ export function formSettings(
 
 export const CLEANUP_RULES = formSettings('hosted', 'cleanup')
 
-/** Distinguishes an empty list from a list that is not set. */
+/** Field text for an empty list, which distinguishes it from an unset list. */
 const EMPTY_LIST = 'none'
 
 const LIST_ITEM = /[^\s,]+/g
 
-/** What a setting's field shows: empty for its default, `on` for a switch that is set. */
+/** Returns the text of a setting's field: empty for the default, `on` for an enabled switch. */
 export function textOf(
   { name, type, keepsEmpty }: Setting,
   repository: Repository | undefined,
@@ -35,25 +35,31 @@ export function textOf(
 }
 
 /**
- * The settings whose fields were changed, with null for those that were emptied. The others are
- * left out, since a size is rounded in its field.
+ * Returns the settings whose fields were changed, with null for cleared fields. Unchanged settings
+ * are omitted, because a size field shows a rounded value that must not be saved.
  */
 export function changesOf(
   settings: readonly Setting[],
   repository: Repository | undefined,
   entered: (name: string) => string,
 ): Record<string, unknown> {
-  const changed = settings.filter((it) => asStored(it, entered(it.name)) !== textOf(it, repository))
-  return Object.fromEntries(changed.map((it) => [it.name, valueFrom(it, entered(it.name))]))
+  const changed = settings.filter(
+    (it) => normalize(it, entered(it.name)) !== textOf(it, repository),
+  )
+  return Object.fromEntries(changed.map((it) => [it.name, parseField(it, entered(it.name))]))
 }
 
-/** Spells a field like `textOf`: it still shows "30 days" after that was saved as `30d`. */
-function asStored({ type }: Setting, text: string): string {
+/**
+ * Normalizes entered text for comparison with `textOf`. For example, a field still shows "30 days"
+ * after that value was saved as `30d`.
+ */
+function normalize({ type }: Setting, text: string): string {
   if (type === 'duration') return abbreviateDuration(text)
-  return type === 'list' ? (text.match(LIST_ITEM)?.join(', ') ?? text) : text
+  if (type === 'list') return text.match(LIST_ITEM)?.join(', ') ?? text
+  return text
 }
 
-function valueFrom({ type, keepsEmpty }: Setting, text: string): unknown {
+function parseField({ type, keepsEmpty }: Setting, text: string): unknown {
   if (type === 'switch') return text !== ''
   if (keepsEmpty && (text === '' || text === EMPTY_LIST)) return []
   if (text === '') return null

@@ -7,7 +7,7 @@ import { Time } from '../../components/time.tsx'
 import { showBytes, showCount, showDuration, showNumber } from '../../format.ts'
 import { Figures } from '../components/figures.tsx'
 
-/** How the other server of a proxy repository answers, since the nodes were started. */
+/** Shows the state of a proxy's upstream, and its request statistics since the nodes started. */
 export function UpstreamCard({ upstream }: { readonly upstream: UpstreamSummary }) {
   const { state, on, waitMs, advice, stored, hits, misses, requests, errors } = upstream
   const outcomes = Object.entries(requests).filter(([, count]) => count > 0)
@@ -57,7 +57,7 @@ export function UpstreamCard({ upstream }: { readonly upstream: UpstreamSummary 
         <Card title="Latest errors">
           <Table
             label="Latest errors"
-            columns={ERRORS}
+            columns={ERROR_COLUMNS}
             rows={errors}
             keyOf={(it) => `${it.timeMs} ${it.node} ${it.reason}`}
           />
@@ -67,7 +67,7 @@ export function UpstreamCard({ upstream }: { readonly upstream: UpstreamSummary 
   )
 }
 
-const ERRORS: readonly Column<UpstreamSummary['errors'][number]>[] = [
+const ERROR_COLUMNS: readonly Column<UpstreamSummary['errors'][number]>[] = [
   { title: 'When', cell: ({ timeMs }) => <Time ms={timeMs} /> },
   { title: 'Node', isOptional: true, cell: ({ node }) => node },
   { title: 'Reason', cell: ({ reason }) => <span class="breakable">{reason}</span> },

@@ -13,7 +13,7 @@ type Props = { readonly name: string; readonly onReset: () => void }
 
 const TONES = { reachable: 'good', failed: 'warning', offline: 'info' } as const
 
-/** Tests and resets a proxy's upstream. A proxy that was just added is tested at once. */
+/** Offers to test or reset a proxy's upstream. A newly added proxy is tested automatically. */
 export function UpstreamTestCard({ name, onReset }: Props) {
   const [outcome, setOutcome] = useState<UpstreamTest>()
   const isNew = useHistoryState<{ isNew?: boolean } | null>()?.isNew

@@ -3,7 +3,7 @@ import { callRepository } from '../../api/client.ts'
 import { useLoad } from '../../api/use-load.ts'
 import { REGULARLY } from '../refresh.ts'
 
-/** All repositories with their settings, and how the upstreams of the proxies answer. */
+/** Polls all repositories with their settings, and the status of each proxy's upstream. */
 export function useRepositories() {
   const load = async (signal: AbortSignal) => {
     const [{ repositories }, { remotes, silent }] = await Promise.all([

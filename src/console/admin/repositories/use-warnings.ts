@@ -1,6 +1,9 @@
 import { useHistoryState } from 'wouter-preact/use-browser-location'
 
-/** The node tells only once what a change leaves behind, so that travels with the navigation. */
+/**
+ * Returns the warnings about the change that led to this page. The node reports them only once, in
+ * its response to the change, so they are passed along in the history state.
+ */
 export function useWarningsOfChange(): readonly string[] {
   return useHistoryState<{ warnings?: readonly string[] } | null>()?.warnings ?? []
 }

@@ -12,7 +12,7 @@ import { enteredValue, fill, fixedInput, type InputField, openFields } from './p
 export type ChosenAction = {
   readonly action: PanelAction
   readonly method: AdminMethodInfo
-  /** As it was when the button was pressed: the table goes on changing behind the dialog. */
+  /** The row at the time of the click. The table keeps refreshing behind the dialog. */
   readonly row: unknown
 }
 
@@ -22,56 +22,54 @@ type ActionProps = ChosenAction & {
   readonly onClose: () => void
 }
 
-/** Asks for the rest of an action's input or for a confirmation, calls it, and shows its answer. */
+/**
+ * Prompts for an action's remaining input or for confirmation, calls the action's admin method, and
+ * shows the response.
+ */
 export function ActionDialog({ service, action, method, row, onChange, onClose }: ActionProps) {
-  const [answer, setAnswer] = useState<unknown>()
+  const [response, setResponse] = useState<unknown>()
   const { label, confirm } = action
   const fields = openFields(action, method.input)
   const fixed = fixedInput(action, row)
-  const showsAnswer = action.figures !== undefined || action.rows !== undefined
+  const showsResponse = action.figures !== undefined || action.rows !== undefined
   const invoke = (input: object, signal?: AbortSignal) =>
     callService<AdminSpec>(service, method.name, { ...input, ...fixed }, signal)
   const submit = async (values: FormValues) => {
     const entered = fields.map((field) => {
       const { name, kind } = field
-      return [
-        name,
-        kind === 'boolean' ? values.isChecked(name) : enteredValue(field, values.text(name)),
-      ]
+      if (kind === 'boolean') return [name, values.isChecked(name)]
+      return [name, enteredValue(field, values.text(name))]
     })
-    setAnswer(await invoke(Object.fromEntries(entered)))
+    setResponse(await invoke(Object.fromEntries(entered)))
     onChange()
-    if (showsAnswer) return
+    if (showsResponse) return
     toast(`${label}: done.`)
     onClose()
   }
   const subject = Object.values(fixed)
     .filter((value) => typeof value === 'string' && value !== '')
     .join(', ')
-  const needsNoForm = method.readOnly && showsAnswer && fields.every((it) => !it.isRequired)
+  const needsNoForm = method.readOnly && showsResponse && fields.every((it) => !it.isRequired)
+  const renderContent = () => {
+    if (needsNoForm) return <BrowsedAnswer view={action} load={invoke} />
+    if (response !== undefined)
+      return <PanelAnswer label="Results" view={action} answer={response} />
+    return (
+      <Form submit={label} isDangerous={confirm !== undefined} onSubmit={submit} onCancel={onClose}>
+        <p>{confirm === undefined ? method.description : fill(confirm, row)}</p>
+        {fields.map((field) => (
+          <Input key={field.name} field={field} />
+        ))}
+      </Form>
+    )
+  }
   return (
     <Dialog
       title={subject === '' ? label : `${label}: ${subject}`}
-      isWide={showsAnswer}
+      isWide={showsResponse}
       onClose={onClose}
     >
-      {needsNoForm ? (
-        <BrowsedAnswer view={action} load={invoke} />
-      ) : answer !== undefined ? (
-        <PanelAnswer label="Results" view={action} answer={answer} />
-      ) : (
-        <Form
-          submit={label}
-          isDangerous={confirm !== undefined}
-          onSubmit={submit}
-          onCancel={onClose}
-        >
-          <p>{confirm === undefined ? method.description : fill(confirm, row)}</p>
-          {fields.map((field) => (
-            <Input key={field.name} field={field} />
-          ))}
-        </Form>
-      )}
+      {renderContent()}
     </Dialog>
   )
 }
@@ -87,5 +85,6 @@ function Input({ field }: { readonly field: InputField }) {
   const common = { name, label, required: isRequired, defaultValue: defaultText }
   if (kind === 'json') return <TextArea {...common} rows={4} hint={hint ?? 'As JSON.'} />
   if (kind === 'number') return <Field {...common} hint={hint} type="number" step="any" />
-  return <Field {...common} hint={hint ?? (kind === 'list' ? 'Separated by commas.' : undefined)} />
+  if (kind === 'list') return <Field {...common} hint={hint ?? 'Separated by commas.'} />
+  return <Field {...common} hint={hint} />
 }

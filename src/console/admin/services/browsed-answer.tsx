@@ -11,15 +11,18 @@ type BrowsedProps = {
   readonly load: (input: object, signal: AbortSignal) => Promise<unknown>
 }
 
-/** The answer of a read-only method, whose links call that method again with another input. */
+/**
+ * Shows the response of a read-only admin method. Its links and breadcrumbs call the method again
+ * with a different input.
+ */
 export function BrowsedAnswer({ view, load }: BrowsedProps) {
   const [input, setInput] = useState<object>({})
   const loading = useLoad((signal) => load(input, signal), [input], { keepsPrevious: true })
   return (
     <Loaded from={loading}>
-      {(answer) => {
-        const breadcrumbs = rowsAt(answer, 'breadcrumbs')
-        const nextPage = inputAt(answer, 'nextPage')
+      {(response) => {
+        const breadcrumbs = rowsAt(response, 'breadcrumbs')
+        const nextPage = inputAt(response, 'nextPage')
         return (
           <>
             {breadcrumbs.length > 0 && (
@@ -33,7 +36,7 @@ export function BrowsedAnswer({ view, load }: BrowsedProps) {
                 ))}
               </nav>
             )}
-            <PanelAnswer label="Results" view={view} answer={answer} onOpen={setInput} />
+            <PanelAnswer label="Results" view={view} answer={response} onOpen={setInput} />
             {nextPage && (
               <div class="table-foot">
                 <Button isBusy={loading.isPending} onClick={() => setInput(nextPage)}>

@@ -14,27 +14,28 @@ type AnswerProps = {
   readonly label: string
   readonly view: PanelView
   readonly answer: unknown
-  /** Shows only the rows of this blueprint, and no figures. */
+  /** If set, only this blueprint's rows are shown, without figures. */
   readonly blueprint?: string | undefined
   readonly actionsOf?: ((row: unknown) => ComponentChildren) | undefined
-  /** Makes a link of the first cell of each row that has the field `opens`. */
+  /** If set, each row that has an `opens` field links its first cell to this callback. */
   readonly onOpen?: (input: object) => void
 }
 
 type Row = { readonly key: string; readonly value: unknown }
 
-/** The answer of an admin method as figures and a table. */
+/** Renders an admin method's response as figures and a table. */
 export function PanelAnswer({ label, view, answer, blueprint, actionsOf, onOpen }: AnswerProps) {
   const { figures = [], columns = [] } = view
   const missing = view.missing === undefined ? [] : rowsAt(answer, view.missing).map(textOf)
   const empty = missing.length > 0 ? 'Currently unavailable.' : (view.empty ?? 'Nothing yet.')
-  const [, state = empty, advice] = /^(.*?)\.(?:\s+(.*))?$/s.exec(empty) ?? []
+  // The first sentence becomes the title of the empty state, and the rest its body.
+  const [, emptyTitle = empty, advice] = /^(.*?)\.(?:\s+(.*))?$/s.exec(empty) ?? []
   const warnings =
     blueprint === undefined ? rowsAt(answer, 'warnings').filter((it) => typeof it === 'string') : []
-  const all = view.rows === undefined ? [] : rowsAt(answer, view.rows)
-  const values = all.filter((row) => blueprint === undefined || belongsTo(row, blueprint))
+  const allRows = view.rows === undefined ? [] : rowsAt(answer, view.rows)
+  const values = allRows.filter((row) => blueprint === undefined || belongsTo(row, blueprint))
   const rows = values.map((value, index) => ({ key: `${index}`, value }))
-  const shown = columns.map((column, index): Column<Row> => {
+  const tableColumns = columns.map((column, index): Column<Row> => {
     const isNumber =
       column.format !== 'time' &&
       values.some((row) => typeof valueAt(row, column.field) === 'number')
@@ -43,10 +44,10 @@ export function PanelAnswer({ label, view, answer, blueprint, actionsOf, onOpen 
       ...(isNumber && { kind: 'number' }),
       cell: ({ value }) => {
         const input = index === 0 && onOpen ? inputAt(value, 'opens') : undefined
-        if (input === undefined) return show(value, column)
+        if (input === undefined) return renderValue(value, column)
         return (
           <Button kind="link" onClick={() => onOpen?.(input)}>
-            {show(value, column)}
+            {renderValue(value, column)}
           </Button>
         )
       },
@@ -57,7 +58,7 @@ export function PanelAnswer({ label, view, answer, blueprint, actionsOf, onOpen 
     }
   })
   if (actionsOf)
-    shown.push({ title: 'Actions', kind: 'actions', cell: (it) => actionsOf(it.value) })
+    tableColumns.push({ title: 'Actions', kind: 'actions', cell: (it) => actionsOf(it.value) })
   return (
     <>
       {blueprint === undefined && <PanelFigures figures={figures} answer={answer} />}
@@ -69,11 +70,11 @@ export function PanelAnswer({ label, view, answer, blueprint, actionsOf, onOpen 
       {view.rows !== undefined && (
         <Table
           label={label}
-          columns={shown}
+          columns={tableColumns}
           rows={rows}
           keyOf={({ key }) => key}
           isStacked
-          empty={<Empty title={state}>{advice}</Empty>}
+          empty={<Empty title={emptyTitle}>{advice}</Empty>}
         />
       )}
       <SilentNodes nodes={missing} />
@@ -83,7 +84,7 @@ export function PanelAnswer({ label, view, answer, blueprint, actionsOf, onOpen 
 
 type FiguresProps = { readonly figures: readonly PanelField[]; readonly answer: unknown }
 
-/** Code, such as a key, is there to be copied; all else to be read at a glance. */
+/** Renders figures in large type, except code such as keys, which gets a copyable block. */
 function PanelFigures({ figures, answer }: FiguresProps) {
   const { codes = [], others } = Object.groupBy(figures, ({ format }) =>
     format === 'code' ? 'codes' : 'others',
@@ -91,7 +92,9 @@ function PanelFigures({ figures, answer }: FiguresProps) {
   return (
     <>
       {others && (
-        <Figures figures={others.map((it) => ({ label: it.label, value: show(answer, it) }))} />
+        <Figures
+          figures={others.map((it) => ({ label: it.label, value: renderValue(answer, it) }))}
+        />
       )}
       {codes.map(({ label, field }) => (
         <div key={label}>
@@ -103,7 +106,7 @@ function PanelFigures({ figures, answer }: FiguresProps) {
   )
 }
 
-function show(source: unknown, { field, format }: PanelField): ComponentChildren {
+function renderValue(source: unknown, { field, format }: PanelField): ComponentChildren {
   const value = valueAt(source, field)
   if (textOf(value) === '') return <span class="faint">–</span>
   if (typeof value === 'boolean') return value ? 'yes' : 'no'

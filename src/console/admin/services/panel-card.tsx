@@ -11,7 +11,7 @@ import { REGULARLY } from '../refresh.ts'
 import { ActionDialog, type ChosenAction } from './action-dialog.tsx'
 import { PanelAnswer } from './panel-answer.tsx'
 
-/** A panel, with what is needed to call its methods. */
+/** A panel, with the service name and method descriptions needed to call its methods. */
 export type ServicePanel = {
   readonly service: string
   readonly panel: Panel
@@ -29,7 +29,7 @@ export async function loadPanels(service: string, signal: AbortSignal): Promise<
 }
 
 type PanelProps = ServicePanel & {
-  /** Shows only what belongs to this blueprint. */
+  /** If set, only this blueprint's data is shown. */
   readonly blueprint?: string
 }
 
@@ -64,11 +64,11 @@ export function PanelCard({ service, panel, methods, blueprint }: PanelProps) {
         />
       )}
       <Loaded from={loading}>
-        {(answer) => (
+        {(response) => (
           <PanelAnswer
             label={title}
             view={panel}
-            answer={answer}
+            answer={response}
             blueprint={blueprint}
             actionsOf={rowActions && ((row) => buttons(rowActions, 'quiet', row))}
           />

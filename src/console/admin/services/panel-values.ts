@@ -1,9 +1,9 @@
-/** Reads the answers of admin methods as a panel describes them. They may have any shape. */
+/** Extracts the values that a panel refers to from admin method responses of any shape. */
 import { ownValue } from '../../../base/own-value.ts'
 import type { JsonSchema } from '../../../slice/index.ts'
 import type { PanelAction } from '../../../slice/service/index.ts'
 
-/** The value at a path such as `memory.usedBytes`; undefined when there is none. */
+/** Returns the value at a path such as `memory.usedBytes`, or undefined if there is none. */
 export function valueAt(value: unknown, path: string): unknown {
   return path.split('.').reduce((found, name) => {
     return typeof found === 'object' && found !== null
@@ -12,22 +12,22 @@ export function valueAt(value: unknown, path: string): unknown {
   }, value)
 }
 
-export function rowsAt(answer: unknown, path: string): readonly unknown[] {
-  const found = valueAt(answer, path)
+export function rowsAt(response: unknown, path: string): readonly unknown[] {
+  const found = valueAt(response, path)
   return Array.isArray(found) ? found : []
 }
 
-/** An input for the same method, which an answer offers as a link. */
+/** Returns the object at `path`, which a response offers as input for a follow-up call. */
 export function inputAt(value: unknown, path: string): object | undefined {
   const found = valueAt(value, path)
   return typeof found === 'object' && found !== null ? found : undefined
 }
 
 export function belongsTo(row: unknown, blueprint: string): boolean {
-  const named = valueAt(row, 'blueprint')
-  return named === undefined
+  const owner = valueAt(row, 'blueprint')
+  return owner === undefined
     ? textOf(valueAt(row, 'name')).startsWith(`${blueprint}/`)
-    : named === blueprint
+    : owner === blueprint
 }
 
 export function textOf(value: unknown): string {
@@ -35,12 +35,15 @@ export function textOf(value: unknown): string {
   return typeof value === 'object' && value !== null ? JSON.stringify(value) : `${value ?? ''}`
 }
 
-/** Replaces each `{field}` by that field of the row. */
+/** Replaces each `{field}` in the template with the row's value for that field. */
 export function fill(template: string, row: unknown): string {
   return template.replace(/\{([\w.]+)\}/g, (_, path) => textOf(valueAt(row, path)))
 }
 
-/** The input that an action gives itself. A lone `{field}` keeps the type of the field. */
+/**
+ * Returns the input values that the action predefines, with placeholders filled from the row. A
+ * value that consists of a single `{field}` keeps that field's type.
+ */
 export function fixedInput({ input = {} }: PanelAction, row: unknown): Record<string, unknown> {
   const entries = Object.entries(input).map(([name, given]) => {
     if (typeof given !== 'string') return [name, given]
@@ -50,7 +53,7 @@ export function fixedInput({ input = {} }: PanelAction, row: unknown): Record<st
   return Object.fromEntries(entries)
 }
 
-/** A field of a method's input that a form asks for. */
+/** A form field for one property of a method's input. */
 export type InputField = {
   readonly name: string
   readonly label: string
@@ -61,12 +64,13 @@ export type InputField = {
   readonly defaultText: string
 }
 
+/** Returns a form field for each input property that the action does not predefine. */
 export function openFields({ input = {} }: PanelAction, schema: JsonSchema): InputField[] {
   const { properties = {}, required } = schema
-  const open = Object.entries(properties as Record<string, JsonSchema>).filter(
+  const remaining = Object.entries(properties as Record<string, JsonSchema>).filter(
     ([name]) => !Object.hasOwn(input, name),
   )
-  return open.map(([name, field]) => {
+  return remaining.map(([name, field]) => {
     const words = name.replace(/(?<=[a-z])([A-Z])|[_-]/g, ' $1').toLowerCase()
     const kind = kindOf(field)
     return {
@@ -91,16 +95,15 @@ function kindOf(field: JsonSchema): InputField['kind'] {
   return valueAt(field, 'items.type') === 'string' ? 'list' : 'json'
 }
 
-/** What was entered, with the type of its field; undefined for nothing. Throws for broken JSON. */
+/** Converts entered text to the field's type, or to undefined if empty. Throws on invalid JSON. */
 export function enteredValue({ kind, label }: InputField, text: string): unknown {
   if (text === '') return undefined
   if (kind === 'text') return text
   if (kind === 'number') return Number(text)
-  if (kind === 'list')
-    return text
-      .split(',')
-      .map((item) => item.trim())
-      .filter(Boolean)
+  if (kind === 'list') {
+    const items = text.split(',').map((item) => item.trim())
+    return items.filter(Boolean)
+  }
   try {
     return JSON.parse(text)
   } catch {

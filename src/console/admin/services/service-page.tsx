@@ -68,7 +68,7 @@ function NotRunning({ name }: { readonly name: string }) {
 
 function Panels({ service: { name, version, isInside } }: { readonly service: Service }) {
   const panels = useLoad((signal) => loadPanels(name, signal), [name, version])
-  const none = isInside ? (
+  const emptyState = isInside ? (
     <Empty title="This service runs inside each node's own process">
       Manage it under <Link href="/repositories">Repositories</Link>.
     </Empty>
@@ -83,7 +83,7 @@ function Panels({ service: { name, version, isInside } }: { readonly service: Se
     <Loaded from={panels}>
       {(all) =>
         all.length === 0 ? (
-          <Card>{none}</Card>
+          <Card>{emptyState}</Card>
         ) : (
           all.map((it) => <PanelCard key={it.panel.title} {...it} />)
         )

@@ -14,7 +14,7 @@ export function useServices() {
   )
 }
 
-/** `degraded` for a service that serves on some nodes only. */
+/** Shows a service's state. An active service that is unavailable on some nodes is `degraded`. */
 export function ServiceState({ service: { state, outages } }: { readonly service: Service }) {
   return <StateBadge state={state === 'ACTIVE' && outages ? 'degraded' : state} />
 }
@@ -34,7 +34,7 @@ export function ServiceOutages({ service: { name, outages = [] } }: { readonly s
   )
 }
 
-/** A change of the version that is under way or has failed. */
+/** Shows a version change that is in progress or has failed. */
 export function ServiceChange({ service: { name, next, failure } }: { readonly service: Service }) {
   return (
     <>
@@ -58,7 +58,10 @@ export function ServiceChange({ service: { name, next, failure } }: { readonly s
 
 type UpgradeProps = { readonly service: Service; readonly onChange: () => void }
 
-/** Nothing without a newer version. A service inside the nodes changes when they restart. */
+/**
+ * Offers an upgrade if a newer version exists and no change is in progress. Services that run in
+ * the node's own process get no button, since they change version when the node restarts.
+ */
 export function UpgradeButton({
   service: { name, newer, next, isInside },
   onChange,

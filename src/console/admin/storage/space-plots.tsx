@@ -7,7 +7,7 @@ import { compareNames } from '../compare-names.ts'
 
 type History = SpaceReport['history']
 
-/** The history of the content and of the disks. A single measurement is no history yet. */
+/** Plots content size and disk usage over time, once the measurements span `SPAN_MS_MIN`. */
 export function SpacePlots({ history }: { readonly history: History }) {
   const spanMs = (history.at(-1)?.timeMs ?? 0) - (history[0]?.timeMs ?? 0)
   if (spanMs < SPAN_MS_MIN) return <p class="faint">Charts appear after an hour of measurements.</p>

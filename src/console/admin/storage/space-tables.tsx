@@ -56,7 +56,7 @@ function ShareBar({ share }: { readonly share: number }) {
   )
 }
 
-/** Links to the page that does what the remedy's command does. */
+/** Links to the console page that is equivalent to the suggested remedy command. */
 function ConsumerRemedy({ consumer }: { readonly consumer: SpaceConsumer }) {
   const { kind, repository = '', remedy } = consumer
   if (remedy === undefined) return null

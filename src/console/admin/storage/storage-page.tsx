@@ -18,7 +18,7 @@ import { Time } from '../../components/time.tsx'
 import { SpacePlots } from './space-plots.tsx'
 import { ArtifactTable, ConsumerTable, DiskTable } from './space-tables.tsx'
 
-/** The page does not poll, since each request measures again. */
+/** Shows storage usage. The page does not poll, since each request triggers a new measurement. */
 export function StoragePage() {
   const space = useLoad((signal) => callRepository<typeof getSpace>('space', {}, signal), [])
   const stores = useLoad(
@@ -54,13 +54,14 @@ export function StoragePage() {
 
 function Report({ report }: { readonly report: SpaceReport }) {
   const { disks, unmeasuredNodes, largestArtifacts } = report
-  const [first] = disks.filter(isFullSoon).sort((a, b) => (a.fullInMs ?? 0) - (b.fullInMs ?? 0))
+  const fillingDisks = disks.filter(isFullSoon)
+  const [firstToFill] = fillingDisks.sort((a, b) => (a.fullInMs ?? 0) - (b.fullInMs ?? 0))
   return (
     <>
-      {first !== undefined && (
-        <Notice tone={first.fullInMs === 0 ? 'bad' : 'warning'}>
+      {firstToFill !== undefined && (
+        <Notice tone={firstToFill.fullInMs === 0 ? 'bad' : 'warning'}>
           <p>
-            <strong>{warningOn(first)}</strong> {DISK_REMEDY}
+            <strong>{fullDiskWarning(firstToFill)}</strong> {DISK_REMEDY}
           </p>
         </Notice>
       )}
@@ -85,7 +86,7 @@ function Report({ report }: { readonly report: SpaceReport }) {
   )
 }
 
-function warningOn(disk: DiskForecast): string {
+function fullDiskWarning(disk: DiskForecast): string {
   if (disk.fullInMs === 0) return `The disk of ${disk.node} is full.`
   return `At this rate, the disk of ${disk.node} will be full ${showForecast(disk)}.`
 }

@@ -12,7 +12,7 @@ import { SetAge } from './set-status.tsx'
 
 const CRUMBS = [{ label: 'Findings', href: '/findings' }]
 
-/** A flaw: who has it, and each record of it. */
+/** Shows a vulnerability: what it affects, and each of its OSV records. */
 export function AdvisoryPage({ params: { name } }: PageProps<'name'>) {
   const loading = useLoad(
     (signal) => callRepository<typeof getAdvisory>('advisory', { name }, signal),
@@ -47,7 +47,9 @@ export function AdvisoryPage({ params: { name } }: PageProps<'name'>) {
   )
 }
 
-/** Its Markdown is shown as it was written: anybody can propose the text of an advisory. */
+/**
+ * Shows an OSV record. Its Markdown is shown as plain text, since anyone can propose advisory text.
+ */
 function OsvRecord({ record }: { readonly record: AdvisoryDetails }) {
   const { id, aliases, severity, details, publishedMs, modifiedMs, scores, references } = record
   return (

@@ -1,4 +1,4 @@
-/** The cells that all tables of findings share. */
+/** Columns and cells shared by all tables of findings. */
 import { Link } from 'wouter-preact'
 import type { Finding, Severity } from '../../../api-types/advisories.ts'
 import { commonName, SEVERITIES } from '../../../api-types/advisories-text.ts'

@@ -16,16 +16,16 @@ import { type Column, Table } from '../../components/table.tsx'
 import { announceWarnings } from '../../components/warning-list.tsx'
 import { showDateTime } from '../../format.ts'
 
-type Listed = Exemption & { readonly hasEnded: boolean }
+type ListedExemption = Exemption & { readonly hasEnded: boolean }
 
-/** The versions that proxy repositories serve in spite of their advisories. */
+/** Lists the versions that proxy repositories serve despite their advisories. */
 export function Exemptions() {
   const mayChange = useSession().may('administer')
   const listed = useLoad(
     (signal) => callRepository<typeof listExemptions>('exemptions', {}, signal),
     [],
   )
-  const actions: Column<Listed> = {
+  const actions: Column<ListedExemption> = {
     title: 'Actions',
     kind: 'actions',
     cell: ({ component }) => (
@@ -88,7 +88,7 @@ export function Exemptions() {
   )
 }
 
-const COLUMNS: readonly Column<Listed>[] = [
+const COLUMNS: readonly Column<ListedExemption>[] = [
   { title: 'Version', cell: ({ component }) => <code class="anywhere">{component}</code> },
   { title: 'Reason', cell: ({ reason }) => <span class="anywhere">{reason}</span> },
   { title: 'By', cell: ({ by }) => by },

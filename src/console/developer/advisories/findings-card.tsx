@@ -1,4 +1,4 @@
-/** The findings of one version or slice. */
+/** Components that show the findings of one version or slice. */
 import { Link } from 'wouter-preact'
 import {
   allFindings,
@@ -25,34 +25,38 @@ import { Doubts } from './set-status.tsx'
 
 type Props = {
   readonly title: string
-  /** `g:a:v`, for which findings are dismissed. */
+  /** The `group:artifact:version` that dismissals apply to. */
   readonly artifact: string
   readonly checked: Checked
   readonly onChange: () => void
 }
 
-/** The tab "Contents" has all. */
-const DOUBTS_SHOWN = 3
+/** Maximum number of "Not checked" notes shown. The Contents tab lists them all. */
+const SHOWN_DOUBTS_MAX = 3
 
 export function openFindings(checked: Checked): readonly LocatedFinding[] {
   return allFindings(checked).filter(({ dismissal }) => dismissal === undefined)
 }
 
-/** The number on a tab. There is no 0 unless everything was checked. */
+/**
+ * Returns the number of open findings for a tab's badge. Returns undefined instead of 0 if anything
+ * could not be checked.
+ */
 export function findingCount(all: readonly Checked[]): number | undefined {
-  const { length } = all.flatMap(openFindings)
-  return length === 0 && all.some(({ doubts }) => doubts.length > 0) ? undefined : length
+  const count = all.flatMap(openFindings).length
+  if (count === 0 && all.some(({ doubts }) => doubts.length > 0)) return undefined
+  return count
 }
 
 type FoundLibrary = VulnerableLibrary & { readonly findings: readonly LocatedFinding[] }
 
-/** Groups the open findings by library, worst first. */
+/** Groups the open findings by library, most severe first. */
 function librariesOf(checked: Checked): FoundLibrary[] {
   return [...Map.groupBy(openFindings(checked), libraryKeyOf).values()].flatMap((findings) => {
     const [worst] = findings
     if (worst === undefined) return []
     const components = new Set(findings.map(({ component }) => component))
-    // An `artifact-repo` before 0.7.0 names only the fix of each advisory.
+    // `artifact-repo` before 0.7.0 reports no upgrades, only each advisory's fixed version.
     const upgrades =
       checked.upgrades?.filter(({ component }) => components.has(component)) ??
       findings.map(({ component, fixedIn }) => ({ component, to: fixedIn, unfixed: 0 }))
@@ -71,7 +75,7 @@ export function FindingsCard({ title, artifact, checked, onChange }: Props) {
   const mayDismiss = useSession().may('administer')
   const { components, doubts } = checked
   const dismissed = allFindings(checked).filter(({ dismissal }) => dismissal !== undefined)
-  const advisories: Column<FoundLibrary> = {
+  const advisoriesColumn: Column<FoundLibrary> = {
     title: 'Advisories',
     sortBy: ({ advisories }) => advisories.length,
     cell: ({ advisories, findings }) => (
@@ -86,8 +90,8 @@ export function FindingsCard({ title, artifact, checked, onChange }: Props) {
       />
     ),
   }
-  const unchecked = doubts.slice(0, DOUBTS_SHOWN).map((doubt) => `Not checked: ${doubt}.`)
-  if (doubts.length > DOUBTS_SHOWN)
+  const unchecked = doubts.slice(0, SHOWN_DOUBTS_MAX).map((doubt) => `Not checked: ${doubt}.`)
+  if (doubts.length > SHOWN_DOUBTS_MAX)
     unchecked.push('See the Contents tab for everything else that was not checked.')
   return (
     <>
@@ -95,7 +99,7 @@ export function FindingsCard({ title, artifact, checked, onChange }: Props) {
       <Card title={title}>
         <Table
           label={title}
-          columns={[...LIBRARY_COLUMNS, advisories, WHERE]}
+          columns={[...LIBRARY_COLUMNS, advisoriesColumn, WHERE_COLUMN]}
           rows={librariesOf(checked)}
           keyOf={({ library, isProbable }) => `${library} ${isProbable}`}
           empty={
@@ -108,7 +112,7 @@ export function FindingsCard({ title, artifact, checked, onChange }: Props) {
         <Card title="Dismissed">
           <Table
             label={`Dismissed: ${title}`}
-            columns={[...FINDING_COLUMNS, DISMISSAL]}
+            columns={[...FINDING_COLUMNS, DISMISSAL_COLUMN]}
             rows={dismissed}
             keyOf={keyOfFinding}
             isStacked
@@ -124,25 +128,28 @@ type NoticeProps = {
   readonly href: string
 }
 
-/** For an overview, if a finding is high or worse, or something was not read. */
+/**
+ * Shows a warning on an overview page if there are findings of high severity or worse, or if some
+ * contents could not be read.
+ */
 export function FindingsNotice({ checked, href }: NoticeProps) {
   if (checked === undefined) return null
-  const { length } = openFindings(checked).filter((it) => isAtLeast(it.advisory.severity, 'high'))
-  const isUnread = checked.worstGap === 'aborted' || checked.worstGap === 'unread'
-  if (length === 0 && !isUnread) return null
+  const severe = openFindings(checked).filter((it) => isAtLeast(it.advisory.severity, 'high'))
+  const hasUnreadContents = checked.worstGap === 'aborted' || checked.worstGap === 'unread'
+  if (severe.length === 0 && !hasUnreadContents) return null
   return (
     <Notice tone="warning">
       <p>
-        {length > 0 &&
-          `This version has ${showCount(length, 'finding')} of high severity or worse. `}
-        {isUnread && 'Some contents could not be read and were not checked. '}
+        {severe.length > 0 &&
+          `This version has ${showCount(severe.length, 'finding')} of high severity or worse. `}
+        {hasUnreadContents && 'Some contents could not be read and were not checked. '}
         <Link href={href}>Show the findings</Link>
       </p>
     </Notice>
   )
 }
 
-const WHERE: Column<FoundLibrary> = {
+const WHERE_COLUMN: Column<FoundLibrary> = {
   title: 'Where',
   cell: ({ findings }) => (
     <span class="small anywhere">
@@ -151,7 +158,7 @@ const WHERE: Column<FoundLibrary> = {
   ),
 }
 
-const DISMISSAL: Column<LocatedFinding> = {
+const DISMISSAL_COLUMN: Column<LocatedFinding> = {
   title: 'Reason',
   cell: ({ dismissal }) =>
     dismissal && (
@@ -164,7 +171,7 @@ const DISMISSAL: Column<LocatedFinding> = {
     ),
 }
 
-const CHOICES = [
+const JUSTIFICATION_OPTIONS = [
   { value: '', label: 'Affected, and the risk is accepted' },
   ...JUSTIFICATIONS.map((value) => ({
     value,
@@ -199,7 +206,7 @@ function DismissButton({ finding, artifact, onChange }: DismissProps) {
       onSubmit={dismiss}
     >
       <Select name="artifact" label="For" options={scopes} />
-      <Select name="justification" label="Statement" options={CHOICES} />
+      <Select name="justification" label="Statement" options={JUSTIFICATION_OPTIONS} />
       <Field
         name="reason"
         label="Reason"

@@ -21,7 +21,7 @@ import { Advisories, LIBRARY_COLUMNS } from './library-columns.tsx'
 import { LoadAdvisoriesButton } from './load-button.tsx'
 import { Doubts, NoAdvisories, SetAge } from './set-status.tsx'
 
-/** The worst of them. More would not be read. */
+/** Maximum number of findings requested, most severe first. Nobody would read a longer list. */
 const FINDINGS_MAX = 2_000
 
 const TABS = [
@@ -33,7 +33,7 @@ const TABS = [
 ]
 
 export function FindingsPage({ params: { tab } }: PageProps<'tab'>) {
-  const [loads, setLoads] = useState(0)
+  const [loadCount, setLoadCount] = useState(0)
   const current = TABS.find(({ id }) => id === tab)?.id ?? ''
   const tabs = TABS.map(({ id, label }) => {
     return { label, href: id === '' ? '/findings' : `/findings/${id}`, isCurrent: id === current }
@@ -42,11 +42,11 @@ export function FindingsPage({ params: { tab } }: PageProps<'tab'>) {
     <Page
       title="Findings"
       description="Vulnerable libraries in running and hosted artifacts, and the lowest version that fixes each."
-      actions={<LoadAdvisoriesButton onLoaded={() => setLoads(loads + 1)} />}
+      actions={<LoadAdvisoriesButton onLoaded={() => setLoadCount(loadCount + 1)} />}
     >
       <TabLinks label="Findings" tabs={tabs} />
       {(current === '' || current === 'running') && (
-        <Findings key={loads} running={current === 'running'} />
+        <Findings key={loadCount} running={current === 'running'} />
       )}
       {current === 'gaps' && <Gaps />}
       {current === 'dismissed' && <Dismissals />}
@@ -85,7 +85,7 @@ function Libraries({ libraries, total }: ReturnType<typeof librariesIn>) {
       <Card>
         <Table
           label="Findings"
-          columns={[...LIBRARY_COLUMNS, ADVISORIES, AFFECTED]}
+          columns={[...LIBRARY_COLUMNS, ADVISORIES_COLUMN, AFFECTED_COLUMN]}
           rows={libraries}
           keyOf={(it) => `${it.upgrades[0]?.component} ${it.advisories[0]?.id} ${it.isProbable}`}
           empty={<Empty title="No open findings in the components that could be identified" />}
@@ -99,13 +99,13 @@ function Libraries({ libraries, total }: ReturnType<typeof librariesIn>) {
   )
 }
 
-const ADVISORIES: Column<ListedLibrary> = {
+const ADVISORIES_COLUMN: Column<ListedLibrary> = {
   title: 'Advisories',
   sortBy: ({ advisories }) => advisories.length,
   cell: ({ advisories }) => <Advisories advisories={advisories} />,
 }
 
-const AFFECTED: Column<ListedLibrary> = {
+const AFFECTED_COLUMN: Column<ListedLibrary> = {
   title: 'Affected',
   sortBy: ({ running, totalVersions }) => running.length + totalVersions,
   cell: (listed) => (
@@ -120,7 +120,7 @@ const AFFECTED: Column<ListedLibrary> = {
   ),
 }
 
-type Listed = Dismissal & { readonly hasEnded: boolean }
+type ListedDismissal = Dismissal & { readonly hasEnded: boolean }
 
 function Dismissals() {
   const mayChange = useSession().may('administer')
@@ -128,7 +128,7 @@ function Dismissals() {
     (signal) => callRepository<typeof listDismissals>('dismissals', {}, signal),
     [],
   )
-  const actions: Column<Listed> = {
+  const actions: Column<ListedDismissal> = {
     title: 'Actions',
     kind: 'actions',
     cell: ({ advisory, artifact }) => (
@@ -168,7 +168,7 @@ function Dismissals() {
   )
 }
 
-const DISMISSAL_COLUMNS: readonly Column<Listed>[] = [
+const DISMISSAL_COLUMNS: readonly Column<ListedDismissal>[] = [
   { title: 'Advisory', cell: ({ advisory }) => <AdvisoryLink name={advisory} /> },
   { title: 'For', cell: ({ artifact }) => <code class="anywhere">{artifact}</code> },
   { title: 'Reason', cell: ({ reason }) => <span class="anywhere">{reason}</span> },

@@ -10,10 +10,13 @@ import { type Column, Table } from '../../components/table.tsx'
 import { showNumber } from '../../format.ts'
 import { artifactHref } from '../links.ts'
 
-/** The node reads the lists of each version, and more would not be looked at. */
+/**
+ * Maximum number of versions requested. The node reads stored scan results for each version, and
+ * nobody would read a longer list.
+ */
 const VERSIONS_MAX = 500
 
-/** The hosted versions that are only partly known, worst first. */
+/** Lists the hosted versions that could be scanned only partly, most serious gaps first. */
 export function Gaps() {
   const listed = useLoad(
     (signal) => callRepository<typeof listGaps>('gaps', { limit: VERSIONS_MAX }, signal),

@@ -1,4 +1,4 @@
-/** The cells of the tables that have one row for each vulnerable library. */
+/** Columns and cells for tables that have one row per vulnerable library. */
 import type { ComponentChildren } from 'preact'
 import { Link } from 'wouter-preact'
 import type { AdvisorySummary } from '../../../api-types/advisories.ts'
@@ -55,16 +55,16 @@ type AdvisoriesProps = {
   readonly actionFor?: ((advisory: AdvisorySummary) => ComponentChildren) | undefined
 }
 
-/** Folds all advisories if there are several. */
+/** Lists a library's advisories. The list starts collapsed if there are several. */
 export function Advisories({ advisories, actionFor }: AdvisoriesProps) {
-  const isSeveral = advisories.length > 1
+  const hasSeveral = advisories.length > 1
   const list = (
     <ul class="advisory-list">
       {advisories.map((advisory) => (
         <li key={advisory.id}>
           <div class="row">
             <AdvisoryLink name={commonName(advisory)} />
-            {isSeveral && <SeverityBadge severity={advisory.severity} />}
+            {hasSeveral && <SeverityBadge severity={advisory.severity} />}
             {actionFor?.(advisory)}
           </div>
           <div class="faint small anywhere">{advisory.summary}</div>
@@ -72,7 +72,7 @@ export function Advisories({ advisories, actionFor }: AdvisoriesProps) {
       ))}
     </ul>
   )
-  if (!isSeveral) return list
+  if (!hasSeveral) return list
   return (
     <details>
       <summary class="nowrap">{advisories.length} advisories</summary>

@@ -18,7 +18,7 @@ import { announceWarnings } from '../../components/warning-list.tsx'
 
 type LoadProps = { readonly onLoaded: () => void }
 
-/** Loads or updates the advisories. Only administrators see it. */
+/** Renders the button that loads or updates the advisories. Only administrators see it. */
 export function LoadAdvisoriesButton({ onLoaded }: LoadProps) {
   const file = useRef<File>()
   if (!useSession().may('administer')) return null
@@ -97,5 +97,6 @@ function SourceFields({ onFile }: { readonly onFile: (file: File | undefined) =>
 async function upload(file: File | undefined, force: true | undefined): Promise<Updated> {
   if (file === undefined) throw new Error('Choose a file or a URL.')
   const path = `/api/v1/advisories${queryOf({ name: file.name, force })}`
-  return (await readResult(await request(path, { method: 'PUT', body: file }))) as Updated
+  const response = await request(path, { method: 'PUT', body: file })
+  return (await readResult(response)) as Updated
 }

@@ -1,4 +1,4 @@
-/** What every page with findings says of the advisories behind them. */
+/** Notices about the loaded advisory set, shown on every page that has findings. */
 import { Link, useLocation } from 'wouter-preact'
 import type { SetStatus } from '../../../api-types/advisories.ts'
 import { staleness } from '../../../api-types/advisories-text.ts'
@@ -10,14 +10,14 @@ import { Time } from '../../components/time.tsx'
 
 export function SetAge({ status }: { readonly status: SetStatus }) {
   const { records, source, checkedMs, newestMs } = status
-  const stale = staleness(status, Date.now())
+  const staleWarning = staleness(status, Date.now())
   const age = (
     <>
       {showCount(records, 'advisory', 'advisories')} from {source}, as of <Time ms={checkedMs} />.
-      The newest is dated {new Date(newestMs).toISOString().slice(0, 10)}. {stale}
+      The newest is dated {new Date(newestMs).toISOString().slice(0, 10)}. {staleWarning}
     </>
   )
-  if (stale === undefined) return <p class="faint small anywhere">{age}</p>
+  if (staleWarning === undefined) return <p class="faint small anywhere">{age}</p>
   return <Notice tone="warning">{age}</Notice>
 }
 
@@ -38,7 +38,7 @@ export function NoAdvisories() {
   )
 }
 
-/** Sentences on what the findings may lack. */
+/** Shows the reasons why the findings may be incomplete. */
 export function Doubts({ doubts }: { readonly doubts: readonly string[] }) {
   if (doubts.length === 0) return null
   return (

@@ -20,10 +20,10 @@ import { loadArtifact, type ShownArtifact } from './shown-artifact.ts'
 import { VersionActions } from './version-actions.tsx'
 import { Versions } from './versions.tsx'
 
-/** The links to Javadoc and sources have tickets, which last for an hour. */
+/** Refresh interval. Refreshing renews the Javadoc and source links, which expire after an hour. */
 const REFRESH_MS = 60_000
 
-/** The page of an artifact, and of each of its versions. */
+/** Shows the page of an artifact, or of one of its versions. */
 export function Artifact({ params }: PageProps<'group' | 'artifact' | 'version'>) {
   const id = { groupId: params.group, artifactId: params.artifact }
   const name = `${id.groupId}:${id.artifactId}`
@@ -34,7 +34,7 @@ export function Artifact({ params }: PageProps<'group' | 'artifact' | 'version'>
     { refreshMs: REFRESH_MS },
   )
   if (loading.problem?.status === 404)
-    return <NotHere id={id} version={params.version} onChange={loading.reload} />
+    return <NotFound id={id} version={params.version} onChange={loading.reload} />
   return (
     <Loaded from={loading}>
       {(shown) => {
@@ -49,7 +49,7 @@ type DetailsProps = { readonly shown: ShownArtifact; readonly onChange: () => vo
 
 function Details({ shown, onChange }: DetailsProps) {
   const { artifact, version, pom, isOneVersion } = shown
-  const [chosen] = useQueryParameter('tab')
+  const [selectedTab] = useQueryParameter('tab')
   const [repository] = useQueryParameter('repository')
   const findings = useFindings(shown)
   const tabs = [
@@ -65,14 +65,14 @@ function Details({ shown, onChange }: DetailsProps) {
     { id: 'findings', label: 'Findings', count: findings.count },
     { id: 'used-by', label: 'Used by', Content: Dependents },
   ]
-  const { id: current = '', Content = Overview } = tabs.find(({ id }) => id === chosen) ?? {}
-  const own = artifactHref(artifact, isOneVersion ? version.version : undefined)
+  const { id: current = '', Content = Overview } = tabs.find(({ id }) => id === selectedTab) ?? {}
+  const pageHref = artifactHref(artifact, isOneVersion ? version.version : undefined)
   const links = tabs.map(({ id, label, count }) => {
     const query = queryOf({ tab: id || undefined, repository: repository || undefined })
-    // The library's page also lists the versions that are not cached.
+    // For a proxied artifact, link to the library page, which also lists uncached versions.
     if (id === 'versions' && artifact.isProxied)
       return { label, href: artifactHref(artifact) + query, isCurrent: false }
-    return { label, count, href: own + query, isCurrent: id === current }
+    return { label, count, href: pageHref + query, isCurrent: id === current }
   })
   const crumbs = browseCrumbs(artifact.groupId.split('.'), repository)
   if (isOneVersion)
@@ -80,7 +80,7 @@ function Details({ shown, onChange }: DetailsProps) {
   return (
     <Page
       title={isOneVersion ? `${artifact.artifactId} ${version.version}` : artifact.artifactId}
-      status={<Latest shown={shown} />}
+      status={<LatestBadge shown={shown} />}
       crumbs={crumbs}
       description={pom.description && <span class="clipped-lines">{pom.description}</span>}
       actions={
@@ -96,7 +96,9 @@ function Details({ shown, onChange }: DetailsProps) {
           <strong>Blocked: builds cannot download this version.</strong> {version.blocked.reason}
         </Notice>
       )}
-      {current === '' && <FindingsNotice checked={findings.checked} href={`${own}?tab=findings`} />}
+      {current === '' && (
+        <FindingsNotice checked={findings.checked} href={`${pageHref}?tab=findings`} />
+      )}
       <TabLinks label="Artifact details" tabs={links} />
       {current === 'findings' ? findings.content : <Content shown={shown} />}
       {current === 'versions' && <ClaimCard name={shown.name} />}
@@ -104,7 +106,7 @@ function Details({ shown, onChange }: DetailsProps) {
   )
 }
 
-function Latest({ shown }: { readonly shown: ShownArtifact }) {
+function LatestBadge({ shown }: { readonly shown: ShownArtifact }) {
   const { artifact, version, isOneVersion } = shown
   if (artifact.isProxied) return <NewestBadge shown={shown} />
   if (!isOneVersion) return <Badge tone="info">{version.version}</Badge>
@@ -117,7 +119,7 @@ function Latest({ shown }: { readonly shown: ShownArtifact }) {
   )
 }
 
-/** Opens a jar in a tab of its own, where the node serves it in a sandbox. */
+/** Links to a jar's contents, which open in a new tab. The node serves them in a sandbox. */
 function ArchiveLink({
   path,
   label,
@@ -133,13 +135,13 @@ function ArchiveLink({
   )
 }
 
-type NotHereProps = {
+type NotFoundProps = {
   readonly id: ArtifactId
   readonly version: string
   readonly onChange: () => void
 }
 
-function NotHere({ id, version, onChange }: NotHereProps) {
+function NotFound({ id, version, onChange }: NotFoundProps) {
   const repository = useQueryParameter('repository')[0] || undefined
   const request = { ...id, version: version || undefined, repository, isDeploy: false }
   const next =

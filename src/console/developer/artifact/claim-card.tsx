@@ -8,7 +8,10 @@ import { type FormValues, Select } from '../../components/form.tsx'
 import { Card } from '../../components/page.tsx'
 import { useRepositories } from '../repositories.tsx'
 
-/** Why `group:artifact` lacks the versions of upstreams; nothing unless it is claimed. */
+/**
+ * Explains that `group:artifact` is claimed, and therefore not fetched from upstreams, and lets
+ * administrators share the claim. Renders nothing for an unclaimed artifact.
+ */
 export function ClaimCard({ name }: { readonly name: string }) {
   const mayShare = useSession().may('administer')
   const { value: repositories = [] } = useRepositories()

@@ -7,7 +7,7 @@ import { Loaded } from '../../components/feedback.tsx'
 import { href } from '../../location.ts'
 import { isCheckedAlone, type ShownArtifact } from './shown-artifact.ts'
 
-/** What the version contains, and needs when it runs. */
+/** Lists a version's bundled libraries and runtime dependencies. */
 export function Contents({ shown }: { readonly shown: ShownArtifact }) {
   const { artifactId, version } = shown.version
   const input = { artifact: shown.name, version, ownOnly: isCheckedAlone(shown) }

@@ -1,4 +1,4 @@
-/** What a version needs, and who needs it. */
+/** The tabs that list a version's dependencies and dependents. */
 import { Link } from 'wouter-preact'
 import type { Dependency, Dependent, listDependents } from '../../../api-types/catalog.ts'
 import { callRepository } from '../../api/client.ts'
@@ -15,7 +15,7 @@ import type { ShownArtifact } from './shown-artifact.ts'
 type Props = { readonly shown: ShownArtifact }
 
 export function Dependencies({ shown: { pom, version } }: Props) {
-  const none = (
+  const emptyState = (
     <Empty
       title={pom.problem ? 'No dependencies are known' : `${version.version} has no dependencies`}
     />
@@ -29,7 +29,7 @@ export function Dependencies({ shown: { pom, version } }: Props) {
           columns={DEPENDENCY_COLUMNS}
           rows={pom.dependencies}
           keyOf={(it) => [it.groupId, it.artifactId, it.classifier, it.type].join(':')}
-          empty={none}
+          empty={emptyState}
         />
       </Card>
     </>
@@ -50,7 +50,7 @@ const DEPENDENCY_COLUMNS: readonly Column<Dependency>[] = [
 ]
 
 export function Dependents({ shown: { name, artifact, version, isOneVersion } }: Props) {
-  const one = isOneVersion ? version.version : undefined
+  const selected = isOneVersion ? version.version : undefined
   return (
     <>
       {isOneVersion && (
@@ -60,13 +60,16 @@ export function Dependents({ shown: { name, artifact, version, isOneVersion } }:
           </Link>
         </p>
       )}
-      <Affected target={one === undefined ? name : `${name}:${one}`} isOthersOnly />
-      <BuildDependents artifact={name} version={one} />
+      <Affected target={selected === undefined ? name : `${name}:${selected}`} isOthersOnly />
+      <BuildDependents artifact={name} version={selected} />
     </>
   )
 }
 
-/** Those that need it only to be built: as their parent or BOM, for tests, or as provided. */
+/**
+ * Lists the artifacts that need this artifact only at build time: as a parent or BOM, or in test or
+ * provided scope.
+ */
 function BuildDependents(input: {
   readonly artifact: string
   readonly version: string | undefined
@@ -81,7 +84,7 @@ function BuildDependents(input: {
       ),
     [artifact, version],
   )
-  const isForBuilds = ({ scope }: Dependent) => scope !== 'compile' && scope !== 'runtime'
+  const isBuildOnly = ({ scope }: Dependent) => scope !== 'compile' && scope !== 'runtime'
   return (
     <>
       <Loaded from={listing}>
@@ -90,7 +93,7 @@ function BuildDependents(input: {
             <Table
               label="Needed only to build"
               columns={DEPENDENT_COLUMNS}
-              rows={pages.flatMap(({ dependents }) => dependents).filter(isForBuilds)}
+              rows={pages.flatMap(({ dependents }) => dependents).filter(isBuildOnly)}
               keyOf={(it) => [it.repository, it.groupId, it.artifactId, it.scope].join(':')}
               rowsMax={Infinity}
               empty={

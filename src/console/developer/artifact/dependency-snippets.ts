@@ -1,4 +1,7 @@
-/** How each build tool declares an artifact. Names stay text, whatever characters they have. */
+/**
+ * Generates the snippets that declare an artifact in each build tool. Coordinates are escaped for
+ * the language of each snippet.
+ */
 import type { PomDetails, VersionFile } from '../../../api-types/catalog.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 
@@ -11,7 +14,7 @@ type Coordinates = {
 type File = Pick<VersionFile, 'extension' | 'classifier'>
 
 export type Dependency = Coordinates & {
-  /** As in the POM; `jar` if it is unknown. */
+  /** The POM's packaging. Defaults to `jar`. */
   readonly packaging?: string | undefined
   readonly pom?: Pick<PomDetails, 'packaging' | 'managesVersions' | 'dependencies'>
   readonly files?: readonly File[]
@@ -19,82 +22,96 @@ export type Dependency = Coordinates & {
 
 type Snippet = { readonly label: string; readonly text: string; readonly note?: string }
 
-/** The packagings whose file is no jar. All others, such as `bundle`, need no type. */
-const TYPES: ReadonlySet<string> = new Set(['war', 'ear', 'rar', 'aar', 'zip', 'tar.gz'])
+/** Packagings whose main file is not a jar. Other packagings, such as `bundle`, need no `type`. */
+const NON_JAR_PACKAGINGS: ReadonlySet<string> = new Set([
+  'war',
+  'ear',
+  'rar',
+  'aar',
+  'zip',
+  'tar.gz',
+])
 
-/** The files that a module with the packaging `pom` may exist for, unlike its SBOM or its site. */
-const PAYLOADS: ReadonlySet<string> = new Set([...TYPES, 'jar', 'exe'])
-const DOCUMENTATION = /^(?:sources|javadoc|tests|site|source-release|src)$/
+/** Extensions of files that can be the main output of a `pom` module, unlike an SBOM or a site. */
+const PAYLOAD_EXTENSIONS: ReadonlySet<string> = new Set([...NON_JAR_PACKAGINGS, 'jar', 'exe'])
+const AUXILIARY_CLASSIFIER = /^(?:sources|javadoc|tests|site|source-release|src)$/
 
 export function dependencySnippets(dependency: Dependency): Snippet[] {
   const packaging = dependency.pom?.packaging ?? dependency.packaging ?? 'jar'
-  if (packaging === 'maven-plugin') return mavenPlugin(dependency)
-  if (packaging === 'maven-archetype') return archetype(dependency)
+  if (packaging === 'maven-plugin') return mavenPluginSnippets(dependency)
+  if (packaging === 'maven-archetype') return archetypeSnippets(dependency)
   if (packaging === 'pom') return pomSnippets(dependency)
-  return TYPES.has(packaging) ? file(dependency, { extension: packaging }) : jar(dependency)
+  return NON_JAR_PACKAGINGS.has(packaging)
+    ? fileSnippets(dependency, { extension: packaging })
+    : jarSnippets(dependency)
 }
 
-/** Tells the uses of a POM apart. Maven has no field for that, but the names are conventional. */
+/**
+ * Returns the snippets for a module with `pom` packaging, which may be a plugin marker, BOM, parent
+ * or dependency bundle. Maven has no field for this, so it is inferred from naming conventions and
+ * the module's contents.
+ */
 function pomSnippets(dependency: Dependency): Snippet[] {
   const { groupId, artifactId, pom, files = [] } = dependency
-  if (artifactId === `${groupId}.gradle.plugin`) return gradlePlugin(dependency)
-  if (/(?:^|[-_.])bom(?:$|[-_.])/.test(artifactId)) return bom(dependency)
-  if (/(?:^|[-_.])parent(?:$|[-_.])/.test(artifactId)) return parent(dependency)
+  if (artifactId === `${groupId}.gradle.plugin`) return gradlePluginSnippets(dependency)
+  if (/(?:^|[-_.])bom(?:$|[-_.])/.test(artifactId)) return bomSnippets(dependency)
+  if (/(?:^|[-_.])parent(?:$|[-_.])/.test(artifactId)) return parentSnippets(dependency)
   const payload = files.find(
-    ({ extension, classifier = '' }) => PAYLOADS.has(extension) && !DOCUMENTATION.test(classifier),
+    ({ extension, classifier = '' }) =>
+      PAYLOAD_EXTENSIONS.has(extension) && !AUXILIARY_CLASSIFIER.test(classifier),
   )
-  if (payload !== undefined) return file(dependency, payload)
-  const bringsLibraries = pom?.dependencies.some(
+  if (payload !== undefined) return fileSnippets(dependency, payload)
+  const hasRuntimeDependencies = pom?.dependencies.some(
     ({ scope, isOptional }) => !isOptional && (scope === 'compile' || scope === 'runtime'),
   )
-  if (bringsLibraries) return bundleOfLibraries(dependency)
-  return pom?.managesVersions ? bom(dependency) : parent(dependency)
+  if (hasRuntimeDependencies) return dependencyBundleSnippets(dependency)
+  return pom?.managesVersions ? bomSnippets(dependency) : parentSnippets(dependency)
 }
 
-function jar(dependency: Coordinates): Snippet[] {
+function jarSnippets(dependency: Coordinates): Snippet[] {
   return [
-    { label: 'Maven', text: element('dependency', dependency) },
-    ...gradle(notationOf(dependency)),
+    { label: 'Maven', text: mavenElement('dependency', dependency) },
+    ...gradleSnippets(notationOf(dependency)),
     { label: 'sbt', text: `libraryDependencies += ${sbtModule(dependency)}` },
   ]
 }
 
-function file(dependency: Coordinates, { extension, classifier }: File): Snippet[] {
+function fileSnippets(dependency: Coordinates, { extension, classifier }: File): Snippet[] {
   const fields = { type: extension, ...(classifier && { classifier }) }
   const notation = `${notationOf(dependency)}${classifier ? `:${classifier}` : ''}`
-  // With `@`, Gradle omits the dependencies, which an Android library needs.
+  // With `@extension`, Gradle omits transitive dependencies, which an Android library needs.
   const suffix = extension === 'aar' ? '' : `@${extension}`
   return [
-    { label: 'Maven', text: element('dependency', dependency, fields) },
-    ...gradle(notation + suffix),
+    { label: 'Maven', text: mavenElement('dependency', dependency, fields) },
+    ...gradleSnippets(notation + suffix),
   ]
 }
 
-function bundleOfLibraries(dependency: Coordinates): Snippet[] {
+function dependencyBundleSnippets(dependency: Coordinates): Snippet[] {
   return [
-    { label: 'Maven', text: element('dependency', dependency, { type: 'pom' }) },
-    ...gradle(notationOf(dependency)),
+    { label: 'Maven', text: mavenElement('dependency', dependency, { type: 'pom' }) },
+    ...gradleSnippets(notationOf(dependency)),
     { label: 'sbt', text: `libraryDependencies += (${sbtModule(dependency)}).pomOnly()` },
   ]
 }
 
-function bom(dependency: Coordinates): Snippet[] {
-  const imported = element('dependency', dependency, { type: 'pom', scope: 'import' })
-  const text = wrapped('dependencyManagement', wrapped('dependencies', imported))
-  return [{ label: 'Maven', text }, ...platform(dependency)]
+function bomSnippets(dependency: Coordinates): Snippet[] {
+  const imported = mavenElement('dependency', dependency, { type: 'pom', scope: 'import' })
+  const text = wrapInTag('dependencyManagement', wrapInTag('dependencies', imported))
+  return [{ label: 'Maven', text }, ...platformSnippets(dependency)]
 }
 
-function parent(dependency: Dependency): Snippet[] {
-  const maven = { label: 'Maven', text: element('parent', dependency) }
-  return dependency.pom?.managesVersions ? [maven, ...platform(dependency)] : [maven]
+function parentSnippets(dependency: Dependency): Snippet[] {
+  const maven = { label: 'Maven', text: mavenElement('parent', dependency) }
+  return dependency.pom?.managesVersions ? [maven, ...platformSnippets(dependency)] : [maven]
 }
 
-function mavenPlugin(dependency: Coordinates): Snippet[] {
+function mavenPluginSnippets(dependency: Coordinates): Snippet[] {
   const note = 'Add this to <build><plugins>.'
-  return [{ label: 'Maven', text: element('plugin', dependency), note }]
+  return [{ label: 'Maven', text: mavenElement('plugin', dependency), note }]
 }
 
-function archetype({ groupId, artifactId, version }: Coordinates): Snippet[] {
+function archetypeSnippets({ groupId, artifactId, version }: Coordinates): Snippet[] {
   const flags = [
     `-DarchetypeGroupId=${shellWord(groupId)}`,
     `-DarchetypeArtifactId=${shellWord(artifactId)}`,
@@ -103,25 +120,31 @@ function archetype({ groupId, artifactId, version }: Coordinates): Snippet[] {
   return [{ label: 'Maven', text: ['mvn archetype:generate', ...flags].join(' \\\n  ') }]
 }
 
-function gradlePlugin({ groupId, version }: Coordinates): Snippet[] {
+function gradlePluginSnippets({ groupId, version }: Coordinates): Snippet[] {
   return [
-    { label: KOTLIN, text: `plugins {\n  id(${kotlin(groupId)}) version ${kotlin(version)}\n}` },
-    { label: GROOVY, text: `plugins {\n  id ${groovy(groupId)} version ${groovy(version)}\n}` },
+    {
+      label: KOTLIN,
+      text: `plugins {\n  id(${kotlinString(groupId)}) version ${kotlinString(version)}\n}`,
+    },
+    {
+      label: GROOVY,
+      text: `plugins {\n  id ${groovyString(groupId)} version ${groovyString(version)}\n}`,
+    },
   ]
 }
 
 const KOTLIN = 'Gradle (Kotlin)'
 const GROOVY = 'Gradle (Groovy)'
 
-function gradle(notation: string, wrap = (text: string) => text): Snippet[] {
+function gradleSnippets(notation: string, wrap = (text: string) => text): Snippet[] {
   return [
-    { label: KOTLIN, text: `implementation(${wrap(kotlin(notation))})` },
-    { label: GROOVY, text: `implementation ${wrap(groovy(notation))}` },
+    { label: KOTLIN, text: `implementation(${wrap(kotlinString(notation))})` },
+    { label: GROOVY, text: `implementation ${wrap(groovyString(notation))}` },
   ]
 }
 
-function platform(dependency: Coordinates): Snippet[] {
-  return gradle(notationOf(dependency), (text) => `platform(${text})`)
+function platformSnippets(dependency: Coordinates): Snippet[] {
+  return gradleSnippets(notationOf(dependency), (text) => `platform(${text})`)
 }
 
 function notationOf({ groupId, artifactId, version }: Coordinates): string {
@@ -130,24 +153,26 @@ function notationOf({ groupId, artifactId, version }: Coordinates): string {
 
 function sbtModule({ groupId, artifactId, version }: Coordinates): string {
   const scalaName = /^(.+)_(?:2\.1\d|3)$/.exec(artifactId)?.[1]
-  const name = scalaName === undefined ? `% ${scala(artifactId)}` : `%% ${scala(scalaName)}`
-  return `${scala(groupId)} ${name} % ${scala(version)}`
+  const name =
+    scalaName === undefined ? `% ${scalaString(artifactId)}` : `%% ${scalaString(scalaName)}`
+  return `${scalaString(groupId)} ${name} % ${scalaString(version)}`
 }
 
-function element(
+function mavenElement(
   tag: string,
   { groupId, artifactId, version }: Coordinates,
-  more: Readonly<Record<string, string>> = {},
+  extraFields: Readonly<Record<string, string>> = {},
 ): string {
-  const fields = Object.entries({ groupId, artifactId, version, ...more })
-  return wrapped(tag, fields.map(([name, text]) => `<${name}>${xml(text)}</${name}>`).join('\n'))
+  const fields = Object.entries({ groupId, artifactId, version, ...extraFields })
+  const lines = fields.map(([name, text]) => `<${name}>${escapeXml(text)}</${name}>`)
+  return wrapInTag(tag, lines.join('\n'))
 }
 
-function wrapped(tag: string, content: string): string {
+function wrapInTag(tag: string, content: string): string {
   return `<${tag}>\n${content.replace(/^/gm, '  ')}\n</${tag}>`
 }
 
-const xml = (text: string) => text.replace(/[&<>]/g, (sign) => `&#${sign.charCodeAt(0)};`)
-const kotlin = (text: string) => `"${text.replace(/["\\$]/g, '\\$&')}"`
-const groovy = (text: string) => `'${text.replace(/['\\]/g, '\\$&')}'`
-const scala = (text: string) => `"${text.replace(/["\\]/g, '\\$&')}"`
+const escapeXml = (text: string) => text.replace(/[&<>]/g, (char) => `&#${char.charCodeAt(0)};`)
+const kotlinString = (text: string) => `"${text.replace(/["\\$]/g, '\\$&')}"`
+const groovyString = (text: string) => `'${text.replace(/['\\]/g, '\\$&')}'`
+const scalaString = (text: string) => `"${text.replace(/["\\]/g, '\\$&')}"`

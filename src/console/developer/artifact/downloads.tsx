@@ -9,18 +9,20 @@ import { showNumber } from '../../format.ts'
 const DAYS_SHOWN = 30
 const DAY_MS = 86_400_000
 
-/** `artifact` is `group:artifact`, or that with a version. */
+/** Plots the daily downloads of `group:artifact` or `group:artifact:version`. */
 export function Downloads({ artifact }: { readonly artifact: string }) {
   const usage = useLoad(
     async (signal) => {
       const { days } = await callRepository<typeof getUsage>('usage', { artifact }, signal)
-      // An artifact that is only a POM has no other downloads.
-      const hasFiles = days.some(({ downloads }) => downloads > 0)
-      const counts = new Map(days.map((it) => [it.day, hasFiles ? it.downloads : it.pomDownloads]))
+      // Fall back to POM downloads, since a POM-only artifact has no others.
+      const hasFileDownloads = days.some(({ downloads }) => downloads > 0)
+      const counts = new Map(
+        days.map((it) => [it.day, hasFileDownloads ? it.downloads : it.pomDownloads]),
+      )
       const shown = lastDays()
       return {
-        label: hasFiles ? 'Downloads' : 'POM downloads',
-        // At the reader's midnight, so that each day keeps its date in all time zones.
+        label: hasFileDownloads ? 'Downloads' : 'POM downloads',
+        // Use local midnight, so that each day keeps its date in every time zone.
         timesMs: shown.map((day) => Date.parse(`${day}T00:00`)),
         values: shown.map((day) => counts.get(day) ?? 0),
       }
@@ -50,10 +52,13 @@ export function Downloads({ artifact }: { readonly artifact: string }) {
   )
 }
 
-/** As the node counts them: in UTC, such as `2026-03-01`. Today is the last. */
+/**
+ * Returns the dates of the last `DAYS_SHOWN` days, such as `2026-03-01`, ending with today. They
+ * are in UTC, like the node's download counts.
+ */
 function lastDays(): string[] {
   const firstMs = Date.now() - (DAYS_SHOWN - 1) * DAY_MS
-  return Array.from({ length: DAYS_SHOWN }, (_, at) =>
-    new Date(firstMs + at * DAY_MS).toISOString().slice(0, 10),
+  return Array.from({ length: DAYS_SHOWN }, (_, index) =>
+    new Date(firstMs + index * DAY_MS).toISOString().slice(0, 10),
   )
 }

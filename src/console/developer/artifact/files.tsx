@@ -7,8 +7,11 @@ import { type Column, Table } from '../../components/table.tsx'
 import { showBytes, showNumber } from '../../format.ts'
 import { fileHref, filePath } from '../links.ts'
 
-/** A release with signatures fits; earlier builds of a SNAPSHOT come on request. */
-const FILES_FIRST = 12
+/**
+ * Number of files shown initially. It is enough for a signed release; a SNAPSHOT's earlier builds
+ * need "Show more".
+ */
+const INITIAL_ROWS = 12
 
 export function Files({ version }: { readonly version: VersionDetails }) {
   const { files, totalFiles, repositories } = version
@@ -49,20 +52,23 @@ export function Files({ version }: { readonly version: VersionDetails }) {
         ),
     },
   ]
-  // The main file comes first. Files of a SNAPSHOT stay in the order of their builds.
+  // List a release's main file first. A SNAPSHOT's files stay in build order.
   const isSnapshot = version.version.endsWith('SNAPSHOT')
   const rows = isSnapshot
     ? files
     : files.toSorted((a, b) => (a.classifier ?? '').localeCompare(b.classifier ?? ''))
-  const cut = `The newest ${showNumber(files.length)} of ${showNumber(totalFiles)}`
+  const truncationNote = `The newest ${showNumber(files.length)} of ${showNumber(totalFiles)}`
   return (
-    <Card title="Files" actions={totalFiles > files.length && <span class="faint">{cut}</span>}>
+    <Card
+      title="Files"
+      actions={totalFiles > files.length && <span class="faint">{truncationNote}</span>}
+    >
       <Table
         label="Files"
         columns={columns}
         rows={rows}
         keyOf={({ repository, name }) => `${repository}/${name}`}
-        rowsMax={FILES_FIRST}
+        rowsMax={INITIAL_ROWS}
       />
     </Card>
   )

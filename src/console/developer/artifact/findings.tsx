@@ -6,7 +6,10 @@ import { FindingsCard, findingCount } from '../advisories/findings-card.tsx'
 import { NoAdvisories, SetAge } from '../advisories/set-status.tsx'
 import { isCheckedAlone, type ShownArtifact } from './shown-artifact.ts'
 
-/** The check of the version, undefined while unknown, and the number and content of its tab. */
+/**
+ * Checks a version against the advisories. Returns the result, and the count and content of the
+ * Findings tab. The result is undefined while loading, or if no advisories are loaded.
+ */
 export function useFindings(shown: ShownArtifact) {
   const artifact = shown.name
   const { version } = shown.version
@@ -40,6 +43,6 @@ export function useFindings(shown: ShownArtifact) {
       }
     </Loaded>
   )
-  const checked = loading.value?.advisories && loading.value
+  const checked = loading.value?.advisories ? loading.value : undefined
   return { checked, count: checked && findingCount([checked]), content }
 }

@@ -47,7 +47,7 @@ export function About({
 }: Props & { readonly title?: string }) {
   const isFetched = version.upstream !== undefined
   const licences = pom.licenses.map(({ name, spdx = name, url }) => (
-    <div key={name}>{url === undefined ? spdx : <Outside url={url} text={spdx} />}</div>
+    <div key={name}>{url === undefined ? spdx : <ExternalLink url={url} text={spdx} />}</div>
   ))
   return (
     <Card title={title}>
@@ -60,16 +60,16 @@ export function About({
           Repository: version.repositories.join(', '),
           Packaging: pom.packaging ?? version.packaging,
           Parent: pom.parent && <Link href={coordinatesHref(pom.parent)}>{pom.parent}</Link>,
-          Website: pom.url && <Outside url={pom.url} />,
-          Code: pom.scmUrl && <Outside url={pom.scmUrl} />,
+          Website: pom.url && <ExternalLink url={pom.url} />,
+          Code: pom.scmUrl && <ExternalLink url={pom.scmUrl} />,
         }}
       />
     </Card>
   )
 }
 
-/** A link from a POM. The node passes on only `http:` and `https:`. */
-function Outside({ url, text }: { readonly url: string; readonly text?: string }) {
+/** Renders a link taken from a POM. The node returns only `http:` and `https:` URLs. */
+function ExternalLink({ url, text }: { readonly url: string; readonly text?: string }) {
   return (
     <a href={url} target="_blank" rel="noreferrer nofollow">
       {text ?? url.replace(/^https:\/\//, '')}
@@ -91,7 +91,7 @@ function Deployments({ deployments }: { readonly deployments: readonly Deploymen
               ) : (
                 name
               )}{' '}
-              <span class="faint">{kind === 'service' ? 'service' : slice !== name && slice}</span>
+              <span class="faint">{captionOf({ kind, name, slice })}</span>
             </span>
             <Badge>{version}</Badge>
           </li>
@@ -101,9 +101,14 @@ function Deployments({ deployments }: { readonly deployments: readonly Deploymen
   )
 }
 
+function captionOf({ kind, name, slice }: Pick<Deployment, 'kind' | 'name' | 'slice'>) {
+  if (kind === 'service') return 'service'
+  return slice === name ? undefined : slice
+}
+
 function NewestVersions({ shown: { artifact } }: Props) {
   const [repository] = useQueryParameter('repository')
-  const all = (
+  const allVersionsLink = (
     <Link href={`${artifactHref(artifact)}?tab=versions`}>
       {artifact.isProxied ? 'All versions' : `All ${artifact.total}`}
     </Link>
@@ -111,7 +116,7 @@ function NewestVersions({ shown: { artifact } }: Props) {
   return (
     <Card
       title={artifact.isProxied ? 'Cached versions' : 'Versions'}
-      actions={artifact.total > artifact.versions.length && all}
+      actions={artifact.total > artifact.versions.length && allVersionsLink}
     >
       <ul class="pairs">
         {artifact.versions.map(({ version, timeMs, blocked }) => (

@@ -9,24 +9,27 @@ import type {
 import { attempt, problemOf } from '../../api/api-error.ts'
 import { callRepository } from '../../api/client.ts'
 
-/** An artifact with one of its versions: the one that the URL names, or else the latest. */
+/** An artifact and one of its versions: the version in the URL, or else the latest. */
 export type ShownArtifact = {
-  /** `group:artifact`. */
+  /** The artifact's coordinates as `group:artifact`. */
   readonly name: string
-  /** The URL names the version, so users and downloads are those of this version alone. */
+  /** Whether the URL names a version. If so, dependents and downloads cover only that version. */
   readonly isOneVersion: boolean
   readonly artifact: ArtifactDetails
   readonly version: VersionDetails
   readonly pom: PomDetails
 }
 
-/** The overview lists so many versions. */
+/** Number of versions listed on the Overview tab. */
 const NEWEST_VERSIONS = 5
 
-/** Loads the `named` version, or else the latest in `repository`, which is empty for all. */
+/**
+ * Loads an artifact with `requestedVersion`. If that is empty, loads the latest version in
+ * `repository`, or in all repositories if that is empty too.
+ */
 export async function loadArtifact(
   name: string,
-  named: string,
+  requestedVersion: string,
   repository: string,
   signal: AbortSignal,
 ): Promise<ShownArtifact> {
@@ -35,35 +38,35 @@ export async function loadArtifact(
     { artifact: name, limit: NEWEST_VERSIONS },
     signal,
   )
-  const latest = async () => {
+  const loadLatestVersion = async () => {
     if (repository === '') return (await loading).latest
     const request = { artifact: name, repository, limit: 1 }
-    const [browsed, all] = await Promise.all([
+    const [inRepository, overall] = await Promise.all([
       attempt(callRepository<typeof getArtifact>('artifact', request, signal)),
       loading,
     ])
-    return (browsed.ok ? browsed.value : all).latest
+    return inRepository.ok ? inRepository.value.latest : overall.latest
   }
-  const input = { artifact: name, version: named || (await latest()) }
+  const input = { artifact: name, version: requestedVersion || (await loadLatestVersion()) }
   const [artifact, version, pom] = await Promise.all([
     loading,
     callRepository<typeof getVersion>('version', input, signal),
     callRepository<typeof getPom>('pom', input, signal).catch(unreadablePom),
   ])
-  return { name, isOneVersion: named !== '', artifact, version, pom }
+  return { name, isOneVersion: requestedVersion !== '', artifact, version, pom }
 }
 
 /**
- * Whether only the version's own files are checked. Which dependencies of a proxied library are
- * used, and in which versions, depends on the project that uses it.
+ * Reports whether to check only the version's own files, without its dependencies. This applies to
+ * proxied libraries, whose effective dependencies depend on the project that uses them.
  */
 export function isCheckedAlone({ artifact, version }: ShownArtifact): true | undefined {
-  // An `artifact-repo` before 0.7.0 has no `isProxied`, and cannot check a version alone.
+  // `artifact-repo` before 0.7.0 has no `isProxied`, and does not support `ownOnly`.
   const isFetched = artifact.isProxied !== undefined && version.upstream !== undefined
   return artifact.isProxied || isFetched || undefined
 }
 
-/** The rest of the page is of use without the POM. */
+/** Returns empty POM details with the error, so that the rest of the page can still be shown. */
 function unreadablePom(cause: unknown): PomDetails {
   return { licenses: [], dependencies: [], problem: problemOf(cause).detail }
 }

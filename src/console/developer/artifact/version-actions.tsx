@@ -1,4 +1,4 @@
-/** Refresh, Promote and Delete on the page of an artifact, for those who have the rights. */
+/** The artifact page's Refresh, Promote and Delete buttons, each shown only with permission. */
 import { useState } from 'preact/hooks'
 import { useLocation } from 'wouter-preact'
 import type { VersionDetails } from '../../../api-types/catalog.ts'
@@ -29,25 +29,27 @@ export function VersionActions({ shown, onChange }: ActionsProps) {
   const { version } = shown
   const { groupId, artifactId } = version
   const hosted = repositories.filter(({ type }) => type === 'hosted').map(({ name }) => name)
-  const holders = hosted.filter((name) => version.repositories.includes(name))
+  const sourceRepositories = hosted.filter((name) => version.repositories.includes(name))
   const allowed = (action: 'deploy' | 'delete') => (repository: string) =>
     may(action, { repository, groupId, artifactId })
   const deletable = version.repositories.filter(allowed('delete'))
   const isFetched = repositories.some(
     ({ name, type }) => type === 'proxy' && shown.artifact.repositories.includes(name),
   )
-  const targets = hosted.filter((name) => !holders.includes(name)).filter(allowed('deploy'))
+  const targets = hosted
+    .filter((name) => !sourceRepositories.includes(name))
+    .filter(allowed('deploy'))
   const isRelease = !version.version.endsWith('-SNAPSHOT')
   return (
     <>
       {isFetched && maySomewhere('deploy') && <RefreshButton artifact={shown.name} />}
-      {isRelease && holders.length > 0 && targets.length > 0 && (
+      {isRelease && sourceRepositories.length > 0 && targets.length > 0 && (
         <Button onClick={() => setPromoting(true)}>Promote</Button>
       )}
       {isPromoting && (
         <PromoteDialog
           version={version}
-          sources={holders}
+          sources={sourceRepositories}
           targets={targets}
           onChange={onChange}
           onClose={() => setPromoting(false)}
@@ -64,11 +66,11 @@ function DeleteVersion({ shown, repositories, onChange }: DeleteProps) {
   const [, navigate] = useLocation()
   const { name, artifact, version, isOneVersion } = shown
   const target = coordinatesOf(version)
-  const leave = (scope: DeleteScope, repository: string) => {
-    const isGone = version.repositories.length === 1
-    if (scope.target === name || (isGone && artifact.total === 1))
-      navigate(browseHref('', repository))
-    else if (isGone && isOneVersion) navigate(artifactHref(artifact))
+  const afterDelete = (scope: DeleteScope, repository: string) => {
+    const isVersionGone = version.repositories.length === 1
+    const isArtifactGone = scope.target === name || (isVersionGone && artifact.total === 1)
+    if (isArtifactGone) navigate(browseHref('', repository))
+    else if (isVersionGone && isOneVersion) navigate(artifactHref(artifact))
     else onChange()
   }
   const running = artifact.deployments.map((it) => `${it.name} (${it.version})`)
@@ -76,7 +78,7 @@ function DeleteVersion({ shown, repositories, onChange }: DeleteProps) {
     <DeleteButton
       title={version.artifactId}
       repositories={repositories}
-      onDeleted={leave}
+      onDeleted={afterDelete}
       scopes={[
         { label: `Version ${version.version}`, target },
         { label: `Release ${version.version} with its modules`, target, modules: true },
@@ -111,12 +113,12 @@ type PromoteProps = {
   readonly onClose: () => void
 }
 
-/** Shows the result of a dry run for the selected options. */
+/** Renders the promotion form, with a dry-run preview of the selected options. */
 function PromoteDialog({ version, sources, targets, onChange, onClose }: PromoteProps) {
-  const [browsed] = useQueryParameter('repository')
-  const [preferredFrom, setFrom] = useState(browsed)
+  const [browsedRepository] = useQueryParameter('repository')
+  const [preferredFrom, setFrom] = useState(browsedRepository)
   const [preferredTo, setTo] = useState('releases')
-  // The lists change if the version is reloaded while the dialog is open.
+  // Fall back to the first option, since a reload may change the lists while the dialog is open.
   const from = sources.find((name) => name === preferredFrom) ?? sources[0] ?? ''
   const to = targets.find((name) => name === preferredTo) ?? targets[0] ?? ''
   const [modules, setModules] = useState(version.packaging === 'pom')

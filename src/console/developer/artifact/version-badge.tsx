@@ -7,25 +7,27 @@ import { Loaded } from '../../components/feedback.tsx'
 import { Card } from '../../components/page.tsx'
 import { artifactHref } from '../links.ts'
 
-/** The image with the latest version, and the Markdown that shows it. */
+/** Shows the artifact's latest-version badge, with a button that copies it as Markdown. */
 export function VersionBadge({ artifact }: { readonly artifact: ArtifactDetails }) {
   const { badgePath, groupId, artifactId, latest } = artifact
   const { publicUrl } = useSession()
   const badge = useLoad(
     async (signal) => {
-      // An image cannot send the token itself.
-      const [response, anyone] = await Promise.all([
+      // Fetch the image by script, since an `<img>` cannot send the token.
+      const [response, anonymous] = await Promise.all([
         request(`/${badgePath}`, { signal }),
         loadSession(null),
       ])
       const source = `data:image/svg+xml,${encodeURIComponent(await response.text())}`
-      return { source, isPublic: anyone.maySomewhere('read', { groupId, artifactId }) }
+      return { source, isPublic: anonymous.maySomewhere('read', { groupId, artifactId }) }
     },
     [badgePath, latest],
   )
-  // An `artifact-repo` up to 0.3.0 does not say beforehand whether there is a badge.
+  // `artifact-repo` up to 0.3.0 has no `hasBadge`, so a missing badge shows only as a 404.
   if (badge.isPending || badge.problem?.status === 404) return null
-  const markdown = `[![Latest version](<${publicUrl}/${badgePath}>)](<${publicUrl}/console${artifactHref(artifact)}>)`
+  const imageUrl = `${publicUrl}/${badgePath}`
+  const pageUrl = `${publicUrl}/console${artifactHref(artifact)}`
+  const markdown = `[![Latest version](<${imageUrl}>)](<${pageUrl}>)`
   return (
     <Card
       title="Badge for a README"

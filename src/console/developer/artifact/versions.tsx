@@ -13,7 +13,7 @@ import { artifactHref } from '../links.ts'
 import { BlockedBadge } from '../marks.tsx'
 import type { ShownArtifact } from './shown-artifact.ts'
 
-/** All versions in Maven's order, the highest first. */
+/** Lists all versions in Maven's version order, highest first. */
 export function Versions({ shown: { name, artifact } }: { readonly shown: ShownArtifact }) {
   const [repository] = useQueryParameter('repository')
   const listing = usePages(
@@ -67,7 +67,7 @@ function columnsOf(
   ]
 }
 
-/** Who deployed a version, or the host of the upstream from which it was fetched. */
+/** Returns the publisher of a deployed version, or the upstream host of a cached version. */
 export function originOf({
   publisher,
   upstream,

@@ -6,25 +6,26 @@ import { DIRECTORY_BYTES_MAX } from '../upload/zip-entries.ts'
 
 export type FileContent = {
   readonly sizeBytes: number
-  /** Of a small text file. */
+  /** The file's text, if it is a text file of at most `TEXT_BYTES_MAX`. */
   readonly text?: string | undefined
-  /** Of an archive. */
+  /** The file's entries, if it is an archive. */
   readonly entries?: readonly { readonly name: string; readonly sizeBytes: number }[]
 }
 
-/** A browser lays out this much text without a pause. */
+/** Maximum size of displayed text. Browsers lay out this much without a noticeable pause. */
 const TEXT_BYTES_MAX = 1_024 ** 2
 
-/** Reads what the page shows of a file. Of an archive it downloads only the directory. */
+/** Loads a file's content for display. For an archive, only the ZIP directory is downloaded. */
 export async function loadFile(path: string, signal: AbortSignal): Promise<FileContent> {
-  // Unlike HEAD, GET explains its errors.
+  // Use GET rather than HEAD, whose error responses have no body to explain them.
   const response = await request(path, { signal })
   const sizeBytes = Number(response.headers.get('Content-Length'))
   if (!ARCHIVE.test(path)) {
     const bytes = await readSmallBody(response)
     if (bytes === undefined) return { sizeBytes }
     const text = decodeXml(bytes)
-    return { sizeBytes: bytes.length, text: text?.includes('\0') ? undefined : text }
+    const isBinary = text?.includes('\0')
+    return { sizeBytes: bytes.length, text: isBinary ? undefined : text }
   }
   await response.body?.cancel()
   const read: ZipSource['read'] = async ({ start, end }) => {
@@ -39,18 +40,21 @@ export async function loadFile(path: string, signal: AbortSignal): Promise<FileC
   return { sizeBytes, entries: entries.filter(({ name }) => !name.endsWith('/')) }
 }
 
-/** Counts while it reads, since a compressing proxy removes `Content-Length`. */
+/**
+ * Reads the body, or returns undefined if it exceeds `TEXT_BYTES_MAX`. The size is checked while
+ * reading, since a compressing proxy removes `Content-Length`.
+ */
 async function readSmallBody({ body }: Response): Promise<Uint8Array | undefined> {
   const bytes = new Uint8Array(TEXT_BYTES_MAX)
   const reader = body?.getReader()
   let length = 0
-  for (let piece = await reader?.read(); piece?.value; piece = await reader?.read()) {
-    if (length + piece.value.length > bytes.length) {
+  for (let chunk = await reader?.read(); chunk?.value; chunk = await reader?.read()) {
+    if (length + chunk.value.length > bytes.length) {
       await reader?.cancel()
       return undefined
     }
-    bytes.set(piece.value, length)
-    length += piece.value.length
+    bytes.set(chunk.value, length)
+    length += chunk.value.length
   }
   return bytes.subarray(0, length)
 }

@@ -13,9 +13,12 @@ import { browseCrumbs, browseHref, filePath } from '../links.ts'
 import { WhyForPath } from '../why/why-card.tsx'
 import { type FileContent, loadFile } from './file-content.ts'
 
-/** Shows a stored file. Links to private files lead here. HTML is shown as text, and never runs. */
+/**
+ * Shows a stored file. Links to private files lead to this page. HTML is shown as text and is never
+ * executed.
+ */
 export function FilePage({ params: { repository, rest } }: PageProps<'repository' | 'rest'>) {
-  // Dot segments would send the token to other routes of the node.
+  // Drop `.` and `..` segments, which would send the token to other routes of the node.
   const segments = rest.split('/').filter((segment) => !/^\.{0,2}$/.test(segment))
   if (segments.length === 0 || location.pathname.endsWith('/')) {
     return <Redirect to={browseHref(segments.join('/'), repository)} replace />

@@ -1,4 +1,4 @@
-/** The page of a library that only proxies have. Its cached versions have pages of their own. */
+/** The page of a library that exists only in proxies. Each cached version has its own page. */
 import { Link } from 'wouter-preact'
 import type { Library } from '../../../api-types/library.ts'
 import { queryOf } from '../../api/client.ts'
@@ -24,7 +24,7 @@ type Props = { readonly shown: ShownArtifact; readonly library: ShownLibrary }
 
 export function LibraryPage({ shown, onChange }: PageProps) {
   const { artifact, pom } = shown
-  const [chosen] = useQueryParameter('tab')
+  const [selectedTab] = useQueryParameter('tab')
   const [repository] = useQueryParameter('repository')
   const library = useLibrary(shown)
   const count = library.isQuerying ? undefined : library.value?.versions.length
@@ -33,7 +33,8 @@ export function LibraryPage({ shown, onChange }: PageProps) {
     { id: 'versions', label: 'Versions', Content: AllVersions, count },
     { id: 'used-by', label: 'Used by', Content: Dependents },
   ]
-  const { id: current = '', Content = LibraryOverview } = tabs.find(({ id }) => id === chosen) ?? {}
+  const tab = tabs.find(({ id }) => id === selectedTab)
+  const { id: current = '', Content = LibraryOverview } = tab ?? {}
   const links = tabs.map(({ id, label, count }) => {
     const query = queryOf({ tab: id || undefined, repository: repository || undefined })
     return { label, count, href: artifactHref(artifact) + query, isCurrent: id === current }
@@ -65,7 +66,8 @@ export function LibraryPage({ shown, onChange }: PageProps) {
 
 function UpstreamNotice({ library }: Pick<Props, 'library'>) {
   const { value, isQuerying, upstreamProblem } = library
-  if (isQuerying || (value?.newest !== undefined && upstreamProblem === undefined)) return null
+  const hasUpstreamVersions = value?.newest !== undefined && upstreamProblem === undefined
+  if (isQuerying || hasUpstreamVersions) return null
   return (
     <Notice tone={upstreamProblem === undefined ? 'info' : 'warning'}>
       <p class="anywhere">
@@ -77,11 +79,13 @@ function UpstreamNotice({ library }: Pick<Props, 'library'>) {
 }
 
 function LibraryOverview({ shown, library }: Props) {
-  const [named] = useQueryParameter('version')
+  const [requestedVersion] = useQueryParameter('version')
   const { value, isQuerying } = library
-  const chosen = value?.versions.find(({ version }) => version === (named || value.newest))
+  const chosen = value?.versions.find(
+    ({ version }) => version === (requestedVersion || value.newest),
+  )
   const version = chosen?.version ?? shown.version.version
-  // The packaging of a version that is not cached is taken from the highest cached version.
+  // The snippet uses the packaging of the highest cached version, even for an uncached version.
   const snippets = dependencySnippets({ ...shown.version, version, pom: shown.pom })
   return (
     <div class="split">
@@ -92,7 +96,9 @@ function LibraryOverview({ shown, library }: Props) {
             {isQuerying ? 'Looking for newer versions…' : describeChoice(version, value)}
           </p>
         </Card>
-        <Loaded from={library}>{(loaded) => <InUse shown={shown} library={loaded} />}</Loaded>
+        <Loaded from={library}>
+          {(loaded) => <VersionsInUse shown={shown} library={loaded} />}
+        </Loaded>
         <Downloads artifact={shown.name} />
       </div>
       <div class="stack">
@@ -109,7 +115,13 @@ function describeChoice(version: string, library: Library | undefined): string {
     : `The newest release is ${library.newest}.`
 }
 
-function InUse({ shown, library }: { readonly shown: ShownArtifact; readonly library: Library }) {
+function VersionsInUse({
+  shown,
+  library,
+}: {
+  readonly shown: ShownArtifact
+  readonly library: Library
+}) {
   const [repository] = useQueryParameter('repository')
   const query = queryOf({ tab: 'versions', repository: repository || undefined })
   const versions = library.versions.filter(
@@ -150,7 +162,7 @@ function AllVersions({ shown, library }: Props) {
   )
 }
 
-/** Says on the page of a cached version whether it is the newest. */
+/** Shows, on the page of a cached version, whether it is the library's newest version. */
 export function NewestBadge({ shown }: { readonly shown: ShownArtifact }) {
   const [repository] = useQueryParameter('repository')
   const newest = useLibrary(shown).value?.newest

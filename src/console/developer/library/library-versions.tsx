@@ -17,7 +17,10 @@ type Props = {
   readonly versions: readonly LibraryVersion[]
 }
 
-/** A cached version links to its own page, and any other version to its snippet. */
+/**
+ * Lists a library's versions. A cached version links to its own page, and any other version links
+ * to its dependency snippet.
+ */
 export function LibraryVersions({ label, shown, library, versions }: Props) {
   const [repository] = useQueryParameter('repository')
   const hrefOf = ({ version, cached }: LibraryVersion) =>
@@ -43,19 +46,19 @@ export function LibraryVersions({ label, shown, library, versions }: Props) {
         return cached === 'files' || isPom ? 'yes' : <span class="faint nowrap">POM only</span>
       },
     },
-    USED_BY,
+    USED_BY_COLUMN,
   ]
   return (
     <Table
       label={label}
-      columns={library.hasAdvisories ? [...columns, ADVISORIES] : columns}
+      columns={library.hasAdvisories ? [...columns, ADVISORIES_COLUMN] : columns}
       rows={versions}
       keyOf={({ version }) => version}
     />
   )
 }
 
-const USED_BY: Column<LibraryVersion> = {
+const USED_BY_COLUMN: Column<LibraryVersion> = {
   title: 'Used by',
   cell: ({ usedBy, totalUsedBy }) => {
     const names = usedBy.map((name) => name.slice(name.indexOf(':') + 1))
@@ -63,7 +66,7 @@ const USED_BY: Column<LibraryVersion> = {
   },
 }
 
-const ADVISORIES: Column<LibraryVersion> = {
+const ADVISORIES_COLUMN: Column<LibraryVersion> = {
   title: 'Advisories',
   cell: ({ findings }) =>
     findings === undefined ? (

@@ -5,27 +5,30 @@ import { useQueryParameter } from '../../location.ts'
 import type { ShownArtifact } from '../artifact/shown-artifact.ts'
 
 export type ShownLibrary = Loading<Library> & {
-  /** The upstream's version list is still awaited. */
+  /** Whether the upstream's version list is still loading. */
   readonly isQuerying: boolean
-  /** Why newer versions than the cached ones may be missing. */
+  /** The reason why versions newer than the cached versions may be missing. */
   readonly upstreamProblem: string | undefined
 }
 
-/** Loads what is stored apart from the upstream's version list, so no page waits for an upstream. */
+/**
+ * Loads a library's versions. Stored data and the upstream's version list are requested separately,
+ * so that the page never waits for an upstream.
+ */
 export function useLibrary({ name: artifact, artifact: { total } }: ShownArtifact): ShownLibrary {
   const repository = useQueryParameter('repository')[0] || undefined
   const keys = [artifact, repository, total]
   const load = (offline: boolean) => (signal: AbortSignal) =>
     callRepository<typeof getLibrary>('library', { artifact, repository, offline }, signal)
   const stored = useLoad(load(true), keys)
-  const offered = useLoad(load(false), keys)
+  const withUpstream = useLoad(load(false), keys)
   return {
-    ...(offered.value === undefined ? stored : offered),
-    isQuerying: offered.isPending,
-    upstreamProblem: offered.value?.problem ?? offered.problem?.detail,
+    ...(withUpstream.value === undefined ? stored : withUpstream),
+    isQuerying: withUpstream.isPending,
+    upstreamProblem: withUpstream.value?.problem ?? withUpstream.problem?.detail,
     reload() {
       stored.reload()
-      offered.reload()
+      withUpstream.reload()
     },
   }
 }

@@ -1,6 +1,6 @@
 import { shellWord } from '../../../base/shell-word.ts'
 
-/** Reads the node's OpenAPI document, and writes its schemas the way TypeScript would. */
+/** Reads the node's OpenAPI document, and formats its schemas in TypeScript notation. */
 
 export type Schema = {
   readonly $ref?: string
@@ -17,7 +17,7 @@ export type Schema = {
   readonly additionalProperties?: Schema | boolean
 }
 
-/** Keyed by media type. */
+/** The schemas of a request or response body, keyed by media type. */
 export type Content = Readonly<Record<string, { readonly schema?: Schema }>>
 
 export type Parameter = {
@@ -27,7 +27,7 @@ export type Parameter = {
   readonly schema: Schema
 }
 
-type Declared = {
+type DeclaredOperation = {
   readonly operationId: string
   readonly summary: string
   readonly tags: readonly string[]
@@ -42,10 +42,10 @@ type Declared = {
 
 export type OpenApi = {
   readonly info: { readonly version: string }
-  readonly paths: Readonly<Record<string, Readonly<Record<string, Declared>>>>
+  readonly paths: Readonly<Record<string, Readonly<Record<string, DeclaredOperation>>>>
 }
 
-export type Operation = Declared & { readonly method: string; readonly path: string }
+export type Operation = DeclaredOperation & { readonly method: string; readonly path: string }
 
 export function operationsOf({ paths }: OpenApi): Operation[] {
   return Object.entries(paths).flatMap(([path, methods]) =>
@@ -53,18 +53,21 @@ export function operationsOf({ paths }: OpenApi): Operation[] {
   )
 }
 
-/** Such as `{ name: string, tags?: string[] }`, with a line for each field. */
+/**
+ * Formats a schema as a type such as `{ name: string, tags?: string[] }`, one field per line.
+ * `visitedRefs` holds the references being expanded, to detect recursion.
+ */
 export function showSchema(
   schema: Schema,
   document: OpenApi,
-  within: readonly string[] = [],
+  visitedRefs: readonly string[] = [],
 ): string {
   const { $ref, properties = {}, required = [], additionalProperties: values } = schema
   if ($ref !== undefined) {
-    if (within.includes($ref)) return 'the same as above'
-    return showSchema(resolve($ref, document), document, [...within, $ref])
+    if (visitedRefs.includes($ref)) return 'the same as above'
+    return showSchema(resolve($ref, document), document, [...visitedRefs, $ref])
   }
-  const show = (part: Schema) => showSchema(part, document, within)
+  const show = (part: Schema) => showSchema(part, document, visitedRefs)
   if ('const' in schema) return JSON.stringify(schema.const)
   if (schema.enum) return schema.enum.map((value) => JSON.stringify(value)).join(' | ')
   const choices = schema.anyOf ?? schema.oneOf
@@ -72,15 +75,23 @@ export function showSchema(
   if (schema.allOf) return schema.allOf.map(show).join(' & ')
   if (schema.type === 'array') {
     const item = show(schema.items ?? {})
-    return /^[^{]* \| |^\} \| /m.test(item.replace(/^ .*$/gm, '')) ? `(${item})[]` : `${item}[]`
+    return isUnion(item) ? `(${item})[]` : `${item}[]`
   }
   if (schema.type !== 'object') return [schema.type ?? 'any'].flat().join(' | ')
   const fields = Object.entries(properties).map(([name, field]) => {
-    const fallback = 'default' in field ? ` = ${JSON.stringify(field.default)}` : ''
-    return `${name}${required.includes(name) ? '' : '?'}: ${show(field)}${fallback}`
+    const defaultSuffix = 'default' in field ? ` = ${JSON.stringify(field.default)}` : ''
+    return `${name}${required.includes(name) ? '' : '?'}: ${show(field)}${defaultSuffix}`
   })
   if (typeof values === 'object') fields.push(`[name]: ${show(values)}`)
-  return fields.length === 0 ? '{}' : `{\n${fields.join('\n').replace(/^/gm, '  ')}\n}`
+  if (fields.length === 0) return '{}'
+  const indented = fields.join('\n').replace(/^/gm, '  ')
+  return `{\n${indented}\n}`
+}
+
+/** Reports whether a formatted type is a union at its top level, ignoring its indented fields. */
+function isUnion(type: string): boolean {
+  const topLevel = type.replace(/^ .*$/gm, '')
+  return /^[^{]* \| |^\} \| /m.test(topLevel)
 }
 
 function resolve($ref: string, document: OpenApi): Schema {
@@ -89,14 +100,15 @@ function resolve($ref: string, document: OpenApi): Schema {
   return $ref.split('/').slice(1).reduce<unknown>(step, document) ?? {}
 }
 
-/** The request for curl, with `<name>` where a value is needed. */
+/** Returns a curl command for the operation, with `<name>` placeholders for required values. */
 export function curlOf(
   { method, path, parameters, requestBody }: Operation,
   baseUrl: string,
 ): string {
-  const needed = parameters.filter((it) => it.in === 'query' && it.required)
-  const query = needed.map(({ name }) => `${name}=<${name}>`).join('&')
-  const url = `${baseUrl}${path.replace(/\{(\w+)\}/g, '<$1>')}${query && `?${query}`}`
+  const requiredQuery = parameters.filter((it) => it.in === 'query' && it.required)
+  const query = requiredQuery.map(({ name }) => `${name}=<${name}>`).join('&')
+  const pathWithPlaceholders = path.replace(/\{(\w+)\}/g, '<$1>')
+  const url = `${baseUrl}${pathWithPlaceholders}${query && `?${query}`}`
   const [mediaType] = Object.keys(requestBody?.content ?? {})
   const lines = [
     `curl ${method === 'GET' ? '' : `-X ${shellWord(method)} `}${shellWord(url)}`,

@@ -17,13 +17,13 @@ import {
   showSchema,
 } from './openapi.ts'
 
-const DOCUMENT = '/api/v1/openapi.json'
+const OPENAPI_PATH = '/api/v1/openapi.json'
 
-/** The reference of the API, made from the OpenAPI document of this node and its services. */
+/** Shows the API reference, generated from the OpenAPI document of this node and its services. */
 export function Reference() {
   const [filter, setFilter] = useQueryParameter('filter')
   const loading = useLoad<OpenApi>(
-    async (signal) => (await request(DOCUMENT, { signal })).json(),
+    async (signal) => (await request(OPENAPI_PATH, { signal })).json(),
     [],
   )
   return (
@@ -32,7 +32,7 @@ export function Reference() {
       status={loading.value && <Badge>{loading.value.info.version}</Badge>}
       description="The management API, which the console and the aether command use. Errors are returned as application/problem+json."
       actions={
-        <DownloadLink class="button" path={DOCUMENT} fileName="openapi.json">
+        <DownloadLink class="button" path={OPENAPI_PATH} fileName="openapi.json">
           <Icon name="download" /> OpenAPI
         </DownloadLink>
       }
@@ -97,8 +97,8 @@ function Entry({ operation, document }: EntryProps) {
 
 function Description({ operation, document }: EntryProps) {
   const { parameters, requestBody, responses } = operation
-  const answers = Object.entries(responses).filter(([status]) => status !== 'default')
-  const listed = parameters.map(({ name, required, schema, in: place }) => (
+  const statusResponses = Object.entries(responses).filter(([status]) => status !== 'default')
+  const parameterItems = parameters.map(({ name, required, schema, in: place }) => (
     <div key={name}>
       <code>
         {name}
@@ -113,13 +113,13 @@ function Description({ operation, document }: EntryProps) {
         facts={{
           Right: operation['x-aether-right'].join(' or '),
           'In the audit log': operation['x-aether-audit'],
-          Parameters: listed.length === 0 ? undefined : listed,
+          Parameters: parameterItems.length === 0 ? undefined : parameterItems,
         }}
       />
       <CodeBlock text={curlOf(operation, useSession().publicUrl)} label="the command" />
       <div class="columns">
         {requestBody && <Body title="Request" content={requestBody.content} document={document} />}
-        {answers.map(([status, { description, content }]) => (
+        {statusResponses.map(([status, { description, content }]) => (
           <Body
             key={status}
             title={`${status} ${description}`}
@@ -139,7 +139,8 @@ type BodyProps = {
 }
 
 function Body({ title, content = {}, document }: BodyProps) {
-  const [mediaType = 'no content', { schema } = {}] = Object.entries(content)[0] ?? []
+  const [mediaType = 'no content', media] = Object.entries(content)[0] ?? []
+  const schema = media?.schema
   return (
     <div class="stack tight">
       <h3>

@@ -1,10 +1,10 @@
-/** What the list of stages and the page of one have in common. */
+/** Code shared by the stage list and the stage page. */
 import type { ShownStage, Stage, StageChecks, showStage } from '../../../api-types/stages.ts'
 import { callRepository } from '../../api/client.ts'
 import { type Loading, useLoad } from '../../api/use-load.ts'
 import { Badge, type Tone } from '../../components/feedback.tsx'
 
-/** The stage with the result of its checks. They cost too much to be repeated unasked. */
+/** Loads a stage with the results of its checks. Does not poll, since the checks are expensive. */
 export function useStage(id: string, checks: StageChecks): Loading<ShownStage> {
   return useLoad(
     (signal) => callRepository<typeof showStage>('stage', { id, ...checks }, signal),

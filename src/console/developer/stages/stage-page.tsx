@@ -23,6 +23,7 @@ export function StagePage({ params: { id } }: PageProps<'id'>) {
   const shown = useStage(id, checks)
   const { value: stage, isPending, problem, reload } = shown
   const isChecked = !isPending && problem === undefined
+  const placeholder = isPending && <Spinner />
   const actions = stage?.state === 'open' && (
     <Actions stage={stage} checks={checks} isChecked={isChecked} onDone={reload} />
   )
@@ -41,7 +42,7 @@ export function StagePage({ params: { id } }: PageProps<'id'>) {
               <>
                 <Card title="Checks" actions={<Button onClick={reload}>Check again</Button>}>
                   <CheckFields checks={checks} onChange={setChecks} />
-                  {isChecked ? <Results stage={found} /> : isPending && <Spinner />}
+                  {isChecked ? <Results stage={found} /> : placeholder}
                 </Card>
                 <Modules stage={found} />
               </>
@@ -57,7 +58,7 @@ type StageProps = { readonly stage: ShownStage }
 
 type ActionsProps = StageProps & {
   readonly checks: StageChecks
-  /** Whether the faults of `stage` are those of `checks`. */
+  /** Whether the results in `stage` were computed with the current `checks`. */
   readonly isChecked: boolean
   readonly onDone: () => void
 }

@@ -11,7 +11,7 @@ import { showCount } from '../../format.ts'
 import { href } from '../../location.ts'
 import { StageState, useStage } from './shown-stage.tsx'
 
-/** Each open stage among them is checked, which reads all its POMs. */
+/** Number of rows shown initially. Each open stage shown is checked, which reads all its POMs. */
 const ROWS_MAX = 20
 
 export function StagesPage() {
@@ -31,7 +31,7 @@ export function StagesPage() {
             <Table
               label="Stages"
               columns={COLUMNS}
-              rows={stages.toSorted((a, b) => Number(hasEnded(a)) - Number(hasEnded(b)))}
+              rows={stages.toSorted((a, b) => Number(isClosed(a)) - Number(isClosed(b)))}
               keyOf={({ id }) => id}
               rowsMax={ROWS_MAX}
               empty={NO_STAGE}
@@ -43,7 +43,7 @@ export function StagesPage() {
   )
 }
 
-function hasEnded({ state }: Stage): boolean {
+function isClosed({ state }: Stage): boolean {
   return state === 'published' || state === 'dropped'
 }
 

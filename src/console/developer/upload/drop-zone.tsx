@@ -4,26 +4,29 @@ import { Icon } from '../../components/icon.tsx'
 
 type DropZoneProps = { readonly isSmall: boolean; readonly onFiles: (files: File[]) => void }
 
-/** Takes files from a dialog, and those dropped anywhere: a near miss must not open the file. */
+/**
+ * Accepts files from a file picker or by drag and drop. Drops are handled anywhere on the page,
+ * since the browser would otherwise open a file that is dropped outside the zone.
+ */
 export function DropZone({ isSmall, onFiles }: DropZoneProps) {
   const input = useRef<HTMLInputElement>(null)
-  const [isOver, setOver] = useState(false)
+  const [isDraggingOver, setDraggingOver] = useState(false)
   useLayoutEffect(() => {
-    const listening = new AbortController()
-    const { signal } = listening
-    const follow = (event: DragEvent) => {
+    const controller = new AbortController()
+    const { signal } = controller
+    const onDrag = (event: DragEvent) => {
       if (!event.dataTransfer?.types.includes('Files')) return
       event.preventDefault()
-      setOver(event.type === 'dragover')
+      setDraggingOver(event.type === 'dragover')
       if (event.type === 'drop') onFiles([...event.dataTransfer.files])
     }
     for (const type of ['dragover', 'dragleave', 'drop'] as const) {
-      addEventListener(type, follow, { signal })
+      addEventListener(type, onDrag, { signal })
     }
-    return () => listening.abort()
+    return () => controller.abort()
   }, [onFiles])
   return (
-    <div class={`drop-zone ${isSmall ? 'compact' : ''} ${isOver ? 'over' : ''}`}>
+    <div class={`drop-zone ${isSmall ? 'compact' : ''} ${isDraggingOver ? 'over' : ''}`}>
       <Icon name="upload" />
       <p>
         {isSmall

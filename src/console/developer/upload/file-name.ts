@@ -1,4 +1,4 @@
-/** What the name of a file suggests, by Maven's habit: `artifact-version-classifier.extension`. */
+/** The parts of a file name that follows Maven's `artifact-version-classifier.extension`. */
 export type FileName = {
   readonly artifactId: string
   readonly version: string
@@ -6,24 +6,30 @@ export type FileName = {
   readonly extension: string
 }
 
-/** With the signature or checksum that may follow it: `tar.gz`, `jar.asc`. */
+/** Matches an extension with any signature or checksum suffix, such as `tar.gz` or `jar.asc`. */
 const EXTENSION = /\.((?:tar\.)?[a-z]\w*(?:\.(?:asc|md5|sha\d+))*)$/i
 
-/** Other classifiers cannot be told from the end of a version that is unknown. */
-const USUAL_CLASSIFIER = /-(sources|javadoc|tests|test-sources|all|plain|jar-with-dependencies)$/
+/**
+ * Common classifiers. Without a known version, any other classifier is indistinguishable from a
+ * version suffix.
+ */
+const COMMON_CLASSIFIER = /-(sources|javadoc|tests|test-sources|all|plain|jar-with-dependencies)$/
 
-/** `version` is used if the name has it. Whatever the name does not tell is empty. */
+/**
+ * Splits a file name into its parts, at `version` if the name contains it. Parts that cannot be
+ * determined are empty.
+ */
 export function readFileName(name: string, version = ''): FileName {
   if (name === 'pom.xml') return { artifactId: '', version, classifier: '', extension: 'pom' }
   const [suffix = '', extension = ''] = EXTENSION.exec(name) ?? []
   const stem = name.slice(0, name.length - suffix.length)
-  const at = version === '' ? -1 : `${stem}-`.lastIndexOf(`-${version}-`)
-  if (at >= 0) {
-    const classifier = stem.slice(at + version.length + 2)
-    return { artifactId: stem.slice(0, at), version, classifier, extension }
+  const versionIndex = version === '' ? -1 : `${stem}-`.lastIndexOf(`-${version}-`)
+  if (versionIndex >= 0) {
+    const classifier = stem.slice(versionIndex + version.length + 2)
+    return { artifactId: stem.slice(0, versionIndex), version, classifier, extension }
   }
-  const [ending = '', classifier = ''] = USUAL_CLASSIFIER.exec(stem) ?? []
-  const rest = stem.slice(0, stem.length - ending.length)
-  const [, artifactId = rest, found = ''] = /^(.+?)-(\d.*)$/.exec(rest) ?? []
-  return { artifactId, version: found, classifier, extension }
+  const [classifierSuffix = '', classifier = ''] = COMMON_CLASSIFIER.exec(stem) ?? []
+  const rest = stem.slice(0, stem.length - classifierSuffix.length)
+  const [, artifactId = rest, parsedVersion = ''] = /^(.+?)-(\d.*)$/.exec(rest) ?? []
+  return { artifactId, version: parsedVersion, classifier, extension }
 }

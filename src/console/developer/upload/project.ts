@@ -1,4 +1,4 @@
-/** Finds out which version of which artifact some files are, to fill in the form. */
+/** Infers Maven coordinates from the selected files, to prefill the upload form. */
 import { type Gav, POM_BYTES_MAX, parsePom } from '../../../maven/model/index.ts'
 import { DESCRIPTOR, embeddedProjects } from '../../../safeguards/upload/embedded-projects.ts'
 import {
@@ -10,7 +10,7 @@ import { ARCHIVE } from '../../../safeguards/upload/version-checks.ts'
 import { readFileName } from './file-name.ts'
 import { zipEntries } from './zip-entries.ts'
 
-/** A file with the Maven projects that it describes. */
+/** A selected file, and the Maven projects that its POM or embedded descriptors declare. */
 export type Described = {
   readonly name: string
   readonly isPom: boolean
@@ -19,24 +19,24 @@ export type Described = {
 
 export type Guess = {
   readonly project: Gav
-  /** The POM among the files, or else the archive that has Maven descriptors. */
+  /** The selected POM, or else the first archive that contains Maven descriptors. */
   readonly source?: Described
-  /** Why the coordinates inside the archive are not proposed. */
+  /** The reason why the coordinates inside the archive are not proposed. */
   readonly doubt?: string
 }
 
-/** Proposes the coordinates that `aether deploy` would use, or else those in a file's name. */
+/** Proposes the coordinates that `aether deploy` would use, or else the ones in the file name. */
 export async function guessProject(files: readonly File[]): Promise<Guess> {
   const described = await Promise.all(files.map(describeFile))
   const source =
     described.find(({ isPom }) => isPom) ?? described.find(({ projects }) => projects.length > 0)
   const { artifactId, version } = readFileName(source?.name ?? files[0]?.name ?? '')
-  const named = { groupId: '', artifactId, version }
-  if (source === undefined) return { project: named }
+  const fromFileName = { groupId: '', artifactId, version }
+  if (source === undefined) return { project: fromFileName }
   const stated = { pom: source.isPom ? source.name : undefined }
   const chosen = chooseProject(splitFileName(source.name).stem, source.projects, stated)
-  if (!chosen.ok) return { project: named, source, doubt: chosen.error.message }
-  const found = chosen.value ?? named
+  if (!chosen.ok) return { project: fromFileName, source, doubt: chosen.error.message }
+  const found = chosen.value ?? fromFileName
   const project = {
     groupId: found.groupId,
     artifactId: found.artifactId,
@@ -45,12 +45,12 @@ export async function guessProject(files: readonly File[]): Promise<Guess> {
   return { project, source }
 }
 
-/** Returns the described project that has the ids in the form. */
+/** Returns the project in `source` that has the given groupId and artifactId. */
 export function ownProject(
   source: Described | undefined,
   { groupId, artifactId }: Gav,
 ): EmbeddedProject | undefined {
-  // A POM's id is empty if it is made of properties.
+  // An id that the POM builds from properties is empty here, and matches any value.
   return source?.projects.find(
     (it) => (it.groupId || groupId) === groupId && (it.artifactId || artifactId) === artifactId,
   )

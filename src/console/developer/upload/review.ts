@@ -25,26 +25,29 @@ type PlannedUpload = {
   readonly addsPom: boolean
 }
 
-/** Runs the checks of `aether deploy`. Returns its warnings, and throws where it would reject. */
+/** Runs the checks of `aether deploy`. Returns their warnings, and throws if a check fails. */
 export async function reviewUpload(upload: PlannedUpload): Promise<Warnings> {
   const { gav, repository, assets, addsPom } = upload
   const pom = await checkedPom(upload)
-  const ofPom = pom && (await pomWarning(pom, readFile))
+  const pomProblem = pom && (await pomWarning(pom, readFile))
   const hasPom = addsPom || assets.some(isPom) || (await isStored(repository, gav, 'pom'))
-  // Not everyone who may deploy may read `public`.
+  // Ignore failures: a user who may deploy does not always have read access to `public`.
   const origin = await attempt(
     callRepository<typeof explainArtifact>('explain', { artifact: formatGav(gav) }),
   )
   return [
     misspeltSnapshotWarning(gav.version),
     origin.ok ? shadowingWarning(origin.value) : undefined,
-    ofPom &&
-      `${ofPom.message} Upload the POMs that it references first, or add a self-contained POM.`,
+    pomProblem &&
+      `${pomProblem.message} Upload the POMs that it references first, or add a self-contained POM.`,
     hasPom ? undefined : missingPomWarning(gav),
   ]
 }
 
-/** Returns the POM that would be stored, unless it is generated. Throws if it does not match. */
+/**
+ * Returns the POM that would be stored, or undefined if there is none or it would be generated.
+ * Throws if it does not match the upload.
+ */
 async function checkedPom({
   gav,
   repository,
@@ -62,7 +65,8 @@ async function checkedPom({
   const mismatch = versionMismatch(project, gav.version, source.isPom ? 'the POM' : 'the jar')
   if (mismatch !== undefined)
     throw new Error(`Not uploaded: ${mismatch}. Add a POM with that version.`)
-  if (project.pom === undefined || !(source.isPom || addsPom)) return undefined
+  const uploadsPom = source.isPom || addsPom
+  if (project.pom === undefined || !uploadsPom) return undefined
   const required = assets.every(isPom) ? requiredExtension(project.pom) : undefined
   if (required !== undefined && !(await isStored(repository, gav, required))) {
     throw new Error(`${missingMainFile(source.name, required, repository)}. Add that file.`)
@@ -76,7 +80,10 @@ const readFile: ReadFile = async (repository, path) => {
   return read.error.statusCode === 404 ? ok(undefined) : read
 }
 
-/** Leaves other errors than "not found" to the upload, whose response explains them. */
+/**
+ * Reports whether a file is stored. Errors other than 404 count as stored, so that the upload
+ * continues and its own response explains them.
+ */
 async function isStored(repository: string, gav: Gav, extension: string): Promise<boolean> {
   const path = filePath(repository, artifactPath({ ...gav, extension }))
   const found = await attempt(request(path, { method: 'HEAD' }))

@@ -1,6 +1,6 @@
 import type { Gav } from '../../../maven/model/index.ts'
 
-/** A file, and what it is within its version. */
+/** A file to upload, with its Maven classifier and extension. */
 export type Asset = {
   readonly content: Blob
   readonly classifier: string
@@ -12,8 +12,8 @@ export function isPom({ classifier, extension }: Omit<Asset, 'content'>): boolea
 }
 
 /**
- * The form of the Components API, which stores all files or none. The coordinates come first, so
- * that a version which is not allowed is refused before the files are sent.
+ * Builds the form for the Components API, which stores all files or none. The coordinates come
+ * first, so that a disallowed version is rejected before the files are sent.
  */
 export function uploadForm(
   project: Gav,
@@ -24,13 +24,11 @@ export function uploadForm(
   for (const [key, value] of Object.entries(project)) form.set(`maven2.${key}`, value)
   if (generatesPom) {
     form.set('maven2.generate-pom', 'true')
-    form.set(
-      'maven2.packaging',
-      assets.find(({ classifier }) => classifier === '')?.extension ?? 'pom',
-    )
+    const mainAsset = assets.find(({ classifier }) => classifier === '')
+    form.set('maven2.packaging', mainAsset?.extension ?? 'pom')
   }
-  for (const [at, { content, classifier, extension }] of assets.entries()) {
-    const name = `maven2.asset${at + 1}`
+  for (const [index, { content, classifier, extension }] of assets.entries()) {
+    const name = `maven2.asset${index + 1}`
     form.set(`${name}.classifier`, classifier)
     form.set(`${name}.extension`, extension)
     form.set(name, content)

@@ -22,17 +22,17 @@ import { type Described, type Guess, guessProject, ownProject } from './project.
 import { reviewUpload } from './review.ts'
 import { type Asset, isPom, uploadForm } from './upload-form.ts'
 
-/** A file with what the user has corrected of it. */
-type Chosen = { readonly file: File; readonly classifier?: string; readonly extension?: string }
+/** A selected file, with the user's corrections to its classifier and extension. */
+type ChosenFile = { readonly file: File; readonly classifier?: string; readonly extension?: string }
 
 type Row = Asset & { readonly content: File }
 
 export function Upload() {
-  const [chosen, setChosen] = useState<readonly Chosen[]>([])
+  const [chosen, setChosen] = useState<readonly ChosenFile[]>([])
   const repositories = useRepositories()
   const [guess, setGuess] = useState<Guess>()
-  const [typed, setTyped] = useState<Partial<Gav>>({})
-  const choose = useAction(async (next: readonly Chosen[]) => {
+  const [enteredCoordinates, setEnteredCoordinates] = useState<Partial<Gav>>({})
+  const choose = useAction(async (next: readonly ChosenFile[]) => {
     setGuess(await guessProject(next.map(({ file }) => file)))
     setChosen(next)
   })
@@ -40,11 +40,17 @@ export function Upload() {
     const kept = chosen.filter(({ file }) => files.every(({ name }) => name !== file.name))
     void choose.run([...kept, ...files.map((file) => ({ file }))])
   }
-  const correct = (file: File, change: Omit<Chosen, 'file'>) =>
+  const correct = (file: File, change: Omit<ChosenFile, 'file'>) =>
     setChosen(chosen.map((each) => (each.file === file ? { ...each, ...change } : each)))
   const remove = (file: File) => choose.run(chosen.filter((each) => each.file !== file))
 
-  const project = { groupId: '', artifactId: '', version: '', ...guess?.project, ...typed }
+  const project = {
+    groupId: '',
+    artifactId: '',
+    version: '',
+    ...guess?.project,
+    ...enteredCoordinates,
+  }
   const rows = chosen.map(({ file, ...corrected }): Row => {
     const { classifier, extension } = readFileName(file.name, guess?.project.version)
     return { content: file, classifier, extension, ...corrected }
@@ -73,12 +79,12 @@ export function Upload() {
                 be stored under the coordinates of a library that it contains.
               </Notice>
             )}
-            <Target
+            <TargetForm
               project={project}
               repositories={repositories}
               rows={rows}
               source={guess?.source}
-              onChange={(change) => setTyped({ ...typed, ...change })}
+              onChange={(change) => setEnteredCoordinates({ ...enteredCoordinates, ...change })}
             />
           </Card>
         </>
@@ -88,7 +94,7 @@ export function Upload() {
 }
 
 function columnsOf(
-  correct: (file: File, change: Omit<Chosen, 'file'>) => void,
+  correct: (file: File, change: Omit<ChosenFile, 'file'>) => void,
   remove: (file: File) => void,
 ): readonly Column<Row>[] {
   const editable = (title: string, key: 'classifier' | 'extension'): Column<Row> => ({
@@ -127,7 +133,7 @@ function columnsOf(
   ]
 }
 
-type TargetProps = {
+type TargetFormProps = {
   readonly project: Gav
   readonly repositories: Loading<readonly VisibleRepository[]>
   readonly rows: readonly Row[]
@@ -135,16 +141,16 @@ type TargetProps = {
   readonly onChange: (change: Partial<Gav>) => void
 }
 
-/** Where the files go, and the button that sends them. */
-function Target({ project, repositories, rows, source, onChange }: TargetProps) {
+/** Renders the form for the coordinates and target repository, and uploads the files on submit. */
+function TargetForm({ project, repositories, rows, source, onChange }: TargetFormProps) {
   const [, navigate] = useLocation()
   const { maySomewhere } = useSession()
   const [picked, pick] = useState<string>()
-  const [sentShare, setSentShare] = useState<number>()
+  const [fractionSent, setFractionSent] = useState<number>()
   const writable = (repositories.value ?? [])
     .filter(({ name, type }) => type === 'hosted' && maySomewhere('deploy', { repository: name }))
     .map(({ name }) => name)
-  const usual = isSnapshot(project.version) ? 'snapshots' : 'releases'
+  const defaultRepository = isSnapshot(project.version) ? 'snapshots' : 'releases'
 
   const pom = ownProject(source, project)?.pom
   const embeddedPom = pom && new Blob([Uint8Array.from(pom)])
@@ -160,11 +166,13 @@ function Target({ project, repositories, rows, source, onChange }: TargetProps) 
     const addsPom = values.isChecked('pom')
     const added =
       addsPom && embeddedPom ? [{ content: embeddedPom, classifier: '', extension: 'pom' }] : []
-    const form = uploadForm(project, [...rows, ...added], addsPom && added.length === 0)
+    const generatesPom = addsPom && added.length === 0
+    const form = uploadForm(project, [...rows, ...added], generatesPom)
     const repository = values.text('repository')
-    await sendForm(href`/service/rest/v1/components?repository=${repository}`, form, setSentShare)
+    const path = href`/service/rest/v1/components?repository=${repository}`
+    await sendForm(path, form, setFractionSent)
       .catch((cause: ApiError) => Promise.reject(withFileNames(cause, rows)))
-      .finally(() => setSentShare(undefined))
+      .finally(() => setFractionSent(undefined))
     toast(`Stored ${showCount(rows.length, 'file')} in ${repository}`)
     navigate(artifactHref(project, project.version))
   }
@@ -188,7 +196,7 @@ function Target({ project, repositories, rows, source, onChange }: TargetProps) 
           label="Repository"
           name="repository"
           options={writable}
-          value={picked ?? usual}
+          value={picked ?? defaultRepository}
           onChange={pick}
         />
       </div>
@@ -196,22 +204,25 @@ function Target({ project, repositories, rows, source, onChange }: TargetProps) 
         <Checkbox
           name="pom"
           label={embeddedPom ? 'Add the POM that is in the jar' : 'Add a POM without dependencies'}
-          // Sources or Javadoc alone are added to a version that has its POM.
+          // Default to off for sources or Javadoc alone, whose version already has a POM.
           defaultChecked={rows.some(({ classifier }) => classifier === '')}
         />
       )}
       <ProblemNotice problem={repositories.problem} onRetry={repositories.reload} />
-      {sentShare !== undefined && <progress aria-label="Sent" value={sentShare} />}
+      {fractionSent !== undefined && <progress aria-label="Sent" value={fractionSent} />}
     </Form>
   )
 }
 
-/** The node calls files by their fields in the form, which the user has never seen. */
+/** Replaces form field names such as `maven2.asset1` in an error with the matching file names. */
 function withFileNames({ problem }: ApiError, rows: readonly Row[]): ApiError {
   const detail = problem.detail.replace(
     /maven2\.(?:asset(\d+)|generate-pom)?/g,
-    (field, number) =>
-      rows[number - 1]?.content.name ?? (field === 'maven2.' ? '' : 'the added POM'),
+    (field, assetNumber) => {
+      const row = rows[assetNumber - 1]
+      if (row !== undefined) return row.content.name
+      return field === 'maven2.' ? '' : 'the added POM'
+    },
   )
   return new ApiError({ ...problem, detail })
 }

@@ -1,18 +1,20 @@
-/** Reads small files of a jar in the browser, without reading the jar. */
+/** Reads small entries of a jar in the browser, without loading the whole jar. */
 import type { ZipEntry } from '../../../base/zip-directory.ts'
 import { locateData, readDirectory, type ZipSource } from '../../../base/zip-reader.ts'
 
 type ZippedFile = {
   readonly name: string
-  /** Undefined when it is damaged, or larger than any POM. */
+  /** Reads the entry. Returns undefined if it is damaged or exceeds `CONTENT_BYTES_MAX`. */
   readonly read: () => Promise<Blob | undefined>
 }
 
-/** Enough for some 600,000 entries, more than the largest fat jars have. */
+/** Maximum ZIP directory size. It fits about 600,000 entries, more than the largest fat jars. */
 export const DIRECTORY_BYTES_MAX = 64 * 1_024 ** 2
+
+/** Maximum size of an extracted entry. It is larger than any POM. */
 const CONTENT_BYTES_MAX = 4 * 1_024 ** 2
 
-/** The entries whose names match. Undefined for anything that is no ZIP archive. */
+/** Returns the entries whose names match `pattern`, or undefined if `archive` is not a ZIP file. */
 export async function zipEntries(
   archive: Blob,
   pattern: RegExp,
@@ -30,17 +32,17 @@ export async function zipEntries(
 async function contentOf(archive: Blob, entry: ZipEntry): Promise<Blob | undefined> {
   const data = await locateData(zipSourceOf(archive), entry)
   if (data === undefined) return undefined
-  const packed = archive.slice(data.start, data.end).stream()
+  const stored = archive.slice(data.start, data.end).stream()
   const content =
     entry.method === 'deflated'
-      ? packed.pipeThrough(new DecompressionStream('deflate-raw'))
-      : packed
+      ? stored.pipeThrough(new DecompressionStream('deflate-raw'))
+      : stored
   let sizeBytes = 0
   const limit = new TransformStream<Uint8Array, Uint8Array>({
-    transform(piece, controller) {
-      sizeBytes += piece.length
+    transform(chunk, controller) {
+      sizeBytes += chunk.length
       if (sizeBytes > CONTENT_BYTES_MAX) controller.error(new RangeError('too large'))
-      else controller.enqueue(piece)
+      else controller.enqueue(chunk)
     },
   })
   return new Response(content.pipeThrough(limit)).blob()
