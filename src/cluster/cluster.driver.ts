@@ -366,7 +366,7 @@ function openMap(
     isFirstDisk,
     setBehind,
     relaysTo,
-    hasQuorum: () => roles.hasQuorum,
+    expectsQuorum: () => roles.hasQuorum || roles.liveness.isAnyStarved,
   }
   const reportedDamage = new Set<PartitionId>()
   const damaged = (partition: PartitionId, reason: string) => {

@@ -170,7 +170,7 @@ export class MapRouter {
       if (call.kind === 'write' && error.kind === 'outcome-unknown') refusal = error
       else if (!isUnknown) refusal = { kind: 'unavailable', reason: reasonOf(error) }
       if (this.#waitingCount >= WAITING_MAX) return err(refusal)
-      deadline.observe(performance.now(), this.#options.cluster.hasQuorum())
+      deadline.observe(performance.now(), this.#options.cluster.expectsQuorum())
       await this.#pause()
     }
   }
@@ -248,8 +248,8 @@ export type MapRouterOptions = {
 /** The map's view of the other nodes. */
 export type MapCluster = HostCluster & {
   readonly relaysTo: RelaysTo
-  /** Reports whether this node is in contact with a majority of the voters. */
-  readonly hasQuorum: () => boolean
+  /** Reports whether this node has a quorum, or may have lost it only through a CPU stall. */
+  readonly expectsQuorum: () => boolean
 }
 
 export type RoutedRefusal = Conflict | NoSpace | Unavailable | OutcomeUnknown

@@ -4,7 +4,6 @@
 
 import { ChangeSignal } from '../../base/change-signal.ts'
 import type { NodeId } from '../../base/ids.ts'
-import { SLOW_SYNC_MS } from '../../base/slow-sync.ts'
 import { isStarved, STALL_WINDOW_MS, type Stalls } from '../../base/stalls.ts'
 import { systemClock } from '../../base/system-clock.driver.ts'
 import type { Situation } from '../partition/directory.driver.ts'
@@ -98,16 +97,6 @@ export class Liveness {
   /** See `Detector.relaysTo`. */
   relaysTo(member: NodeId): readonly NodeId[] {
     return this.#detector.relaysTo(member)
-  }
-
-  /**
-   * Reports whether any of these members has reported a slow sync. Ignores members that are down.
-   */
-  hasSlowSync(members: readonly NodeId[]): boolean {
-    return this.health().some(
-      ({ id, state, vitals }) =>
-        members.includes(id) && state !== 'down' && (vitals?.diskWaitMs ?? 0) >= SLOW_SYNC_MS,
-    )
   }
 
   /** Returns the recent stalls of a member, which may be this node; undefined if none is known. */

@@ -148,7 +148,7 @@ export class MapWorld {
       cluster: {
         network,
         relaysTo: (peer) => liveness.relaysTo(peer),
-        hasQuorum: () => this.hasQuorum,
+        expectsQuorum: () => this.hasQuorum,
         directory: {
           row: (partition) => this.#frozen.get(id)?.get(partition) ?? this.#row(partition),
           follow: (listener) => {

@@ -120,7 +120,7 @@ async function openNode(self: string, directory: string, network: NetworkTwin) {
       follow: (listener) => listener(),
     },
     relaysTo: () => [],
-    hasQuorum: () => true,
+    expectsQuorum: () => true,
     isKnownByAll: () => true,
     isFirstDisk: true,
     setBehind: () => {},
